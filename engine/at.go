@@ -6,9 +6,8 @@ import (
 	"commitlab/engine/internal/logio"
 )
 
-// A View holds the single message that [Store.At] returns. The message's bytes point into the
-// mapped commit log file and are valid until the view is released. The rules of [Result] for copies
-// and concurrent use apply to a View too.
+// A View holds the single message that [Store.At] returns. Its bytes are valid until the view is
+// released. The rules of [Result] for copies and concurrent use apply to a View too.
 type View struct {
 	StoredMessage
 	lease lease

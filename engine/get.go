@@ -53,7 +53,7 @@ type GetResult struct {
 
 // readLimits limits the work of one Get call.
 type readLimits struct {
-	filterEntries int        // queue entries to examine, unless the caller's limit is higher
+	filterEntries int        // unless the caller's limit is higher
 	cached        batchLimit // for messages that are probably in memory
 	cold          batchLimit // for messages that are probably not; see ColdAfterBytes
 }
@@ -285,11 +285,11 @@ func wasDeleted(entry consumequeue.Entry, err error) bool {
 // endAtMissingEntry ends a Get because the queue entry at r.Next is lost, and asks the dispatcher
 // to rebuild the queue. It returns an error only if r has no messages yet.
 func (s *Store) endAtMissingEntry(r *GetResult, q consumequeue.NamedQueue) error {
-	err := logio.Restore(s.dispatch, q.Topic, q.ID, r.Next) // never nil: describes the lost entry
-	if r.Status == Found {                                  // r has messages, so leave the error to the next Get
-		return nil
+	lostErr := logio.Restore(s.dispatch, q.Topic, q.ID, r.Next) // never nil
+	if r.Status == Found {
+		return nil // deliver the earlier messages; the next Get reports the error
 	}
-	return fmt.Errorf("get from queue %s: %w", q.Dir(), err)
+	return fmt.Errorf("get from queue %s: %w", q.Dir(), lostErr)
 }
 
 // endAtFailedRead ends a Get because reading the message at r.Next failed with err. It returns the

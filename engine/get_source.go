@@ -5,7 +5,6 @@ import (
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/logio"
-	"commitlab/engine/internal/segment"
 )
 
 // A recordSource supplies the records of one Get, in the order of their queue entries.
@@ -37,27 +36,28 @@ func (s *recordSource) add(
 	m := r.next()
 	m.bytes = span.Read(&m.Record, logOffset)
 	alreadyHeld := m.bytes != nil && logio.IsAt(&m.Record, req.queue.Topic, req.queue.ID, queueOffset)
-
-	// If the message is not there, take a new view of the log.
-	var view segment.View
-	if !alreadyHeld {
-		view, err = reader.Queued(&m.Record, req.queue, queueOffset, logOffset)
-		if err != nil {
+	if alreadyHeld {
+		if req.filter != nil && !req.filter.MatchRecord(&m.Record) {
 			m.dropBytes()
-			return false, err
+			return false, nil
 		}
-		m.setBytes(&view)
+		r.keepShared()
+		return true, nil
 	}
+
+	// Otherwise take a new view of the log.
+	view, err := reader.Queued(&m.Record, req.queue, queueOffset, logOffset)
+	if err != nil {
+		m.dropBytes()
+		return false, err
+	}
+	m.setBytes(&view)
 	if req.filter != nil && !req.filter.MatchRecord(&m.Record) {
 		discard(m, view)
 		return false, nil
 	}
-	if alreadyHeld {
-		r.keepShared()
-	} else {
-		r.keep(view)
-		s.held = reader.Span(logOffset, view.Bytes()) // may contain the next messages too
-	}
+	r.keep(view)
+	s.held = reader.Span(logOffset, view.Bytes()) // may contain the next messages too
 	return true, nil
 }
 
@@ -90,7 +90,7 @@ func (s *Store) gatherOldRecords(r *GetResult, req *getRequest, entries *consume
 	batch.messages = min(batch.messages, req.limit)
 	cold.gathered, _ = cold.appendOld(cold.gathered[:0], entries, req.from, batch)
 
-	// Copy them. Records that must come from the disk have a stricter limit, s.reads.cold.
+	// Copy them. Records that must come from the disk have a stricter limit.
 	maxFromDisk := countWithin(cold.gathered, s.reads.cold)
 	var supplied int
 	cold.copies, supplied = s.log.Gather(req.queue.Queue, cold, cold.gathered, maxFromDisk, cold.copies[:0])

@@ -109,7 +109,7 @@ func newStore(dir storedir.Layout, opt Options, lock *storedir.Locked, offline *
 		wakers:   newWakers(),
 		closing:  make(chan struct{}),
 	}
-	s.opt.Logger = slog.New(s.warnings) // limits repeated warnings; s.logger is the original
+	s.opt.Logger = slog.New(s.warnings)
 	s.opt.modTimes = lock.ModTimes
 	s.optional = segment.NewOptionalCalls(s.opt.Logger)
 	s.reaper = s.newReaper()
@@ -118,7 +118,7 @@ func newStore(dir storedir.Layout, opt Options, lock *storedir.Locked, offline *
 
 // loadAndRecover opens the store's files, verifies the log, and then repairs what a crash has left
 // incomplete. Between these steps, it connects the store's parts. If it fails, the caller must call
-// release.
+// closeFiles.
 func (s *Store) loadAndRecover() error {
 	began := time.Now()
 	opener := recovery.NewOpener(s.recoveryConfig())
@@ -150,7 +150,7 @@ func (s *Store) loadAndRecover() error {
 // load opens the store's files, and creates the parts that work on them.
 func (s *Store) load(opener *recovery.Opener) error {
 	err := opener.Load()
-	// Take the parts even after an error, so that release closes them.
+	// Take the parts even after an error, so that closeFiles closes them.
 	s.log = opener.Log
 	s.queues = opener.Queues
 	s.index = opener.Index
@@ -173,8 +173,7 @@ func (s *Store) start() {
 		s.connectQueueFlusher()
 		// Recovery could not delete log files whose queue entries were unsynced. The flusher can
 		// now sync the entries, so try again if the disk is still full.
-		deletesAutomatically := !s.opt.manual // false in an offline operation
-		if deletesAutomatically && s.cleaner.DiskFull() {
+		if !s.opt.manual && s.cleaner.DiskFull() {
 			s.cleaner.MakeRoom(time.Now(), s.cleaner.Limit())
 		}
 	}

@@ -273,10 +273,11 @@ type Options struct {
 	// GOMAXPROCS except in tests.
 	recoveryWorkers int
 
+	modTimes *fsutil.ModTimes // set by Open
+
 	// Tests replace the operating system through these fields.
 	mapper        mmap.Mapper
 	disk          segment.Disk
-	modTimes      *fsutil.ModTimes // set by Open
 	diskUsage     func(path string) (fsutil.DiskUsage, error)
 	mapCountLimit func() (int, error)
 }

@@ -22,7 +22,7 @@ const (
 	// RocketMQ's. Smaller ones would roll too often.
 	maxQueueDivisor = 32
 	maxIndexDivisor = 1024
-	// A new store expects to get at least this fraction of its volume, however full that is today.
+	// A new store expects at least its volume divided by this, however full the volume is today.
 	leastVolumeShare = 64
 	// The current and the next log file each reserve 2 MiB at a time. On a volume below
 	// tinyVolumeBytes, that could take the last blocks from the queues. Such a volume is therefore

@@ -43,7 +43,8 @@ func (o Options) resolve(volume retention.Disk) (Options, error) {
 	o.fitFileSizes(volume)
 	o.resolveLog(r)
 	o.resolveFiles(r)
-	o.resolveQueuesAndIndex(r)
+	o.resolveQueues(r)
+	o.resolveIndex(r)
 	oneOf(r, "onCorruption", &o.OnCorruption, CorruptionReject, CorruptionSkip, CorruptionTruncate)
 	oneOf(r, "recoverFrom", &o.RecoverFrom, RecoverDurable, RecoverFirst)
 	o.recoveryWorkers = cmp.Or(o.recoveryWorkers, runtime.GOMAXPROCS(0))
@@ -62,7 +63,6 @@ const recordOverheadBytes = 64 << 10
 
 // resolveLog fills in and validates the options for writing and flushing the commit log.
 func (o *Options) resolveLog(r *resolver) {
-	// The numbers of inRange are the default, the minimum and the maximum.
 	inRange(r, "commitLogFileBytes", &o.CommitLogFileBytes, retention.StandardFileBytes, 4096, math.MaxInt32)
 	inRange(r, "maxBodyBytes", &o.MaxBodyBytes, message.DefaultMaxBodyBytes, 1, 1<<30)
 	r.duration("appendStallTimeout", &o.AppendStallTimeout, time.Second)
@@ -79,7 +79,8 @@ func (o *Options) resolveLog(r *resolver) {
 
 	maxRecordBytes := min(o.MaxBodyBytes+recordOverheadBytes, o.CommitLogFileBytes)
 	inRange(r, "transientBuffers", &o.TransientBuffers, 4, 2, 1<<10)
-	inRange(r, "transientBufferBytes", &o.TransientBufferBytes, max(8<<20, maxRecordBytes), maxRecordBytes, 1<<31)
+	defaultBufferBytes := max(8<<20, maxRecordBytes)
+	inRange(r, "transientBufferBytes", &o.TransientBufferBytes, defaultBufferBytes, maxRecordBytes, 1<<31)
 	r.duration("commitInterval", &o.CommitInterval, 200*time.Millisecond)
 }
 
@@ -117,11 +118,9 @@ func defaultPopulateWindow(fileBytes, memoryBytes int64) int64 {
 	return min(max(window, narrowest), widest)
 }
 
-// resolveQueuesAndIndex fills in and validates the options of the consume queues, the delay levels
-// and the index.
-func (o *Options) resolveQueuesAndIndex(r *resolver) {
+// resolveQueues fills in and validates the options of the consume queues and the delay levels.
+func (o *Options) resolveQueues(r *resolver) {
 	const entryBytes = consumequeue.EntryBytes
-	// The numbers of inRange are the default, the minimum and the maximum.
 	inRange(r, "consumeQueueFileBytes", &o.ConsumeQueueFileBytes, standardQueueEntries*entryBytes,
 		entryBytes, 1<<31-entryBytes)
 	// Round up to a whole number of entries.
@@ -136,9 +135,11 @@ func (o *Options) resolveQueuesAndIndex(r *resolver) {
 		const expected = "delays separated by single spaces, such as 1s 5m 2h 3d; "
 		r.reject("delayLevels", o.DelayLevels, expected+err.Error())
 	}
+}
 
-	// An index file must be smaller than 2 GiB. Its slots and items share the room after the
-	// header.
+// resolveIndex fills in and validates the numbers of slots and items. They share the room after the
+// header of an index file, which must be smaller than 2 GiB.
+func (o *Options) resolveIndex(r *resolver) {
 	const roomBytes = math.MaxInt32 - index.HeaderBytes
 	const leastItems = 2
 	const mostSlots = (roomBytes - leastItems*index.ItemBytes) / index.SlotBytes
@@ -147,8 +148,7 @@ func (o *Options) resolveQueuesAndIndex(r *resolver) {
 	inRange(r, "indexItems", &o.IndexItems, index.DefaultItems, leastItems, mostItems)
 }
 
-// resolveRetention fills in and validates the options for deleting old files. The numbers of
-// inRange are the default, the minimum and the maximum.
+// resolveRetention fills in and validates the options for deleting old files.
 func (o *Options) resolveRetention(r *resolver) {
 	r.duration("fileReserved", &o.FileReserved, 72*time.Hour)
 	o.DeleteWhen = cmp.Or(o.DeleteWhen, "04") // the hour from 4 a.m.

@@ -82,10 +82,8 @@ func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 		cursor.PrefetchSlot()
 	}
 	r.reset()
-	for i := range queries {
-		if q := &queries[i]; q.Limit < 1 {
-			return fmt.Errorf("query %s by key %q: %w", q.Topic, q.Key, limitError(q.Limit))
-		}
+	if err := checkQueryLimits(queries); err != nil {
+		return err
 	}
 	if s.index == nil {
 		return fmt.Errorf("query by key: %w", ErrNoDispatch)
@@ -117,6 +115,15 @@ func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 		return err
 	}
 	return firstCorruption
+}
+
+func checkQueryLimits(queries []Query) error {
+	for i := range queries {
+		if q := &queries[i]; q.Limit < 1 {
+			return fmt.Errorf("query %s by key %q: %w", q.Topic, q.Key, limitError(q.Limit))
+		}
+	}
+	return nil
 }
 
 // findLostKeys checks whether the log has a record so corrupt that its keys are unknown. Such
@@ -204,15 +211,10 @@ func (s *Store) addMatches(r *Result, cursor *index.Cursor, q *Query, queryIndex
 		m := r.next()
 		view, err := s.reader.At(&m.Record, cursor.Physical(), cursor.Reach())
 		if err != nil {
-			switch {
-			case errors.Is(err, ErrUnreadable):
+			if errors.Is(err, ErrUnreadable) {
 				return q.wrapErr(err)
-			case isCorruption(err):
-				*firstCorruption = cmp.Or(*firstCorruption, q.wrapErr(err))
-			case errors.Is(err, ErrNotFound) && !s.isDeletedOrSkipped(cursor.Physical()):
-				cursor.Reject("where no record starts") // checkSearch reports it as corruption
-			default: // the record was deleted or skipped, or checkSearch reports ErrClosing
 			}
+			s.reportIfCorrupt(cursor, q, err, firstCorruption)
 			continue
 		}
 		if !q.matches(m) {
@@ -240,6 +242,18 @@ func (s *Store) addMatches(r *Result, cursor *index.Cursor, q *Query, queryIndex
 	return s.checkSearch(cursor, q, firstCorruption)
 }
 
+// reportIfCorrupt handles a failed read of the record that the index cursor points to. A corrupt
+// record is reported in *firstCorruption if that is still nil, and a wrong index item is reported
+// to the cursor. It ignores deleted and skipped records, and leaves ErrClosing to checkSearch.
+func (s *Store) reportIfCorrupt(cursor *index.Cursor, q *Query, readErr error, firstCorruption *error) {
+	switch {
+	case isCorruption(readErr):
+		*firstCorruption = cmp.Or(*firstCorruption, q.wrapErr(readErr))
+	case errors.Is(readErr, ErrNotFound) && !s.isDeletedOrSkipped(cursor.Physical()):
+		cursor.Reject("where no record starts")
+	}
+}
+
 // checkSearch returns an error if a finished search may have missed a match, because the store is
 // closing or the index was unreadable. A corrupt index does not fail the search, because the
 // intact matches are still useful. It is reported in *firstCorruption if that is still nil.
@@ -260,12 +274,12 @@ func (s *Store) checkSearch(cursor *index.Cursor, q *Query, firstCorruption *err
 
 // isDeletedOrSkipped reports whether a log offset lies in a deleted file, or in a corrupt range
 // that recovery has skipped.
-func (s *Store) isDeletedOrSkipped(physical int64) bool {
-	return physical < s.log.Min() || s.reader.IsSkipped(physical)
+func (s *Store) isDeletedOrSkipped(logOffset int64) bool {
+	return logOffset < s.log.Min() || s.reader.IsSkipped(logOffset)
 }
 
-func containsRecord(messages []StoredMessage, physical int64) bool {
-	return slices.ContainsFunc(messages, func(m StoredMessage) bool { return m.PhysicalOffset == physical })
+func containsRecord(messages []StoredMessage, logOffset int64) bool {
+	return slices.ContainsFunc(messages, func(m StoredMessage) bool { return m.PhysicalOffset == logOffset })
 }
 
 // wrapErr adds the query's topic to err. The query of findLostKeys has no topic.

@@ -36,10 +36,10 @@ func (m *StoredMessage) setBytes(view *segment.View) { m.bytes = view.Bytes()[:m
 // dropBytes clears every slice of m that points into the commit log.
 func (m *StoredMessage) dropBytes() { m.Topic, m.Body, m.Properties, m.bytes = nil, nil, nil, nil }
 
-// A Result holds the messages that [Store.Get] or [Store.Query] has read. Their bytes are not
-// copied. They point into the mapped commit log files and are valid until the result is released,
-// even if retention deletes the files or the store is closed. [Result.Revoked] describes the one
-// exception. To keep messages for longer, use [Result.CopyAndRelease].
+// A Result holds the messages that [Store.Get] or [Store.Query] has read. Their bytes lie in the
+// mapped commit log files or, for old messages, in the store's buffers. They are valid until the
+// release, even if retention deletes the files or the store is closed. [Result.Revoked] describes
+// the one exception. To keep messages for longer, use [Result.CopyAndRelease].
 //
 // The zero value is ready for use. Passing a result to another read releases it and reuses its
 // memory, so a loop of reads does not allocate and needs only one Release at the end.
@@ -90,7 +90,7 @@ func (r *Result) CopyAndRelease() ([]StoredMessage, error) {
 func (r *Result) Revoked() bool { return r.lease.revoked() }
 
 // free empties r and releases the mapped files that h holds for it. The caller must have obtained h
-// from r.lease.end.
+// from r.lease.takeHolder.
 func (r *Result) free(h *holder) {
 	r.Messages = h.messages[:0]
 	r.reusableBy = r // r may reuse the array for its next read, but copies of r may not
@@ -112,7 +112,7 @@ func (r *Result) reset() {
 
 // next returns a zeroed slot for the next message, just past the end of r.Messages. The caller
 // decodes a record directly into the slot, which avoids copying the large struct. The message
-// becomes part of r only if the caller then calls keep or keepShared.
+// becomes part of r only if the caller then calls keepSlot or keepSlotAndView.
 func (r *Result) next() *StoredMessage {
 	n := len(r.Messages)
 	grown := append(r.Messages, StoredMessage{})
@@ -129,8 +129,7 @@ func (r *Result) next() *StoredMessage {
 	return &grown[n]
 }
 
-// acquire prepares r to hold messages by giving it a lease, unless it already has one. The lease
-// keeps the messages' bytes valid until r is released.
+// ensureLease gives r a lease if it has none. It keeps the messages' bytes valid until the release.
 func (r *Result) acquire() {
 	if r.lease.holder == nil {
 		r.reusableBy = nil // no copy of r may reuse r.Messages until the release
@@ -139,17 +138,16 @@ func (r *Result) acquire() {
 	}
 }
 
-// keep adds to r.Messages the message that the caller has just read into the element returned by
-// [Result.next]. It takes ownership of the view of that message's bytes.
+// keepSlotAndView adds to r.Messages the message that the caller has just read into r.nextSlot. It
+// takes ownership of the view of that message's bytes.
 func (r *Result) keep(view segment.View) {
 	r.acquire()
 	r.lease.holder.views = append(r.lease.holder.views, view)
 	r.keepShared()
 }
 
-// keepShared adds to r.Messages the message that the caller has just read into the slot returned by
-// [Result.next]. Unlike keep, it takes no view: the message's bytes must lie in a view or buffer
-// that r already holds.
+// keepSlot adds to r.Messages the message that the caller has just read into r.nextSlot. The
+// message's bytes must lie in a view or buffer that r already holds.
 func (r *Result) keepShared() {
 	r.Messages = r.Messages[:len(r.Messages)+1]
 	r.lease.holder.messages = r.Messages
@@ -188,7 +186,7 @@ func newLease() lease {
 	return lease{h, h.generation.Load()}
 }
 
-// end invalidates the lease and all copies of it. The first caller receives the holder of the file
+// takeHolder ends the lease and all copies of it. The first caller receives the holder of the file
 // references and must free it. Later callers receive nil.
 func (l lease) end() *holder {
 	// A lease is active while its generation equals that of the holder. Checking that first saves

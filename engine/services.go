@@ -35,8 +35,8 @@ type job struct {
 	nice     int
 	before   func()
 
-	halt   func() error // called before the loop stops; may be nil
-	finish func() error // called after the loop has stopped; may be nil
+	halt   func() error // may be nil
+	finish func() error // may be nil
 
 	loop *service.Loop // set by newServices
 }
@@ -173,14 +173,13 @@ func newServices(jobs []job, logger *slog.Logger) (enabled services) {
 	return enabled
 }
 
-// start starts all enabled jobs.
 func (jobs services) start() {
 	for _, j := range jobs {
 		j.loop.Start()
 	}
 }
 
-// stop stops all jobs in reverse order and returns the errors of their halt and finish functions.
+// stop stops all jobs in reverse order and returns the errors of beforeStop and afterStop.
 func (jobs services) stop() error {
 	var errs []error
 	for _, j := range slices.Backward(jobs) {
@@ -289,7 +288,7 @@ func (s *Store) lentCacheBytes() (n int64) {
 	return n
 }
 
-// rejectAppends makes all further puts fail, during Close. Its result exists only to fit job.halt.
+// rejectAppends makes all further puts fail, during Close. It always returns nil.
 func (s *Store) rejectAppends() error {
 	s.log.RejectAppends()
 	return nil

@@ -184,7 +184,7 @@ func (s *Store) release() error {
 func (s *Store) advanceModTimes() {
 	// The log, the queues and the index update the times of the files that they have changed.
 	dirs := []string{s.dir.Config()}
-	if !s.recovery.Clean && !s.isStaged() { // a staged store is the temporary store of a repair
+	if !s.recovery.Clean && !s.isStaged() {
 		// The previous process crashed, and may have changed any file without updating its time.
 		dirs = s.dir.Subdirectories()
 	}
@@ -192,7 +192,7 @@ func (s *Store) advanceModTimes() {
 		s.optional.RecordModTime(s.opt.modTimes.AdvanceAll(dir))
 	}
 	// The marker is the checkpoint file. Its modification time tells the next Open the latest time
-	// given to any file. It belongs to the real store, so a staged store leaves it alone.
+	// given to any file. It belongs to the real store, so a repair leaves it alone.
 	if !s.isStaged() {
 		s.optional.RecordModTime(s.opt.modTimes.AdvanceMarker())
 	}

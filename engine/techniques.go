@@ -64,7 +64,7 @@ func isInEffect(name string, e segment.Effect) bool {
 	return e.Failed == 0 || e.Worked > e.Failed
 }
 
-// explain says why a technique is not in effect, and what would change that.
+// explain says why checks of a technique have failed, and what would change that.
 func explain(name string, e segment.Effect) (reason, remedy string) {
 	const otherFileSystem = "use default ext4 or XFS"
 	unsupported := errors.Is(e.Err, errors.ErrUnsupported)

@@ -321,7 +321,6 @@ func (s *Store) newDelayQueues() *delayqueue.Queues {
 	}
 }
 
-// connectQueueFlusher creates the flusher of the consume queues.
 func (s *Store) connectQueueFlusher() {
 	s.queueFlush = consumequeue.NewFlusher(s.queues, consumequeue.FlusherOptions{
 		Interval:     s.opt.FlushConsumeQueueThoroughInterval,

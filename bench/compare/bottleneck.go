@@ -45,7 +45,7 @@ type Limit struct {
 	// Evidence gives the reason in a few words, from one of those runs, such as "CPUs 97 % busy
 	// (store 66 %, generator 20 %)". It is empty for NotReached.
 	Evidence string `json:"evidence,omitempty"`
-	// Missed lists the conditions that those runs missed, the most frequent first.
+	// Missed lists the criteria that those runs missed, the most frequent first.
 	Missed []result.Criterion `json:"missed,omitempty"`
 }
 
@@ -145,19 +145,24 @@ func majorityLimit(knees []knee) Limit {
 	}
 	resources = distinctByFrequency(resources)
 	mostFrequent := resources[0]
-	kneesUsed := filter(knees, func(k knee) bool { return k.limit.Resource == mostFrequent })
-	limit := kneesUsed[len(kneesUsed)/2].limit // one run provides the evidence
-	isMajority := 2*len(kneesUsed) > len(knees)
-	if !isMajority {
-		limit = limitedBy(CannotTell, "the runs disagree: %s, %s", mostFrequent, resources[1])
-		kneesUsed = knees
+	agreeing := filter(knees, func(k knee) bool { return k.limit.Resource == mostFrequent })
+	if isMajority := 2*len(agreeing) > len(knees); !isMajority {
+		limit := limitedBy(CannotTell, "the runs disagree: %s, %s", mostFrequent, resources[1])
+		limit.Missed = missedByFrequency(knees)
+		return limit
 	}
+	limit := agreeing[len(agreeing)/2].limit // one run provides the evidence
+	limit.Missed = missedByFrequency(agreeing)
+	return limit
+}
+
+// missedByFrequency returns the criteria that any of the runs missed, the most frequent first.
+func missedByFrequency(knees []knee) []result.Criterion {
 	var missed []result.Criterion
-	for _, k := range kneesUsed {
+	for _, k := range knees {
 		missed = append(missed, k.limit.Missed...)
 	}
-	limit.Missed = distinctByFrequency(missed)
-	return limit
+	return distinctByFrequency(missed)
 }
 
 // distinctByFrequency returns the distinct values, the most frequent first. Equally frequent values

@@ -32,6 +32,9 @@ type Comparison struct {
 	Distributions []Distribution
 }
 
+// ByTag reports whether c compares logs by their tags. It then has no load and no counters.
+func (c *Comparison) ByTag() bool { return c.Load == (result.Load{}) }
+
 // A LatencyRow has one cell for each side.
 type LatencyRow struct {
 	Statistic

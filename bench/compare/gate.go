@@ -64,7 +64,7 @@ func (g Gate) Study(tables []*Table) *Findings {
 }
 
 // Sources checks the latencies of results or logs. It does not check their highest rates. If the
-// baseline searched for its highest rate, Sources adds a caveat about that omission.
+// baseline searched for its highest rate, it adds a caveat about that omission.
 func (g Gate) Sources(s *Sources) *Findings {
 	f := &Findings{gate: g, undecided: slices.Clone(s.missingData)}
 	for _, c := range s.Comparisons {

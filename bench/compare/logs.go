@@ -175,7 +175,7 @@ func (s *Sources) noteAssumptions(source Source, l log) {
 	unitUnknown := source.Unit == 0 && !l.Nanoseconds
 	if unitUnknown {
 		s.note("Logs do not record their unit, so nanoseconds are assumed; --unit sets it.")
-	} else if l.Own { // only logs written by this lab record loads
+	} else if l.Own {
 		s.note("The loads of the steps are not checked when tags are compared.")
 	}
 }

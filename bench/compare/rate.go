@@ -48,28 +48,27 @@ const widestGap = 1.25
 // findKnee returns the highest rate at which a run met the objective, how precisely that rate is
 // known, and the resource that limited it. The model is nil for the real disk.
 func findKnee(model *result.DiskModel, run *result.Run) knee {
-	k := knee{rate: Rate{Bound: AtLeast}, limit: Limit{Resource: NotReached}}
-	// These are the steps just below and just above the true rate. Either may be nil.
-	held, failed := result.Bracket(run.Steps)
+	held, failed := result.Bracket(run.Steps) // either may be nil
+	heldRate := 0.0
 	if held != nil {
-		k.rate.Value = held.Offered
+		heldRate = held.Offered
 	}
+	limit := Limit{Resource: NotReached}
 	if failed != nil {
-		k.limit = limitOf(model, run, failed)
+		limit = limitOf(model, run, failed)
 	}
+	var rate Rate
 	switch {
-	case failed == nil || k.limit.Resource == Generator:
-		// The store might have done more, so the rate remains a lower bound.
+	case failed == nil || limit.Resource == Generator: // the store might have done more
+		rate = Rate{heldRate, AtLeast}
 	case held == nil: // even the lowest rate failed
-		k.rate = Rate{failed.Offered, Below}
-	case failed.Offered <= widestGap*held.Offered: // the search converged
-		k.rate.Bound = Exact
+		rate = Rate{failed.Offered, Below}
+	case failed.Offered <= widestGap*heldRate:
+		rate = Rate{heldRate, Exact}
 	default: // the search ended early, with the true rate between the two steps
-		k.span = span{held.Offered, failed.Offered}
-		return k
+		return knee{rate: Rate{heldRate, AtLeast}, span: span{heldRate, failed.Offered}, limit: limit}
 	}
-	k.span = k.rate.span()
-	return k
+	return knee{rate: rate, span: rate.span(), limit: limit}
 }
 
 // medianRate returns the median of one or more rates, some of which may be only bounds.

@@ -23,7 +23,7 @@ type Ratio struct {
 	Value float64
 	Bound Bound
 	// Low and High are the ends of the confidence interval. Low is 0 and High is +Inf where the
-	// interval is open, as both are with fewer than stat.MinRuns runs.
+	// interval is open, as both are with fewer than stat.MinRuns pairs of runs.
 	Low, High float64
 	// N is the number of blocks, or for unpaired runs the number on the side that has fewer.
 	N int

@@ -62,8 +62,8 @@ func (r RunRate) reached(step int) bool { return step < len(r.Run.Steps) && !r.R
 // A Step holds the results of all valid runs of one configuration under one load.
 type Step struct {
 	result.Load
-	// Reached counts the runs that began the step, and Met those in which it met the objective. If
-	// Reached is 0, the following fields are empty.
+	// Reached counts the runs that began the step, and RunsMet those in which it met the
+	// objective. If RunsReached is 0, the following fields are empty.
 	Reached int `json:"reached"`
 	Met     int `json:"met"`
 	// Missed lists the criteria that any run missed, the most frequent first.

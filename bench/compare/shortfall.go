@@ -43,8 +43,8 @@ func (t *Table) addShortfalls(runs []*result.Run) {
 }
 
 // ranWithout reports whether a technique that a configuration needs, such as mlock, was not in
-// effect. It checks the configuration's own Needs and extraNeeds. addShortfalls must have filled
-// t.NotInEffect.
+// effect. It checks the configuration's RequiredFeatures and extraNeeds. addShortfalls must have
+// filled t.NotInEffect.
 func (t *Table) ranWithout(config string, extraNeeds ...string) bool {
 	needs := slices.Concat(t.config(config).Needs, extraNeeds)
 	for _, shortfall := range t.NotInEffect {

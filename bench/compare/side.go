@@ -13,7 +13,7 @@ import (
 // A Side is a configuration, or a set of logs.
 type Side struct {
 	Name string
-	// Runs counts the valid runs that reached the load, and Met those that met the objective there.
+	// These count the valid runs that reached the load, and those that met the objective there.
 	Runs, Met int
 	Missed    []result.Criterion // by any run, the most frequent first
 	Achieved  float64            // median of the runs, in messages per second
@@ -116,7 +116,7 @@ func (s Side) sustained(load result.Load) bool {
 }
 
 // summarizeAt returns a copy of s that has only the runs that reached a load. It fills in the
-// exported results, such as Met and Stalls, from their steps with that load.
+// exported results, such as RunsMet and Stalls, from their steps with that load.
 func (s Side) summarizeAt(load result.Load) Side {
 	s.runs = s.runsAt(load)
 	s.Runs = len(s.runs)

@@ -65,7 +65,8 @@ type group struct {
 //
 // For results, it compares the latencies listed in [Statistics], at the highest load that all
 // sustained. Runs of the same study are paired. If any source is outside a result, or selects a tag
-// or a time range, all sources are instead compared as HdrHistogram logs, tag by tag.
+// or a time range, all sources are instead read as HdrHistogram logs. The logs of the lab's runs
+// are compared by their steps, unless a tag is selected. All others are compared tag by tag.
 func Compare(sources ...Source) (*Sources, error) {
 	s := new(Sources)
 	asLogs := false

@@ -39,7 +39,7 @@ type Table struct {
 // Ladder reports whether the study has several steps.
 func (t *Table) Ladder() bool { return len(t.Disk.Steps) > 1 }
 
-// Searched reports whether the runs held rates. Otherwise the table has no highest rates.
+// Searched reports whether the runs searched for their highest sustainable rate.
 func (t *Table) Searched() bool { return t.Study.Hold > 0 }
 
 // A Failure is a run that did not end normally.

@@ -1,7 +1,7 @@
 // Package explain finds where a process stalls, and why.
 //
 //	perf events ─► timeline ─► spans ─┬─► threadStalls ─────────────────┬─► tally ─► Explanation
-//	                  ▲               └─► spool ─► slowCalls ───────────┘
+//	                  ▲               └─► spool ─► replay ──────────────┘
 //	                rules                             ▲
 //	                                        Go's execution trace
 //

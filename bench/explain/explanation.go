@@ -70,7 +70,7 @@ type Stall struct {
 	At        time.Duration `json:"at_ns"` // when it began, since Explanation.Start
 	Duration  time.Duration `json:"duration_ns"`
 	Operation string        `json:"operation"`
-	Cause     Cause         `json:"cause"` // of its largest part
+	Cause     Cause         `json:"cause"` // the one that took the most time
 	// Detail follows the cause after a comma, such as "in a write to the mapping". It may be empty.
 	Detail string `json:"detail,omitempty"`
 }

@@ -20,7 +20,7 @@ const (
 type history struct {
 	goroutines map[trace.GoID]*goroutine
 	threads    map[uint32][]span // by thread ID
-	pauses     []span            // of the garbage collector
+	pauses     []span
 }
 
 func newHistory() *history {
@@ -108,8 +108,7 @@ func (h *history) splitRunnable(ph phase, whole period, emit func(span)) {
 		}
 	}
 	outsidePause := func(part period) {
-		emitGapInThreadHistory := emitAsNotExplained(emit)
-		partition(h.threads[ph.tid], part, emitGapInThreadHistory, emitThreadPart)
+		partition(h.threads[ph.tid], part, emitAsNotExplained(emit), emitThreadPart)
 	}
 	duringPause := func(_ span, part period) { emit(span{part, gcSite}) }
 	partition(h.pauses, whole, outsidePause, duringPause)
@@ -128,12 +127,8 @@ func (h *history) splitWaiting(ph phase, whole period, holdersLeft int, emit fun
 		return
 	}
 	h.split(holder, whole, holdersLeft-1, func(s span) {
-		// s says what the holder was doing, possibly before it took the lock. Blame the holder only
-		// if it was clearly stalled.
-		cause := s.site.cause
-		unrelatedWait := s.site.state == parked && (cause == Other || cause == StorePause)
-		noClearStall := unrelatedWait || cause == Running || cause == NotExplained
-		if noClearStall {
+		// The holder may not have had the lock yet during s, so blame it only for a clear stall.
+		if !s.site.isClearStall() {
 			s.site = ph.site // report a plain wait for the lock
 		}
 		emit(s)

@@ -24,7 +24,7 @@ type replay struct {
 	spans       *bufio.Reader
 	spansUntil  int64
 	clockOffset int64 // from the trace's clock to CLOCK_MONOTONIC
-	pauseStart  int64 // of the garbage collector, or 0
+	pauseStart  int64 // 0 before the first pause
 	stackSites  map[trace.Stack]*site
 	goSites     *siteTable
 	spanSites   *siteTable
@@ -68,7 +68,6 @@ func splitSlowCalls(goTrace, spans *spool, t *tracer) error {
 	}
 }
 
-// add processes the next event of the execution trace.
 func (r *replay) add(e *trace.Event) error {
 	at := int64(e.Time()) + r.clockOffset // in CLOCK_MONOTONIC, like the kernel's spans
 	switch e.Kind() {
@@ -108,7 +107,6 @@ func (r *replay) transition(e *trace.Event, at int64) {
 		g = new(goroutine)
 		r.goroutines[id] = g
 	}
-	// The phase is open-ended until the goroutine's next transition.
 	next := phase{period: period{at, forever}, state: newState, tid: uint32(e.Thread())}
 	if newState == trace.GoWaiting || newState == trace.GoSyscall {
 		next.site = r.siteOf(change)
@@ -172,7 +170,6 @@ func (r *replay) addCall(id trace.GoID, operation string, call period) error {
 	if call.length() <= 0 {
 		return nil
 	}
-	// The kernel's span in which the call ends may last longer, so read past the call's end.
 	if err := r.readSpans(call.to + spanLead); err != nil {
 		return err
 	}

@@ -71,12 +71,7 @@ func (s *Session) Env() string { return calltrace.Variable + "=" + s.listener.Ad
 // Start begins to trace the process group of a store that is open. Explain reports any error.
 func (s *Session) Start(pid int) { s.err = s.start(pid) }
 
-// start starts to trace the store's process group. The kernel tracer reports spans, which are
-// periods that a thread spent in one state. Their use depends on the store:
-//
-//   - If it sends a Go execution trace, the spans are saved, and Explain later matches them with
-//     the slow calls in that trace.
-//   - Otherwise, the spans of each thread are joined into stalls as they arrive.
+// start starts the store's Go execution trace, if it offers one, and then the kernel tracer.
 func (s *Session) start(groupLeaderPID int) error {
 	storePID, err := s.startGoTrace()
 	if err != nil {
@@ -91,24 +86,30 @@ func (s *Session) start(groupLeaderPID int) error {
 	}
 	stalls := newTally()
 	stalls.aliases = map[string]string{"ReputMessageSer": Dispatch} // RocketMQ's dispatcher, cut to 15 bytes
+	emit := s.spanHandler(stalls)
+	s.tracer, err = startTracer(s.symbols, storeProcess, processGroupFilter(groupLeaderPID), stalls, emit)
+	return err
+}
+
+// spanHandler returns the function that receives the kernel tracer's spans. If the store sends a Go
+// execution trace, the spans are saved, and Explain later matches them with the slow calls in that
+// trace. Otherwise, the spans of each thread are joined into stalls as they arrive.
+func (s *Session) spanHandler(stalls *tally) func(*thread, span) {
 	stallJoiner := newThreadStalls(stalls)
-	emit := func(t *thread, sp span) {
-		hasGoTrace := s.store != nil
-		threadEnded := sp.site.state == unknown
-		if threadEnded {
+	return func(t *thread, sp span) {
+		switch {
+		case sp.endsThread():
 			s.threadGroups[threadGroup(t.name)] = true
-		}
-		// Go's trace marks no calls for Pipe (reading requests and writing replies), so those spans
-		// are always joined. The joiner also needs the end of a thread, to finish its last stall.
-		if !hasGoTrace || sp.site.operation == Pipe || threadEnded {
+			stallJoiner.add(t, sp) // finishes the thread's last stall
+		case s.store == nil:
 			stallJoiner.add(t, sp)
-		}
-		if hasGoTrace && !threadEnded {
+		default:
+			if sp.site.operation == Pipe { // Go's trace marks no calls for this operation
+				stallJoiner.add(t, sp)
+			}
 			s.saveSpan(t, sp, stalls)
 		}
 	}
-	s.tracer, err = startTracer(s.symbols, storeProcess, processGroupFilter(groupLeaderPID), stalls, emit)
-	return err
 }
 
 // saveSpan writes a span to a temporary file, which Explain reads after the run. It also handles
@@ -176,8 +177,8 @@ func (s *Session) Stop() {
 	if s.tracer != nil {
 		s.tracer.stop()
 	}
-	if s.copyDone != nil { // the store is sending a Go trace
-		_ = s.store.CloseWrite() // asks it to end that trace; fails if the store was killed
+	if s.copyDone != nil {
+		_ = s.store.CloseWrite() // asks the store to end its trace; fails if it was killed
 		_ = s.store.SetDeadline(time.Now().Add(storeTimeout))
 		if err := <-s.copyDone; err != nil {
 			s.err = fmt.Errorf("save the store's execution trace: %w", err)
@@ -194,7 +195,7 @@ func (s *Session) Explain(run *result.Run) (*Explanation, error) {
 		return nil, s.err
 	case s.tracer == nil:
 		return nil, errors.New("the run ended before the trace began")
-	case s.store != nil: // the store has sent a Go execution trace
+	case s.store != nil:
 		err := splitSlowCalls(s.goTrace, s.spans, s.tracer)
 		// After a failed run, use what could be read, because a killed store leaves half a trace.
 		if err != nil && run.Status == result.OK {

@@ -31,7 +31,7 @@ type site struct {
 	function  string // see Total.Function
 	detail    string // see Stall.Detail
 	operation string // if the stack shows it
-	inGo      bool   // the stack has Go functions
+	inGo      bool
 }
 
 // maxSites bounds the memory for stacks. Later sites keep their cause, but not their stack.
@@ -109,7 +109,7 @@ func classify(st state, stack []string) *site {
 		s.cause = NoCPU
 	case signaled:
 		s.cause = Signal
-	case stolen, overslept: // a virtual CPU was stopped, which delayed the thread or its wake-up
+	case stolen, overslept:
 		s.cause = Hypervisor
 	case frozen: // a physical CPU has missed its ticks for an unknown reason
 		s.cause = Other
@@ -129,6 +129,13 @@ func classify(st state, stack []string) *site {
 // isAsleep reports whether the thread was idle or stopped by a signal. Such time is not a stall of
 // the thread, which may have had no work.
 func (s *site) isAsleep() bool { return s.state == idle || s.state == overslept || s.state == signaled }
+
+// isClearStall reports whether a goroutine was delayed. It is false for plain CPU work, for time
+// without a cause, and for a wait that may be voluntary.
+func (s *site) isClearStall() bool {
+	mayBeVoluntary := s.state == parked && (s.cause == Other || s.cause == StorePause)
+	return !mayBeVoluntary && s.cause != Running && s.cause != NotExplained
+}
 
 // isWork reports whether the thread does its ordinary work on a CPU.
 func (s *site) isWork() bool {

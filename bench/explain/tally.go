@@ -57,7 +57,7 @@ func newTally() *tally {
 // add counts one stall of an operation. parts holds the stall's spans, and must not be empty. If
 // the operation is unknown, the caller passes the name of the thread's group instead.
 func (t *tally) add(operation string, parts []span) {
-	operation = cmp.Or(t.aliases[operation], operation) // some thread names imply an operation
+	operation = cmp.Or(t.aliases[operation], operation)
 	isNew := t.longest[operation] == nil
 	if isNew && len(t.longest) >= maxOperations {
 		operation = "more threads" // all further names share one entry, which bounds the memory
@@ -86,21 +86,23 @@ func (t *tally) addToMachine(s span) {
 	if s.length() <= int64(Threshold) {
 		return
 	}
-	counted := t.machinePeriods[s.site.cause] // by earlier calls; sorted, without overlaps
-	// Pop the counted periods that end after s begins, and push their union with s instead.
-	// Only the time of s outside those periods is new.
-	union := s.period
-	uncountedNs := s.length()
-	for len(counted) > 0 && counted[len(counted)-1].to > s.from {
-		last := counted[len(counted)-1]
-		counted = counted[:len(counted)-1]
-		overlapNs := max(last.clippedTo(s.period).length(), 0)
-		uncountedNs -= overlapNs
+	earlier, union, overlapNs := mergeWithTail(t.machinePeriods[s.site.cause], s.period)
+	t.machinePeriods[s.site.cause] = append(lastN(earlier, maxMachinePeriods), union)
+	t.addTime(Machine, s.site, s.length()-overlapNs)
+	t.updateLongest(Machine, []span{s})
+}
+
+// mergeWithTail takes sorted periods without overlaps, and merges p with those that end after p
+// begins. It returns the other periods, the merged one, and how much of p was already covered.
+func mergeWithTail(periods []period, p period) (earlier []period, union period, overlapNs int64) {
+	union = p
+	for len(periods) > 0 && periods[len(periods)-1].to > p.from {
+		last := periods[len(periods)-1]
+		periods = periods[:len(periods)-1]
+		overlapNs += max(last.clippedTo(p).length(), 0)
 		union = period{min(union.from, last.from), max(union.to, last.to)}
 	}
-	t.machinePeriods[s.site.cause] = append(lastN(counted, maxMachinePeriods), union)
-	t.addTime(Machine, s.site, uncountedNs)
-	t.updateLongest(Machine, []span{s})
+	return periods, union, overlapNs
 }
 
 // addTime adds lost nanoseconds to the totals and to the profile.

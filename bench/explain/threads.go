@@ -18,7 +18,7 @@ const (
 type threadStalls struct {
 	tally   *tally
 	current map[*thread]*threadStall
-	pause   period // of a JVM; the latest
+	pause   period // the latest
 }
 
 // A threadStall is a series of waits of one thread, with little work between them.
@@ -45,7 +45,7 @@ func (ts *threadStalls) add(t *thread, s span) {
 		ts.current[t] = stall
 	}
 	switch {
-	case s.site.state == unknown: // marks the end of the thread
+	case s.endsThread():
 		ts.finish(t, stall)
 		delete(ts.current, t)
 	case s.site.isAsleep():
@@ -106,7 +106,7 @@ func pausesJVM(name taskName) bool {
 func (ts *threadStalls) extendPause(s span) {
 	switch {
 	case s.site.isAsleep(): // not part of a pause
-	case s.site.state == unknown: // marks the end of the thread
+	case s.endsThread():
 		ts.finishPause()
 	case s.from <= ts.pause.to+joinGap: // the current pause continues
 		ts.pause.to = max(ts.pause.to, s.to)

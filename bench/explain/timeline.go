@@ -71,6 +71,9 @@ type span struct {
 	site *site
 }
 
+// endsThread reports whether s is the empty span that follows all others of its thread.
+func (s span) endsThread() bool { return s.site.state == unknown }
+
 // A thread is one thread of the traced process.
 type thread struct {
 	tid   uint32
@@ -101,12 +104,12 @@ type timeline struct {
 	isTraced func(pid uint32) bool
 	// emit gets the spans of each thread in order. The last one has the state unknown and no length.
 	emit    func(*thread, span)
-	stopped state // stolen or frozen
+	stopped state // cpuStolen or cpuFrozen
 	start   int64 // spans do not begin earlier
 
 	threads    map[uint32]*thread // by task.id or provisionalID
 	cpus       []cpu
-	nameBuffer []string // reused by emitSpan
+	nameBuffer []string // reused to resolve stacks
 }
 
 // add updates the states of the threads and CPUs with the kernel's next event. Events must come in
@@ -178,14 +181,14 @@ func (l *timeline) endProvisional(e *event, c *cpu) {
 // wake handles a wake-up event from the CPU c, and makes the woken thread runnable.
 //
 // If the hypervisor had stopped c until just now, the wake-up is probably late. An idle thread's
-// sleep since the start of that stop is then reported as overslept, which blames the hypervisor.
+// sleep since the start of that stop is then reported as wokenLate, which blames the hypervisor.
 func (l *timeline) wake(e *event, c *cpu) {
 	t := l.threads[e.next.id]
 	if t == nil { // not a traced thread
 		return
 	}
 	if t.state == running || t.state == runnable {
-		t.wokenEarly = true // it is still on its way to sleep; switchIn handles this
+		t.wokenEarly = true
 		return
 	}
 	hypervisorStoppedCPU := l.stopped == stolen && len(c.stops) > 0
@@ -251,7 +254,7 @@ func (l *timeline) switchIn(e *event, c *cpu) {
 	}
 	if t.state == running {
 		t.state = unknown // its switch off the previous CPU was missed, so emit no span for that time
-	} else if t.wokenEarly { // it was woken before it fell asleep, so it only waited for a CPU
+	} else if t.wokenEarly { // it has only waited for a CPU
 		t.state = runnable
 	}
 	l.changeState(t, running, e.at, c)
@@ -279,7 +282,7 @@ func (l *timeline) changeState(t *thread, next state, now int64, c *cpu) {
 	l.emitSpan(t, t.state, remaining, c)
 	t.state = next
 	t.since = max(now, t.since) // some callers pass a time in the past
-	t.stack = nil               // a stack from /proc applies only to the thread's first span
+	t.stack = nil
 }
 
 // emitSpan reports to l.emit that t spent the period p in the state st, together with the function
@@ -288,16 +291,10 @@ func (l *timeline) emitSpan(t *thread, st state, p period, c *cpu) {
 	if st == unknown || p.length() < shortestSpan {
 		return
 	}
-
-	// If t waited long for the CPU c, the last sample of c may show what was running instead.
 	cpuUser := noCPUUser
-	waitedForCPU := st == runnable && p.length() > tickPeriod
-	sampledDuringWait := c.lastTick > p.from && c.sampled.id != idleTask
-	if waitedForCPU && sampledDuringWait {
-		l.nameBuffer = l.symbols.appendNames(l.nameBuffer[:0], userPart(c.sampledChain))
-		cpuUser = cmp.Or(goroutineJob(l.nameBuffer), threadGroup(c.sampled.name))
+	if st == runnable && p.length() > tickPeriod {
+		cpuUser = l.cpuUserSince(p.from, c)
 	}
-
 	chain := t.chain
 	if st != blocked && st != running {
 		chain = userPart(chain) // kernel frames do not explain the other states
@@ -306,6 +303,16 @@ func (l *timeline) emitSpan(t *thread, st state, p period, c *cpu) {
 	l.nameBuffer = append(l.nameBuffer[:0], t.stack...)
 	l.nameBuffer = l.symbols.appendNames(l.nameBuffer, chain)
 	l.emit(t, span{p, l.sites.intern(st, l.nameBuffer, cpuUser)})
+}
+
+// cpuUserSince returns the name of the goroutine or thread in the last sample of the CPU c. It
+// returns noCPUUser if the CPU was idle then, or has not been sampled since the given time.
+func (l *timeline) cpuUserSince(since int64, c *cpu) string {
+	if c.lastTick <= since || c.sampled.id == idleTask {
+		return noCPUUser
+	}
+	l.nameBuffer = l.symbols.appendNames(l.nameBuffer[:0], userPart(c.sampledChain))
+	return cmp.Or(goroutineJob(l.nameBuffer), threadGroup(c.sampled.name))
 }
 
 // end emits the waits that are still in progress at the time now, and then forgets all threads and

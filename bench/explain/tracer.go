@@ -14,7 +14,7 @@ import (
 // least as long, so that those of a slower CPU can still be put in order.
 const readInterval = 10 * time.Millisecond
 
-// Check reports whether this user can trace on this machine. The error wraps [ErrUnavailable].
+// Check returns an error that wraps [ErrUnavailable] if this user cannot trace on this machine.
 func Check() error {
 	// Try the two steps that need privileges, and discard their results.
 	const userStacks = false
@@ -56,8 +56,7 @@ func startTracer(
 	symbolTable *symbols, main procfs.Proc, isTraced func(pid uint32) bool, stalls *tally, emit func(*thread, span),
 ) (*tracer, error) {
 	symbolTable.readGoSymbols(main)
-	// A CPU that misses its timer ticks was stopped: by the hypervisor in a virtual machine
-	// (stolen), or for an unknown reason on real hardware (frozen).
+	// In a virtual machine, the hypervisor is blamed if a CPU misses its timer ticks.
 	stoppedState := frozen
 	if isVirtual() {
 		stoppedState = stolen

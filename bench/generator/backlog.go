@@ -13,7 +13,7 @@ import (
 // backlog samples the work that the store has left to do.
 type backlog struct {
 	*Session
-	due         time.Duration // of the next sample
+	due         time.Duration
 	every       time.Duration
 	awaitsReply bool // a request is in flight
 	samples     []result.Backlog
@@ -25,8 +25,8 @@ const (
 	maxSamples  = 600
 )
 
-// act takes a sample if one is due. If the store reports its own backlog, act sends a request
-// instead, and the sample is taken when the reply arrives. It returns the next due time.
+// act takes a sample if one is due, and returns the next due time. If the store reports its
+// own backlog, this only sends a request, and the sample is taken when the reply arrives.
 func (b *backlog) act(now time.Duration) (next time.Duration) {
 	if b.awaitsReply {
 		return never

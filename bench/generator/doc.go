@@ -7,7 +7,7 @@
 //	            ▲                  ▲                             ▲
 //	      lagging groups     lookups (lookup.go)          tailing groups (group.go)
 //
-// The load is open. Every operation has a due time, from which its response time is measured, so a
+// The load is open-loop. The response time of each operation is measured from its due time, so a
 // store that is slow cannot reduce the load or hide its stalls. The requests in flight are bounded;
 // a put that has to wait for room keeps its due time.
 //

@@ -20,25 +20,25 @@ type group struct {
 	workload.Group
 	number    int64 // in the workload
 	filter    []byte
-	meanBytes float64 // of a body
-	checking  bool    // the group reads everything once, and discovers the ends of the queues by itself
+	meanBytes float64
+	checking  bool // the group reads everything once, and discovers the ends of the queues by itself
 
 	nextOffsets        []int64 // by queue: the offset of the next get
 	minLags            []int64 // by queue: how close to the end a lagging group gets, in messages
-	getScheduled       []bool  // the queue is in ready or has a get in flight
+	getScheduled       []bool  // the queue is in readyQueues or has a get in flight
 	ready              ring
 	inFlight           int
-	expectedReplyBytes int   // bytes of the replies to a tailing group's gets in flight
-	received           int64 // messages
+	expectedReplyBytes int // bytes of the replies to a tailing group's gets in flight
+	received           int64
 
-	// These are used only if the group polls.
+	// These are used only with long polling.
 	awaitedOffsets []int64 // by queue: the offset that the group must reach
 	awaitedQueues  int     // number of queues in which it has not reached that offset
 
 	load           result.Load
-	start          time.Duration // of the step
-	receivedBytes  int64         // of the bodies received in this step
-	lastReplyBytes int64         // of the bodies in the last reply
+	start          time.Duration
+	receivedBytes  int64 // of the bodies received in this step
+	lastReplyBytes int64 // of the bodies in the last reply
 }
 
 const (
@@ -113,9 +113,7 @@ func (g *group) longPolls() bool { return g.isBroker && g.tailing() }
 func (g *group) subscribesTo(queue int) bool { return queue < len(g.nextOffsets) }
 
 // expectMessage tells a long-polling group about a newly acknowledged message that it must read.
-// Such a group has gets in flight even when it has caught up, so its backlog is tracked separately:
-// awaitedOffsets holds the offset that the group must reach in each queue, and awaitedQueues counts
-// the queues in which the group is still below that offset.
+// Such a group always has gets in flight, so these do not show whether it has caught up.
 func (g *group) expectMessage(queue int, offset int64, sequence uint64) {
 	if !g.longPolls() || !g.subscribesTo(queue) {
 		return
@@ -157,9 +155,7 @@ func (g *group) scheduleGet(queue int) {
 	g.ready.push(queue)
 }
 
-// act sends the group's gets that are due. A tailing group reads new messages at once. A lagging
-// group paces its gets to the step's catch-up rate. The result is the due time of the next get, or
-// never if no get is waiting for its time.
+// act sends the group's gets that are due, and returns the next due time, or never.
 func (g *group) act(now time.Duration) (next time.Duration) {
 	if g.longPolls() {
 		g.sendGets(len(g.nextOffsets)) // one for each queue
@@ -169,6 +165,12 @@ func (g *group) act(now time.Duration) (next time.Duration) {
 		g.sendGets(maxTailGets)
 		return never
 	}
+	return g.sendPacedGets(now)
+}
+
+// sendPacedGets sends a lagging group's gets, no faster than the step's catch-up rate in bytes per
+// second. It returns the due time of the next get, or never if no get is waiting for its time.
+func (g *group) sendPacedGets(now time.Duration) (next time.Duration) {
 	if g.load.CatchUpOffered == 0 { // lagging groups pause in this step
 		return never
 	}
@@ -246,8 +248,7 @@ func (g *group) sendGet(queue int) {
 // the offset of the oldest retained message.
 //
 // The very first record of the log is skipped, because RocketMQ returns a wrong record if that one
-// is deleted during the get. The checking group of ReadAll must see every message, and so does not
-// skip it.
+// is deleted during the get. ReadAll must see every message, and so does not skip it.
 func (g *group) oldestToRead(queue int) int64 {
 	q := g.retainedQueue(queue)
 	startsLog := q.at(q.first).position() == 0
@@ -259,9 +260,6 @@ func (g *group) oldestToRead(queue int) int64 {
 
 // handleReply verifies the reply to a get, advances the group, and schedules another get if the
 // queue has more to read. A get that the store has refused is not an error; it is repeated.
-//
-// An ordinary group knows from the ledger where the queue ends. The checking group, which verifies
-// all messages after a restart, does not. It reads until a get makes no progress.
 func (g *group) handleReply(r *request, reply *target.Frame, now time.Duration) error {
 	g.inFlight--
 	g.expectedReplyBytes -= r.bytes
@@ -277,18 +275,14 @@ func (g *group) handleReply(r *request, reply *target.Frame, now time.Duration) 
 		g.lastProgressAt = now
 	}
 
-	q := &g.ledger.queues[r.queue]
 	var readAgain bool
 	switch {
 	case !g.checking:
-		stopOffset := q.visible - g.minLags[r.queue] // a tailing group has a minimum lag of 0
-		readAgain = g.longPolls() || g.nextOffsets[r.queue] < stopOffset
-	case advanced || reply.Failed(): // the checking group has not found the end of the queue yet
+		readAgain = g.longPolls() || g.hasMoreToRead(r.queue)
+	case advanced || reply.Failed(): // ReadAll continues until a get finds the end of the queue
 		readAgain = true
 	default:
-		// The checking group has found the end. Update the queue and the total of all queues.
-		g.ledger.visible += reply.Offset - q.visible
-		q.visible = reply.Offset
+		g.ledger.setVisibleEnd(r.queue, reply.Offset)
 	}
 	g.getScheduled[r.queue] = readAgain
 	if readAgain {
@@ -297,12 +291,17 @@ func (g *group) handleReply(r *request, reply *target.Frame, now time.Duration) 
 	return nil
 }
 
+// hasMoreToRead reports whether the group's lag in a queue exceeds its minimum lag, which is 0 for
+// a tailing group.
+func (g *group) hasMoreToRead(queue int) bool {
+	lag := g.ledger.queues[queue].visible - g.nextOffsets[queue]
+	return lag > g.minLags[queue]
+}
+
 // advance records that the group has read the offsets [from, to) of a queue.
 func (g *group) advance(queue int, from, to int64) {
-	// A long-polling group counts the queues in which it has not caught up. It catches up in this
-	// queue when it reaches awaitedOffsets[queue].
-	reachedAwaitedOffset := g.longPolls() && from < g.awaitedOffsets[queue] && g.awaitedOffsets[queue] <= to
-	if reachedAwaitedOffset {
+	justCaughtUp := g.longPolls() && from < g.awaitedOffsets[queue] && g.awaitedOffsets[queue] <= to
+	if justCaughtUp {
 		g.awaitedQueues--
 	}
 	q := &g.ledger.queues[queue]

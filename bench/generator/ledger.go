@@ -19,9 +19,9 @@ type ledger struct {
 // A queue is the ledger of one queue.
 type queue struct {
 	first  int64    // messages below this offset may have been deleted, and are forgotten
-	chunks []*chunk // chunks[0] holds the entry of the offset first
+	chunks []*chunk // chunks[0] holds the entry of firstOffset
 
-	acknowledged int64 // messages
+	acknowledged int64
 	uncertain    int64 // messages that may have been stored, although their put failed or had no reply
 
 	visible   int64        // offset below which the store has said that messages can be read
@@ -125,15 +125,18 @@ func (q *queue) forgetBefore(logPosition int64) {
 		skippedEntries := sort.Search(int(q.visible-startOffset), func(i int) bool {
 			e := q.at(startOffset + int64(i))
 			unknown := e.positionPlus1 == 0
-			retained := e.positionPlus1 > logPosition // position >= logPosition
-			return unknown || retained
+			return unknown || e.position() >= logPosition
 		})
-		firstKeptOffset := startOffset + int64(skippedEntries)
-		droppedChunks := min(q.chunkIndex(firstKeptOffset), int64(len(q.chunks)))
-		clear(q.chunks[:droppedChunks]) // lets the garbage collector free them
-		q.chunks = q.chunks[droppedChunks:]
-		q.first = firstKeptOffset
+		q.dropEntriesBelow(startOffset + int64(skippedEntries))
 	}
+}
+
+// dropEntriesBelow makes offset the queue's first offset, and frees the chunks before it.
+func (q *queue) dropEntriesBelow(offset int64) {
+	droppedChunks := min(q.chunkIndex(offset), int64(len(q.chunks)))
+	clear(q.chunks[:droppedChunks]) // lets the garbage collector free them
+	q.chunks = q.chunks[droppedChunks:]
+	q.first = offset
 }
 
 // handleArrived handles the event that a queue can be read up to event.Offset. It updates the
@@ -151,14 +154,20 @@ func (s *Session) handleArrived(event *target.Frame, now time.Duration) error {
 		return nil
 	}
 	s.lastProgressAt = now
-	s.ledger.visible += event.Offset - q.visible
-	q.visible = event.Offset
+	s.ledger.setVisibleEnd(int(event.Queue), event.Offset)
 	q.arrivedNs = event.TimeNs
 	s.recordDispatched(q)
 	for _, g := range s.groups {
 		g.wake(int(event.Queue))
 	}
 	return nil
+}
+
+// setVisibleEnd sets the offset below which a queue can be read, and updates the sum of all queues.
+func (l *ledger) setVisibleEnd(queue int, end int64) {
+	q := &l.queues[queue]
+	l.visible += end - q.visible
+	q.visible = end
 }
 
 // recordDispatched removes from q.waiting the puts whose messages have become readable. For each,

@@ -18,10 +18,9 @@ type lookups struct {
 	key      []byte
 }
 
-// maxLookups bounds the queries in flight.
 const maxLookups = 256
 
-// act sends the queries that are due, up to maxLookups in flight, and returns the next due time.
+// act sends the queries that are due, and returns the next due time.
 func (l *lookups) act(now time.Duration) (next time.Duration) {
 	for ; l.schedule.due() <= now; l.schedule.next++ {
 		if l.inFlight == maxLookups {

@@ -153,16 +153,7 @@ func (s *Session) receiveReply(f *target.Frame, now time.Duration) error {
 	case target.OpPut:
 		return s.producer.handleReply(&r, f, now)
 	case target.OpGet:
-		if s.isBroker {
-			// A broker does not announce new messages, so learn of them from the reply.
-			if err := s.markVisible(r.queue, f.Offset, now); err != nil {
-				return err
-			}
-			if r.group == nil { // findDelayed sent this get, only to learn of new messages
-				return nil
-			}
-		}
-		return r.group.handleReply(&r, f, now)
+		return s.handleGetReply(&r, f, now)
 	case target.OpQuery:
 		return s.lookups.handleReply(&r, f, now)
 	case target.OpStatus:
@@ -173,6 +164,20 @@ func (s *Session) receiveReply(f *target.Frame, now time.Duration) error {
 		s.retention.handleReply(f, now)
 	}
 	return nil
+}
+
+// handleGetReply passes the reply to a get to the consumer group that sent it.
+func (s *Session) handleGetReply(r *request, reply *target.Frame, now time.Duration) error {
+	if s.isBroker {
+		// A broker does not announce new messages, so learn of them from the reply.
+		if err := s.markVisible(r.queue, reply.Offset, now); err != nil {
+			return err
+		}
+		if r.group == nil { // findDelayed sent this get, only to learn of new messages
+			return nil
+		}
+	}
+	return r.group.handleReply(r, reply, now)
 }
 
 // queueName returns the topic and ID of a queue, for errors.

@@ -30,7 +30,7 @@ type producer struct {
 	key, body, payload              []byte
 }
 
-// maxPutBytes bounds the puts in flight, and so the memory that the store needs to queue them.
+// maxPutBytes is the default bound on the puts in flight, which the store queues in memory.
 // Without a bound, an overloaded store would be killed for memory instead of being slow.
 const maxPutBytes = 2 << 20
 
@@ -50,12 +50,9 @@ func (p *producer) begin(step *result.Step, start time.Duration) {
 	p.dueCursor = p.schedule
 }
 
-// act sends the puts that are due, and returns the due time of the next put. It advances two
-// cursors over the same series of puts:
-//
-//   - p.dueCursor passes each put as soon as it is due, to record how late the generator noticed
-//     it.
-//   - p.schedule passes a put when it is sent, which is later if too many bytes are in flight.
+// act sends the puts that are due, and returns the due time of the next put. It also
+// records how late the generator noticed each due put. That needs a separate cursor, because a due
+// put is not sent while too many bytes are in flight.
 func (p *producer) act(now time.Duration) (next time.Duration) {
 	for ; p.dueCursor.due() <= now; p.dueCursor.next++ {
 		p.recorder.record(lateness, now-p.dueCursor.due())

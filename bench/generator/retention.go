@@ -12,7 +12,7 @@ import (
 // also runs the readers that hold records of that file, if the pressure has any.
 type retention struct {
 	*Session
-	logStart, logEnd int64 // as the store has reported them
+	logStart, logEnd int64 // as the store has reported them; logEnd is the start of the last put
 	dueBelow         int64 // the log below this position is due for deletion
 	deletableBelow   int64 // the store has been asked to delete the log below this position
 
@@ -33,12 +33,9 @@ func newRetention(s *Session) retention {
 	return retention{Session: s, pendingFiles: make(map[int64]time.Duration)}
 }
 
-// act keeps the log at the workload's size by asking the store to delete its oldest file, with one
-// request at a time. If the store has refused and it is too early to ask again, act returns the
-// time of the retry. Otherwise it returns never.
-//
-// Three log positions track the progress between calls. The files below dueBelow should be deleted,
-// those below deletableBelow have been requested, and those below logStart are confirmed.
+// act keeps the log at the workload's size by asking the store to delete its oldest file,
+// with one request at a time. If the store has refused and it is too early to ask again, it returns
+// the time of the retry. Otherwise it returns never.
 func (r *retention) act(now time.Duration) (next time.Duration) {
 	if r.run.Store.Remote || !r.run.Store.Supports(result.Destroy) {
 		// The generator deletes nothing here. It still lets the ledger forget old messages, so that
@@ -46,25 +43,30 @@ func (r *retention) act(now time.Duration) (next time.Duration) {
 		r.deletableBelow = max(r.logEnd-int64(r.plan.Workload.Log), 0)
 		return never
 	}
-	w := &r.plan.Workload
-	// Note when each file becomes due, because the latency of its deletion counts from then.
-	for r.logEnd-r.dueBelow > int64(w.Log) {
-		r.pendingFiles[r.dueBelow] = now
-		r.dueBelow += int64(w.File)
-	}
+	r.expireFiles(now)
 	nothingDue := r.logStart >= r.dueBelow
 	if r.awaitsReply || nothingDue {
 		return never
 	}
 	previousDeleteSucceeded := r.logStart >= r.deletableBelow
 	if previousDeleteSucceeded {
-		r.deletableBelow = r.logStart + int64(w.File) // the end of the oldest file
+		r.deletableBelow = r.logStart + int64(r.plan.Workload.File) // the end of the oldest file
 	} else if now < r.retryAt { // too early to ask for the same file again
 		return r.retryAt
 	}
 	r.awaitsReply = true
 	r.send(&target.Frame{Op: target.OpDelete, Position: r.deletableBelow}, request{})
 	return never
+}
+
+// expireFiles marks the oldest files for deletion until the rest fits the workload's log size. The
+// latency of their deletion counts from now.
+func (r *retention) expireFiles(now time.Duration) {
+	w := &r.plan.Workload
+	for r.logEnd-r.dueBelow > int64(w.Log) {
+		r.pendingFiles[r.dueBelow] = now
+		r.dueBelow += int64(w.File)
+	}
 }
 
 // handleReply handles the reply to a request for a deletion. A successful reply holds the new start
@@ -101,7 +103,7 @@ func (r *retention) wasDeletingSince(t time.Duration) bool { return r.deleting()
 // forget resets the pending deletions and the simulated slow readers after the store was killed.
 func (r *retention) forget() {
 	// Assume that the last requested deletion succeeded. If it did not, the next deletion has
-	// two files to delete, and act repeats its request until both are deleted.
+	// two files to delete, and the request is repeated until both are deleted.
 	r.logStart = max(r.logStart, r.deletableBelow)
 	r.dueBelow = r.logStart
 	clear(r.pendingFiles)

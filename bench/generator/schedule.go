@@ -15,10 +15,11 @@ type schedule struct {
 }
 
 // newSchedule returns a schedule of perSecond operations a second, which begins at start and lasts
-// for length. The operations are evenly spaced if grid is 0, and otherwise come in bursts at
-// multiples of grid.
-func newSchedule(start, length time.Duration, perSecond float64, grid time.Duration) schedule {
-	return schedule{start: start, perSecond: perSecond, grid: grid, end: int64(math.Ceil(perSecond * length.Seconds()))}
+// for length. The operations are evenly spaced if burstInterval is 0.
+func newSchedule(start, length time.Duration, perSecond float64, burstInterval time.Duration) schedule {
+	s := schedule{start: start, perSecond: perSecond, grid: burstInterval}
+	s.endAfter(length)
+	return s
 }
 
 // endAfter drops the operations that are due later than length after the start.

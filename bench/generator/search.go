@@ -47,8 +47,9 @@ func (s *Session) search(ctx context.Context) error {
 			return err
 		}
 		now := s.now()
-		// The first hold sets the deadline. For later holds, min leaves it unchanged.
-		s.searchEnds = min(s.searchEnds, now+SearchTime(s.plan.Hold))
+		if s.searchEnds == never {
+			s.searchEnds = now + SearchTime(s.plan.Hold)
+		}
 		load.Duration = s.plan.holdTime(load.Offered)
 		if now+load.Duration > s.searchEnds {
 			return nil

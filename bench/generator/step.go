@@ -113,8 +113,8 @@ func (s *Session) beginStep(step *result.Step, start time.Duration) {
 	s.backlog = backlog{Session: s, every: max(sampleEvery, load.Duration/maxSamples)}
 	s.watch.stepEnds = start + load.Duration
 	s.producer.begin(step, start)
-	const noGrid = 0 // lookups are evenly spaced
-	s.lookups.schedule = newSchedule(start, load.Duration, s.plan.Workload.Lookups, noGrid)
+	const noBursts = 0
+	s.lookups.schedule = newSchedule(start, load.Duration, s.plan.Workload.Lookups, noBursts)
 	for _, g := range s.groups {
 		g.begin(load, start)
 	}

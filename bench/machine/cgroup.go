@@ -25,9 +25,9 @@ type Cgroup struct {
 
 // A controller holds the names that differ between the versions of the memory controller.
 type controller struct {
-	limit  string // file with the limit
-	swap   string // file in which 0 forbids swapping
-	events string // file with the key oom_kill
+	limit  string
+	swap   string // writing 0 forbids swapping
+	events string // has the key oom_kill
 	anon   string // key in memory.stat
 }
 

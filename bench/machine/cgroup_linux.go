@@ -69,13 +69,8 @@ func hasUnsharedLimits(mount *procfs.MountInfo, path string) bool {
 
 // cgroupParentOf returns the directory in which to create memory cgroups, and the version of the
 // memory controller. It takes the entries of /proc/self/cgroup and the mount table.
-//
-//   - In version 1, a new cgroup is a child of this process's cgroup.
-//   - In version 2, it is a sibling, because only the root may hold both processes and children
-//     with memory limits. It is an error if this process's cgroup has limits, because they would
-//     not apply to a sibling.
+// In version 1, that directory is this process's own cgroup.
 func cgroupParentOf(groups []procfs.Cgroup, mounts []*procfs.MountInfo) (string, controller, error) {
-	// An unusable mount only updates failure, because a later one may still be usable.
 	failure := errors.New("no cgroup memory controller is mounted")
 	for _, g := range groups {
 		for _, m := range mounts {
@@ -91,19 +86,29 @@ func cgroupParentOf(groups []procfs.Cgroup, mounts []*procfs.MountInfo) (string,
 			case isVersion1:
 				return filepath.Join(m.MountPoint, relPath), version1, nil
 			case isVersion2:
-				parent := filepath.Join(m.MountPoint, filepath.Dir(relPath))
-				isRoot := relPath == "." // then the new cgroup is a child, within the limits
-				switch {
-				case !slices.Contains(host.ReadWords(parent, "cgroup.subtree_control"), "memory"):
-					failure = fmt.Errorf("the memory controller is not enabled below %s", parent)
-				case !isRoot && hasLimits(filepath.Join(m.MountPoint, relPath)):
-					failure = memoryLimitShortfall("the store would escape the limits of this unit",
-						"put those on a slice instead")
-				default:
+				parent, err := version2Parent(m.MountPoint, relPath)
+				if err == nil {
 					return parent, version2, nil
 				}
+				failure = err // a later mount may still be usable
 			}
 		}
 	}
 	return "", controller{}, failure
+}
+
+// version2Parent returns the directory in which a process in the version 2 cgroup ownPath creates
+// memory cgroups. They are siblings of ownPath, because only the root may hold both processes and
+// children with memory limits. It is an error if ownPath has limits, which a sibling would escape.
+func version2Parent(mountPoint, ownPath string) (string, error) {
+	parent := filepath.Join(mountPoint, filepath.Dir(ownPath))
+	if !slices.Contains(host.ReadWords(parent, "cgroup.subtree_control"), "memory") {
+		return "", fmt.Errorf("the memory controller is not enabled below %s", parent)
+	}
+	isRoot := ownPath == "." // then the new cgroup is a child, within the limits
+	if !isRoot && hasLimits(filepath.Join(mountPoint, ownPath)) {
+		return "", memoryLimitShortfall("the store would escape the limits of this unit",
+			"put those on a slice instead")
+	}
+	return parent, nil
 }

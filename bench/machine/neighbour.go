@@ -65,7 +65,6 @@ func fillUncached(file *os.File, size int64) error {
 	return syncAndEvict(file, size)
 }
 
-// syncAndEvict writes a file to the disk, and then evicts it from the page cache.
 func syncAndEvict(file *os.File, size int64) error {
 	return errors.Join(file.Sync(), fsutil.Evict(file, 0, size))
 }

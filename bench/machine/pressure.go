@@ -13,7 +13,7 @@ import (
 )
 
 // Pressure describes what competes with a store during a run. A zero field adds nothing. Start
-// applies PageWriter, PageReader and CPUHogs, and whoever starts the store applies the rest.
+// applies the two rates and CPUHogs, and whoever starts the store applies the rest.
 type Pressure struct {
 	// HeldReaders is the number of readers that each hold a record of the oldest file for HoldFor.
 	HeldReaders int
@@ -179,7 +179,7 @@ func (p Pressure) Start(dir string, cgroup *Cgroup) (stop func() (notes []string
 
 // A competition holds the running processes of a Pressure.
 type competition struct {
-	rates            map[string]int64 // requested of the neighbours, by role, in bytes per second
+	rates            map[string]int64 // by role, in bytes per second
 	neighbours, hogs []*competitor
 }
 

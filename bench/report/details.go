@@ -60,8 +60,9 @@ func stepsGrid(t *compare.Table) *grid {
 	}
 	return perStepGrid(t, names, func(s compare.Step) []string {
 		return []string{
-			rate(s.Achieved), byteRate(s.CatchUpOffered), byteRate(s.CatchUpAchieved), chart.Count(s.FailedPuts),
-			fmt.Sprint(s.Reached), formatMet(s), criteriaList(s.Missed), formatRejections(s.Rejections),
+			rate(s.Achieved), byteRate(s.CatchUpOffered), byteRate(s.CatchUpAchieved),
+			chart.Count(s.FailedPuts), fmt.Sprint(s.Reached), formatMet(s),
+			criteriaList(s.Missed), formatRejections(s.Rejections),
 		}
 	})
 }
@@ -82,7 +83,8 @@ func resourcesGrid(t *compare.Table) *grid {
 			chart.Significant(1000*c.Reads, 3), chart.Significant(1000*c.Writes, 3),
 			percent(c.DeviceBusy))
 		cpus := maskIfUnknown(c.Unknown.CPU, percent(c.CPUBusy))
-		stalls := maskIfUnknown(c.Unknown.Stalls, percent(c.CPUStall), percent(c.MemoryStall), percent(c.IOStall))
+		stalls := maskIfUnknown(c.Unknown.Stalls,
+			percent(c.CPUStall), percent(c.MemoryStall), percent(c.IOStall))
 		return slices.Concat([]string{duration(c.StoreCPU)}, disk, cpus, stalls)
 	})
 }
@@ -140,7 +142,8 @@ func allLatenciesGrid(t *compare.Table) *grid {
 			for i, row := range t.Rows {
 				if l := row.Steps[step].Latency[m]; l.Count > 0 {
 					g.addConfig(t, i, formatOffered(t, load), metricName(m),
-						percentile(l, 50), p99(l), percentile(l, 99.9), percentile(l, 100), chart.Count(l.Count))
+						percentile(l, 50), p99(l), percentile(l, 99.9), percentile(l, 100),
+						chart.Count(l.Count))
 				}
 			}
 		}
@@ -169,11 +172,11 @@ func runGrid(t *compare.Table) *grid {
 func runColumns(t *compare.Table) []string {
 	names := []string{leftAligned + "configuration", "block", leftAligned + "status", "memory limit"}
 	switch {
-	case !t.Ladder(): // the study has only one step
+	case !t.Ladder():
 		for _, s := range compare.Statistics {
 			names = append(names, statisticName(s))
 		}
-	case t.Searched(): // the runs searched for their highest rate, in long steps called holds
+	case t.Searched():
 		names = append(names, "highest rate", leftAligned+"holds")
 	}
 	return names
@@ -191,12 +194,13 @@ func runTexts(t *compare.Table, r compare.RunRate) []string {
 	}
 	texts := []string{fmt.Sprint(r.Block), status, memoryLimit}
 	switch {
-	case !t.Ladder(): // the study has only one step
+	case !t.Ladder():
 		for _, s := range compare.Statistics {
 			latency := r.Run.Steps[0].Latency[s.Metric]
-			texts = append(texts, cellValue(s, compare.Cell{Count: latency.Count, Value: latency.At(s.Percentile)}))
+			value := compare.Cell{Count: latency.Count, Value: latency.At(s.Percentile)}
+			texts = append(texts, cellValue(s, value))
 		}
-	case t.Searched(): // the runs searched for their highest rate
+	case t.Searched():
 		texts = append(texts, highestRate(r.Highest), strings.Join(describeHolds(r.Run), "; "))
 	}
 	return texts

@@ -290,7 +290,7 @@ func exportSVG(w io.Writer, tables []*compare.Table) error {
 			}
 			figures = append(figures, f)
 		}
-		if t.Ladder() { // there are several steps
+		if t.Ladder() {
 			f := loadFigure(t)
 			f.Title = ratesTitle(t)
 			loadFigures = append(loadFigures, f)

@@ -52,7 +52,7 @@ func percentileFiles(t *compare.Table) (files []percentileFile) {
 	sanitizer := strings.NewReplacer(" ", "-", "/", "_")
 	for _, c := range t.Latencies {
 		loadSuffix := ""
-		if t.Ladder() { // the study has several steps
+		if t.Ladder() {
 			loadSuffix = fmt.Sprintf(" at %.0f", c.Load.Offered)
 		}
 		for _, distribution := range c.Distributions {

@@ -15,7 +15,7 @@ import (
 // latencyTitle returns the heading of a comparison, with its subject, load and disk. It adds the
 // sizes of the log and the memory if the log does not fit in memory.
 func latencyTitle(c *compare.Comparison) string {
-	if c.Load == (result.Load{}) { // the input is bare latency logs, which do not record a load
+	if c.ByTag() {
 		return "Latency of " + oneLine(c.Subject)
 	}
 	title := "Latency"
@@ -106,7 +106,7 @@ func latencyGrid(c *compare.Comparison, withIntervals bool) *grid {
 			g.addLatency(c, row, withIntervals)
 		}
 	}
-	if c.Load == (result.Load{}) { // the input is bare latency logs, so the other groups are unknown
+	if c.ByTag() { // the other two groups are unknown
 		g.addValues(c, "count", func(side int) string { return chart.Count(c.Rows[0].Cells[side].Count) })
 		g.addValues(c, "logs", func(side int) string { return fmt.Sprint(c.Sides[side].Runs) })
 		return g
@@ -173,21 +173,19 @@ type counterRow struct {
 // measurement.
 func counterRows(c *compare.Comparison) (knownRows []counterRow) {
 	formatMBs := func(bytes float64) string { return fmt.Sprintf("%.0f MB/s", bytes/1e6) }
-	formatRate := func(n float64) string { return chart.Count(int64(math.Round(n))) + "/s" }
+	formatFaults := func(n float64) string { return chart.Count(int64(math.Round(n))) + "/s" }
 	candidates := []counterRow{
 		{"disk reads", formatMBs, func(v compare.Counters) *float64 { return v.DiskReads }},
-		{"major page faults", formatRate, func(v compare.Counters) *float64 { return v.MajorFaults }},
+		{"major page faults", formatFaults, func(v compare.Counters) *float64 { return v.MajorFaults }},
 	}
 	if len(disturbedSides(c, compare.StolenTime)) > 0 {
 		stolen := func(v compare.Counters) *float64 { return v.StolenCPU }
 		candidates = append(candidates, counterRow{"CPU stolen by host", percent, stolen})
 	}
 	for _, row := range candidates {
-		for _, side := range c.Sides {
-			if row.value(side.Counters) != nil {
-				knownRows = append(knownRows, row)
-				break
-			}
+		isKnown := func(side compare.Side) bool { return row.value(side.Counters) != nil }
+		if slices.ContainsFunc(c.Sides, isKnown) {
+			knownRows = append(knownRows, row)
 		}
 	}
 	return knownRows

@@ -72,7 +72,8 @@ func partialGrid(run *result.Run) *grid {
 			p99Text = duration(s.P99)
 		}
 		maxAt := compare.TimeOfMax(run, lastStep, m)
-		g.add(metricName(m), chart.Count(s.Count), duration(s.P50), p99Text, duration(s.Max), chart.Elapsed(maxAt))
+		g.add(metricName(m), chart.Count(s.Count),
+			duration(s.P50), p99Text, duration(s.Max), chart.Elapsed(maxAt))
 	}
 	return g
 }

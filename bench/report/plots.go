@@ -111,7 +111,7 @@ const latencyCaption = "All runs together. A curve is dotted where it has too fe
 func percentilePoints(name string, l compare.Latency) (points []chart.Point) {
 	const pointsPerDecade = 10
 	const p99Point = 2 * pointsPerDecade // p99 is one in 100, or two decades
-	latencyAt := l.Values.Ascend()       // must be called with ascending percentiles
+	latencyAt := l.Values.Ascend()
 	count := float64(l.Count)
 	for i := 1.0; math.Pow(10, i/pointsPerDecade) < count; i++ {
 		oneIn := math.Pow(10, i/pointsPerDecade)

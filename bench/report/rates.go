@@ -96,8 +96,6 @@ func diskTitle(t *compare.Table) string {
 	if model.Seek > 0 {
 		seek = "seek " + model.Seek.String()
 	}
-	// DiskLimit is the highest append rate that the disk allows. It is 0 if the rest of the
-	// workload already saturates the disk.
 	limit := "; the workload exceeds the disk at any append rate"
 	if t.DiskLimit > 0 {
 		limit = "; the disk's limit is " + highestRate(compare.Rate{Value: t.DiskLimit, Bound: compare.Exact})

@@ -66,12 +66,12 @@ func describeLength(t *compare.Table) string {
 	if longest != shortest {
 		text += " to " + chart.RoundDuration(float64(longest))
 	}
-	if t.Ladder() { // there are several steps
+	if t.Ladder() {
 		text = "in steps of " + text
 	} else {
 		text += " long"
 	}
-	if t.Searched() { // the runs searched for their highest rate, in long steps called holds
+	if t.Searched() {
 		text += " and holds of at least " + chart.RoundDuration(float64(t.Study.Hold))
 	}
 	return text

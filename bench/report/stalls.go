@@ -148,10 +148,8 @@ func longestFirst(stalls []explain.Stall) []explain.Stall {
 	return slices.SortedStableFunc(slices.Values(stalls), longer)
 }
 
-// addLongestStalls adds a list with the time, operation, length and cause of each stall. The cause
-// wraps within the last column. If that column would be too narrow, the whole entry wraps as prose.
+// addLongestStalls adds a list with the time, operation, length and cause of each stall.
 func (a *answer) addLongestStalls(t Traced, stalls []explain.Stall) {
-	const minCauseWidth = 20
 	if len(stalls) == 0 {
 		return
 	}
@@ -163,19 +161,25 @@ func (a *answer) addLongestStalls(t Traced, stalls []explain.Stall) {
 	}
 	causeIndent := g.width() + gap
 	lines := a.prose(t.longestTitle())
-	causeWidth := a.Columns - causeIndent
 	for i, prefix := range a.alignedLines(g)[1:] { // line 0 holds the empty headings
-		cause := causeOf(stalls[i])
-		if causeWidth < minCauseWidth {
-			lines = append(lines, a.prose(prefix+": "+cause)...)
-			continue
-		}
-		for _, part := range wrapLines(cause, causeWidth) {
-			lines = append(lines, pad(prefix, causeIndent, alignLeft)+Shorten(part, causeWidth))
-			prefix = "" // only the first line of a stall shows it
-		}
+		lines = append(lines, a.stallLines(prefix, causeOf(stalls[i]), causeIndent)...)
 	}
 	a.sections = append(a.sections, lines)
+}
+
+// stallLines returns prefix followed by the cause, which wraps in a column that starts at
+// causeIndent. If that column would be too narrow, the whole entry wraps as prose.
+func (out Terminal) stallLines(prefix, cause string, causeIndent int) (lines []string) {
+	const minCauseWidth = 20
+	causeWidth := out.Columns - causeIndent
+	if causeWidth < minCauseWidth {
+		return out.prose(prefix + ": " + cause)
+	}
+	for _, part := range wrapLines(cause, causeWidth) {
+		lines = append(lines, pad(prefix, causeIndent, alignLeft)+Shorten(part, causeWidth))
+		prefix = "" // only the first line shows it
+	}
+	return lines
 }
 
 func causeOf(s explain.Stall) string { return printable(joinNonEmpty(string(s.Cause), s.Detail)) }

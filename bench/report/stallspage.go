@@ -158,7 +158,8 @@ func stallsLane(t Traced, notable []explain.Stall) chart.Lane {
 func stallsGrid(t Traced, stalls, notable []explain.Stall) *grid {
 	g := newGrid("#", "start", leftAligned+"where", "length", leftAligned+"cause")
 	for _, s := range stalls {
-		g.add(stallNumber(s, notable), t.formatStart(s), printable(s.Operation), duration(s.Duration), causeOf(s))
+		g.add(stallNumber(s, notable), t.formatStart(s), printable(s.Operation),
+			duration(s.Duration), causeOf(s))
 	}
 	return g
 }

@@ -83,28 +83,35 @@ func (r causeRow) overall() (sum loss) {
 // have an explanation.
 func causeGroups(traced []Traced) (groups []causeGroup) {
 	remainingRows := causeRows(traced)
-	moveToGroups := func(operation string) {
-		if len(remainingRows[operation]) > 0 {
-			groups = append(groups, causeGroup{printable(operation), foldCauses(remainingRows[operation])})
-		}
+	for _, operation := range slices.Concat(storeOperations, notableThreads(traced)) {
+		groups = appendCauseGroup(groups, operation, remainingRows[operation])
 		delete(remainingRows, operation)
 	}
-	for _, operation := range slices.Concat(storeOperations, notableThreads(traced)) {
-		moveToGroups(operation)
+	machineRows := remainingRows[explain.Machine]
+	delete(remainingRows, explain.Machine)
+	if len(remainingRows) > 0 {
+		groups = append(groups, minorThreadsGroup(remainingRows))
 	}
-	var minorThreads []causeRow
-	for thread, causes := range remainingRows {
-		if thread != explain.Machine {
-			minorThreads = append(minorThreads, sumRows(thread, causes))
-		}
+	return appendCauseGroup(groups, explain.Machine, machineRows)
+}
+
+// appendCauseGroup appends the group of an operation or thread, unless it has no rows.
+func appendCauseGroup(groups []causeGroup, operation string, rows []causeRow) []causeGroup {
+	if len(rows) == 0 {
+		return groups
 	}
-	if len(minorThreads) > 0 {
-		sortRows(minorThreads) // the random map order would change the rounding of the sum
-		sum := sumRows("all causes", minorThreads)
-		groups = append(groups, causeGroup{human.Count(len(minorThreads), "more thread"), []causeRow{sum}})
+	return append(groups, causeGroup{printable(operation), foldCauses(rows)})
+}
+
+// minorThreadsGroup sums the losses of one or more threads into a group with a single row.
+func minorThreadsGroup(rowsByThread map[string][]causeRow) causeGroup {
+	var threadSums []causeRow
+	for thread, rows := range rowsByThread {
+		threadSums = append(threadSums, sumRows(thread, rows))
 	}
-	moveToGroups(explain.Machine)
-	return groups
+	sortRows(threadSums) // the random map order would change the rounding of the sum
+	sum := sumRows("all causes", threadSums)
+	return causeGroup{human.Count(len(threadSums), "more thread"), []causeRow{sum}}
 }
 
 // causeRows returns, for each operation or thread, one row per cause. A row holds the time that

@@ -60,7 +60,7 @@ func (out Terminal) Text(w io.Writer, tables []*compare.Table) error {
 // measured.
 func (a *answer) addDisks(tables []*compare.Table) (setup []string) {
 	setup = []string{describeWorkload(tables[0]), describeMethod(tables)}
-	if tables[0].Ladder() { // the study has several steps
+	if tables[0].Ladder() {
 		a.addProse(ratesTitle(tables[0]))
 	}
 	for _, t := range tables {
@@ -79,18 +79,17 @@ func (a *answer) addDisks(tables []*compare.Table) (setup []string) {
 func (a *answer) addRates(t *compare.Table) {
 	a.addProse(diskTitle(t))
 	showStepDetails := len(t.Rows) == 1 && !t.WithoutLogs
-	hasSeveralSteps := t.Ladder()
-	if t.Searched() { // the runs searched for their highest rate
+	if t.Searched() {
 		a.addTable(highestRatesGrid(t, a.Intervals))
 		a.addProse(slices.Concat(peakComparisons(t), limitEvidence(t))...)
-	} else if hasSeveralSteps && !showStepDetails {
-		a.addTable(metGrid(t)) // which steps met the objective
+	} else if t.Ladder() && !showStepDetails {
+		a.addTable(metGrid(t))
 	}
 	if !showStepDetails {
 		return
 	}
 	row := t.Rows[0]
-	if hasSeveralSteps {
+	if t.Ladder() {
 		a.addSteps(t, row)
 	}
 	if len(row.Runs) == 1 {

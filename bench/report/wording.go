@@ -60,7 +60,8 @@ func duration(d time.Duration) string { return chart.Duration(float64(d)) }
 
 // percentile formats the percentile 50, 99, 99.9 or 100 of l.
 func percentile(l compare.Latency, percent float64) string {
-	return cellValue(compare.Statistic{Percentile: percent}, compare.Cell{Count: l.Count, Value: l.At(percent)})
+	value := compare.Cell{Count: l.Count, Value: l.At(percent)}
+	return cellValue(compare.Statistic{Percentile: percent}, value)
 }
 
 func p99(l compare.Latency) string { return percentile(l, 99) }

@@ -36,8 +36,8 @@ func wrap(text string, width int) string {
 // hangingIndent decides how to wrap a long line. line[:startByte] is kept unchanged, and the rest
 // is wrapped with its continuation lines indented by indentWidth.
 //
-// Ordinary text continues two spaces deeper than it started. A line with columns, such as "name
-// meaning", continues under its last column, if that starts in the left half of the width.
+// Ordinary text continues two spaces deeper than it started. A line whose columns are separated by
+// two spaces continues under its last column, if that starts in the left half of the width.
 func hangingIndent(line string, width int) (startByte, indentWidth int) {
 	leadingSpaces := len(line) - len(strings.TrimLeft(line, " "))
 	lastGapByte := strings.LastIndex(line, "  ")

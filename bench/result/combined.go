@@ -23,8 +23,8 @@ import (
 const (
 	combinedComment = "#Combined: "
 	combineFrom     = 10 * time.Minute
-	// A sum that starts at the time t of a run is at most t/timeResolution long. That is at most
-	// about two pixels of a chart, whenever the run ends.
+	// A sum that starts at the time t of a run is at most t/timeResolution long. That is at
+	// most about two pixels of a chart, whenever the run ends.
 	timeResolution = 200
 )
 

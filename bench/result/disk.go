@@ -86,8 +86,8 @@ type DiskUsage struct {
 	Bytes    int64 `json:"bytes"`
 	// Occupied is the time for which the disk had no capacity left for another request.
 	Occupied time.Duration `json:"occupied_ns"`
-	// Modelled sums the response times that the model gave the requests, waiting included. Late
-	// sums the times by which the emulator answered later than that.
+	// Modelled sums the response times that the model gave the requests, waiting included.
+	// ExtraDelay sums the times by which the emulator answered later than that.
 	Modelled time.Duration `json:"modelled_ns"`
 	Late     time.Duration `json:"late_ns"`
 }

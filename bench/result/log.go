@@ -100,10 +100,10 @@ const UnitComment = "Values are in nanoseconds."
 
 // A LogHeader holds what the comments of an interval log say about its run.
 type LogHeader struct {
-	Own bool // the lab wrote the log, so it is in nanoseconds, and ParseTag accepts its tags
-	// Nanoseconds says that the log gives that unit, as those of runs and of the Go benchmarks do.
+	Own bool // if so, the log is in nanoseconds, and ParseTag accepts its tags
+	// Nanoseconds says that the log declares that unit, as those of runs and Go benchmarks do.
 	Nanoseconds bool
-	// Steps has only the offered rates, Achieved and Met. Logs of earlier versions have no steps.
+	// Steps has only the offered rates, Achieved and MetObjective. Earlier versions logged none.
 	Steps []Step
 	// Partial says that the log ends within a step, because its run was stopped or is still going
 	// on.
@@ -132,14 +132,15 @@ func ReadLogHeader(text []byte) (h LogHeader) {
 			h.Steps = append(h.Steps, step)
 		}
 	}
-	if h.Own { // this package wrote the log
-		// h.Steps has only the finished steps. The log is partial if it ends in a later step.
-		// A partly written comment just ends the scan, so the error is ignored.
-		_ = scanComments(text, periodComment, func(p Period) {
-			h.Partial = p.Step >= len(h.Steps) // the last period decides
-		})
-	}
+	h.Partial = h.Own && endsInUnfinishedStep(text, len(h.Steps))
 	return h
+}
+
+// endsInUnfinishedStep reports whether the last period in a log comes after its finished steps.
+func endsInUnfinishedStep(log []byte, finishedSteps int) (unfinished bool) {
+	// A partly written comment just ends the scan, so the error is ignored.
+	_ = scanComments(log, periodComment, func(p Period) { unfinished = p.Step >= finishedSteps })
+	return unfinished
 }
 
 // parseStepComment parses a line that encodeSteps wrote. The number counts from 1.
@@ -170,7 +171,7 @@ func encodeHeader(r *Run) []byte {
 
 // encodeSteps returns a comment line with the load and the outcome of each of steps[from:].
 func encodeSteps(steps []Step, from int) (text []byte) {
-	// Print one decimal. stepComment itself cannot have %.1f, because Sscanf uses it too.
+	// Print one decimal. The constant cannot have %.1f, because Sscanf uses it too.
 	format := strings.ReplaceAll(stepComment, "%f", "%.1f")
 	for i, s := range steps[from:] {
 		stepNumber := from + i + 1

@@ -71,7 +71,7 @@ type Interval struct {
 // returns the middle of the interval. If i was merged from shorter intervals, it returns the middle
 // of the one that had that operation.
 func (i Interval) MaxAt() time.Duration {
-	if i.Peak != 0 { // only a merged interval has a Peak
+	if i.Peak != 0 {
 		return i.Peak
 	}
 	return (i.Start + i.End) / 2

@@ -35,8 +35,6 @@ type Step struct {
 	// are in the histograms with the time that they had waited.
 	Unfinished int64 `json:"unfinished"`
 
-	// Met reports whether the step met the objective, and Missed lists the criteria that it did
-	// not.
 	Met    bool        `json:"met"`
 	Missed []Criterion `json:"missed,omitempty"`
 

@@ -21,7 +21,7 @@ type Technique struct {
 	RemovedFrom string `json:"removed_from,omitempty" yaml:"removedFrom"`
 }
 
-// Other returns the name of the other configuration.
+// Other returns the name of the configuration to compare with.
 func (t *Technique) Other() string { return cmp.Or(t.AddedTo, t.RemovedFrom) }
 
 // CheckTechniques returns an error for each technique whose effect cannot be evaluated.

@@ -118,7 +118,7 @@ func (s *Spec) configNamed(word string) Config {
 		}
 	}
 	mayBeFile := isPath(word) || isFile(word)
-	if mayBeFile && !isBase(word) { // a base is a built-in configuration
+	if mayBeFile && !isBase(word) {
 		return configOfFile(word)
 	}
 	return Config{Name: word, Base: word} // an unknown base fails later, in Program

@@ -68,8 +68,6 @@ func (r *runner) checkDisks() error {
 // runOnDisk calls drive to perform a run in an empty directory, which it removes afterwards. The
 // directory is on the real disk or on a newly mounted emulated disk, as setup says. drive receives
 // plan with that directory and the memory limit filled in.
-//
-// If the emulator fails, the run is discarded, so that the store is not blamed.
 func (r *runner) runOnDisk(
 	ctx context.Context, setup setup, plan generator.Plan, drive driveFunc,
 ) (*result.Run, error) {
@@ -90,7 +88,15 @@ func (r *runner) runOnDisk(
 		run := drive(plan)
 		return run, dir.remove()
 	}
-	// The errors below include ctx.Err(), so that callers can recognize an interrupted study.
+	return r.runOnEmulatedDisk(ctx, setup, plan, drive)
+}
+
+// runOnEmulatedDisk mounts a new emulated disk, calls drive to perform a run on it, and removes the
+// disk. If the emulator fails, the run is discarded, so that the store is not blamed. The error
+// includes ctx.Err(), so that callers can recognize an interrupted study.
+func (r *runner) runOnEmulatedDisk(
+	ctx context.Context, setup setup, plan generator.Plan, drive driveFunc,
+) (*result.Run, error) {
 	emulated, err := disk.Mount(ctx, []string{r.Executable, "emulate-disk"}, *setup.Model, setup.capacityBytes())
 	if err != nil {
 		return nil, errors.Join(ctx.Err(), fmt.Errorf("start the disk %s: %w", setup, err))

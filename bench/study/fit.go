@@ -32,7 +32,7 @@ func (s *Spec) enableFitting() error {
 		return errors.New("want a workload with a single rate and no steps")
 	}
 	s.unfitted = &w
-	s.SetDisks(s.Disks) // fits the load, now that s.unfitted is set
+	s.SetDisks(s.Disks) // fits the load
 	return nil
 }
 

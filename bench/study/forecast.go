@@ -8,7 +8,7 @@ type forecast struct {
 	pending int       // those that have not ended
 	began   time.Time // of the current run
 
-	// These cover the runs that this process has performed to their end.
+	// These cover the runs that this process has performed successfully.
 	completed int
 	spent     time.Duration
 }
@@ -34,9 +34,9 @@ func (f *forecast) estimate(now, runEnds time.Time) (share float64, left time.Du
 	elapsedInRun := now.Sub(f.began)
 	var perRun time.Duration
 	switch {
-	case f.completed > 0: // use the mean of the completed runs
+	case f.completed > 0:
 		perRun = f.spent / time.Duration(f.completed)
-	case !runEnds.IsZero(): // use the expected duration of the current run
+	case !runEnds.IsZero():
 		perRun = runEnds.Sub(f.began)
 	default: // the duration of a run is unknown, so only count the runs
 		return 1 - float64(f.pending)/float64(f.total), 0

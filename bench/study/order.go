@@ -27,15 +27,19 @@ func balancedOrder(rng *rand.Rand, n, blocks int) [][]int {
 		for _, squareIndex := range rng.Perm(len(squares)) {
 			square := squares[squareIndex]
 			for _, rowIndex := range rng.Perm(n) {
-				row := make([]int, n)
-				for position, letter := range square[rowIndex] {
-					row[position] = itemOfLetter[letter]
-				}
-				rows = append(rows, row)
+				rows = append(rows, lettersToItems(square[rowIndex], itemOfLetter))
 			}
 		}
 	}
 	return rows[:blocks]
+}
+
+func lettersToItems(letters, itemOfLetter []int) []int {
+	items := make([]int, len(letters))
+	for position, letter := range letters {
+		items[position] = itemOfLetter[letter]
+	}
+	return items
 }
 
 // williams returns n orderings of n items, in which each item directly follows every other item

@@ -88,7 +88,7 @@ func (r *runner) missesObjective(ctx context.Context, s store, d setup, rate flo
 // returns that one rate, lowered if necessary. Otherwise it estimates the highest rate of each
 // store, and returns a rising series of rates (a ladder) that covers these estimates.
 //
-// A store without an estimate is reported and ignored. If no store has one, pilot fails.
+// A store without an estimate is reported and ignored. It is an error if no store has one.
 func (r *runner) pilot(ctx context.Context, setup setup) ([]float64, error) {
 	r.progress.Stage = "pilot"
 	if setup.tryRate > 0 {
@@ -100,14 +100,7 @@ func (r *runner) pilot(ctx context.Context, setup setup) ([]float64, error) {
 		if s.unavailable != nil {
 			continue
 		}
-		var rate float64
-		run, err := r.execute(ctx, s, setup, pilotBlock, func(p generator.Plan) (run *result.Run) {
-			// Pilot chooses its own append rates, but needs one step to get the catch-up rate from.
-			const unusedRate = 1
-			p.Steps = setup.workload.Loads([]float64{unusedRate})[:1]
-			rate, run = generator.Pilot(ctx, p)
-			return run
-		})
+		rate, run, err := r.estimateMaxRate(ctx, s, setup)
 		if err := errors.Join(err, ctx.Err()); err != nil {
 			return nil, err
 		}
@@ -129,6 +122,20 @@ func (r *runner) pilot(ctx context.Context, setup setup) ([]float64, error) {
 		r.note("%v", err)
 	}
 	return generator.Ladder(estimates), nil
+}
+
+// estimateMaxRate estimates the highest append rate of a store in a short trial run. The rate is
+// not positive if the run found none.
+func (r *runner) estimateMaxRate(ctx context.Context, s store, setup setup) (float64, *result.Run, error) {
+	var rate float64
+	run, err := r.execute(ctx, s, setup, pilotBlock, func(p generator.Plan) (run *result.Run) {
+		// Pilot chooses its own append rates, but needs one step to get the catch-up rate from.
+		const unusedRate = 1
+		p.Steps = setup.workload.Loads([]float64{unusedRate})[:1]
+		rate, run = generator.Pilot(ctx, p)
+		return run
+	})
+	return rate, run, err
 }
 
 // An unavailableError is the error of a run whose status is result.Unavailable.

@@ -51,7 +51,7 @@ type Progress struct {
 	Done, Total int           // runs of this shard
 	Stage       string        // such as "pilot" or "block 2 of 6"
 	Activity    string        // such as "tuned: filling the log"
-	LastRun     time.Duration // how long the previous run took, or 0
+	LastRun     time.Duration // 0 during the first run
 
 	Share float64            // of the runs' time that has passed, from 0 to 1
 	Left  time.Duration      // estimated; 0 if not known

@@ -91,7 +91,7 @@ func (r *runner) prepareStores(ctx context.Context) error {
 	for _, c := range r.plan.Configs {
 		base, baseErr := findBase(c.Base) // Program reports an unknown base below
 		isRocketMQ := baseErr == nil && !base.Engine
-		isOtherStore := isRocketMQ || c.Base == "" // a custom program or a running broker has no base
+		isOtherStore := isRocketMQ || c.Base == "" // no base: a custom program or a running broker
 		if len(r.Profiles) > 0 && isOtherStore {
 			return InputError{fmt.Errorf("configuration %s: only this module's engine can be profiled", c.Name)}
 		}
@@ -300,7 +300,8 @@ type driveFunc func(generator.Plan) *result.Run
 // run always comes with an error.
 func (r *runner) execute(ctx context.Context, s store, setup setup, block int, drive driveFunc) (*result.Run, error) {
 	// A longer run disturbs the machine for longer, so wait for up to a fifth of the last run.
-	maxWait := min(max(r.progress.LastRun/5, 200*time.Millisecond), 20*time.Second)
+	const shortestLimit, longestLimit = 200 * time.Millisecond, 20 * time.Second
+	maxWait := min(max(r.progress.LastRun/5, shortestLimit), longestLimit)
 	name := s.name + setup.Suffix()
 	r.runEnds = time.Time{} // unknown until the new run reports its progress
 	r.setActivity(name, "waiting for a quiet machine")

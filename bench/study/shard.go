@@ -14,7 +14,7 @@ import (
 	"commitlab/bench/result"
 )
 
-// A Shard is a part of a study: every Of-th block, starting with block Number. The zero value is
+// A Shard is a part of a study: every Count-th block, starting with block Number. The zero value is
 // the whole study.
 //
 // All shards must offer the same rates. If the workload needs a ladder, the first shard that

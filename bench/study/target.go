@@ -18,7 +18,6 @@ func (s *Spec) SelectTarget(address string) {
 	s.Configs = []Config{{Name: safeName(address), Target: address}}
 }
 
-// hasTarget reports whether any configuration is a running broker.
 func (s Spec) hasTarget() bool {
 	return slices.ContainsFunc(s.Configs, func(c Config) bool { return c.Target != "" })
 }

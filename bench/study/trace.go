@@ -13,7 +13,7 @@ import (
 	"commitlab/bench/result"
 )
 
-// leastTrace is the default for the least duration of a traced run's steps together. A study's
+// leastTrace is the default minimum for all steps of a traced run together. A study's
 // steps can be shorter, because it repeats them in every block.
 const leastTrace = 10 * time.Second
 

@@ -17,7 +17,7 @@ type Link struct {
 	// Unsent holds the requests that Wait is to write. The owner only appends to it.
 	Unsent []byte
 
-	in, out         *os.File // this end of the store's input and output
+	in, out         *os.File // may be the same socket
 	writeFd, readFd int
 	sent            int    // bytes at the start of Unsent that have been written
 	received        []byte // the start of a frame that is incomplete
@@ -70,8 +70,7 @@ func (l *Link) write() {
 	if err == unix.EPIPE {
 		l.sent = len(l.Unsent)
 	}
-	// Written bytes stay at the start of Unsent, and l.sent counts them. Remove them only when they
-	// are more than half of it, so that a long backlog is not copied after every write.
+	// Remove the written bytes only now and then, so that a backlog is not copied after each write.
 	if l.sent > len(l.Unsent)/2 {
 		l.Unsent = append(l.Unsent[:0], l.Unsent[l.sent:]...)
 		l.sent = 0
@@ -89,7 +88,6 @@ func (l *Link) Read(handle func(b []byte, at time.Time) (size int, err error)) e
 	if !l.readable {
 		return nil
 	}
-	// Continue after the incomplete frame that the previous call may have left in l.received.
 	freeSpace := l.received[len(l.received):cap(l.received)]
 	n, err := unix.Read(l.readFd, freeSpace)
 	switch {

@@ -52,7 +52,7 @@ func (m *marks) addWaiting(queue uint32, message waitingMessage) {
 }
 
 // markDispatch records that a queue's messages below the offset end have been dispatched, and
-// removes them from its waiting list. It passes the longest time from append to dispatch to Go's
+// removes them from q.waiting. It passes the longest time from append to dispatch to Go's
 // execution trace, which logs it if it was slow. It must run on the dispatcher's goroutine.
 func (m *marks) markDispatch(queue uint32, end int64, now time.Time) {
 	m.mu.Lock()

@@ -92,8 +92,8 @@ func (p *Process) Send(f *Frame) { p.Link.Unsent = f.Append(p.Link.Unsent) }
 
 // Exchange writes the buffered requests and waits for the store, as Wait does. It then calls
 // receive for each complete frame, with the time at which the frame was read. The frame is valid
-// only during the call. Exchange returns the error of receive, or one that wraps ErrExited or
-// ErrProtocol.
+// only during the call. Exchange returns the error of receive or of a system call, or one that
+// wraps ErrExited or ErrProtocol.
 func (p *Process) Exchange(wait time.Duration, receive func(*Frame, time.Time) error) error {
 	if err := Wait(wait, p.Link); err != nil {
 		return err

@@ -55,7 +55,6 @@ func Serve(in io.Reader, out io.Writer, open func(Setup, *Events) (Store, Opened
 		reply.Payload, err = json.Marshal(opened)
 		return err
 	}
-	// answer calls handleOpen, and sends the generator a reply even if that call fails.
 	err = events.answer(&first.Frame, new(Frame), handleOpen)
 	if err != nil {
 		return err

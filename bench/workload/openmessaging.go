@@ -97,11 +97,7 @@ func parseOpenMessaging(text []byte) (Spec, error) {
 	s.Groups = slices.Repeat([]Group{{Lag: Lag{Bytes: lag}}}, file.Subscriptions)
 	if s.hasLaggingGroup() {
 		s.Log = lag + max(lag/4, 1<<30) // so that retention does not overtake the groups at once
-		s.CatchUp = defaultCatchUp
-		if len(s.Rate) > 0 {
-			appendedBytesPerSecond := file.Rate * sizes.Mean()
-			s.CatchUp = max(s.CatchUp, Bytes(2*appendedBytesPerSecond)) // so that the backlog shrinks
-		}
+		s.CatchUp = s.rateToShrinkBacklog()
 		note("the backlog is written before the run and read at %v/s, so there is no end-to-end latency", s.CatchUp)
 	}
 	note("every message has a unique key, and retention keeps the log at a fixed size")
@@ -110,6 +106,16 @@ func parseOpenMessaging(text []byte) (Spec, error) {
 	}
 	s.Notes = []string{"read as an OpenMessaging Benchmark file: " + strings.Join(notes, "; ")}
 	return s, nil
+}
+
+// rateToShrinkBacklog returns a catch-up rate of twice the append rate, but at least the default.
+// s.Rate must be empty, or one rate in messages per second.
+func (s Spec) rateToShrinkBacklog() Bytes {
+	if len(s.Rate) == 0 {
+		return defaultCatchUp
+	}
+	appendedBytesPerSecond := s.Rate[0].PerSecond * s.Size.Mean()
+	return max(defaultCatchUp, Bytes(2*appendedBytesPerSecond))
 }
 
 // ignoredFields returns the names of the fields that the file sets, but that have no effect here.
@@ -136,7 +142,7 @@ func (o openMessaging) check() error {
 	var p problems
 	p.checkRange("topics", float64(o.Topics), 1, maxQueues)
 	p.checkRange("partitionsPerTopic", float64(o.Partitions), 1, maxQueues)
-	if len(o.Sizes) == 0 { // a distribution of sizes overrides messageSize
+	if len(o.Sizes) == 0 {
 		p.checkRange("messageSize", float64(o.Size), 1, maxBodyBytes)
 	}
 	p.checkRange("randomBytesRatio", o.RandomShare, 0, 1)
@@ -158,7 +164,7 @@ func (o openMessaging) bodySizes() (sizes Sizes, raised bool, err error) {
 		size = min(max(size, MinBodyBytes), maxBodyBytes)
 		parts = append(parts, fmt.Sprintf("%dx%d", size, weight))
 	}
-	if len(o.Sizes) == 0 { // no distribution, so all bodies have one size
+	if len(o.Sizes) == 0 {
 		add(o.Size, 1)
 	}
 	toBinaryUnits := strings.NewReplacer("KB", "KiB", "MB", "MiB", " ", "")

@@ -18,7 +18,7 @@ const maxBodyBytes = 64 << 20
 // ParseSizes describes its text form.
 type Sizes struct {
 	parts []sizeRange
-	total uint64 // sum of the weights
+	total uint64
 	max   int
 }
 

@@ -24,7 +24,7 @@ type Spec struct {
 	// was translated from another format. A file cannot set it.
 	Notes []string `yaml:"-" json:"notes,omitempty"`
 
-	// Topics is the number of topics, and Queues the number of queues per topic. Default: 1 each.
+	// Topics and QueuesPerTopic are 1 by default.
 	Topics int `yaml:"topics" json:"topics" check:"positive"`
 	Queues int `yaml:"queues" json:"queues" check:"positive"`
 	// Skew is the exponent of a Zipf distribution over the topics: topic i, counted from 1, gets a

@@ -121,14 +121,8 @@ func (a anchors) resolve(source ast.Node) (*node, error) {
 		}
 		return a[name], nil
 	case *ast.SequenceNode:
-		n.kind = list
-		n.items = make([]*node, len(s.Values))
-		for i, value := range s.Values {
-			item, err := a.resolve(value)
-			if err != nil {
-				return nil, err
-			}
-			n.items[i] = item
+		if err := a.resolveList(n, s.Values); err != nil {
+			return nil, err
 		}
 	case *ast.MappingNode:
 		if err := a.resolveMapping(n, s.Values); err != nil {
@@ -154,6 +148,20 @@ func (n *node) computeSize() error {
 		if n.size > maxFileBytes {
 			return fmt.Errorf("line %d: aliases expand to more than %d values", n.line, maxFileBytes)
 		}
+	}
+	return nil
+}
+
+// resolveList makes n a list with the given values.
+func (a anchors) resolveList(n *node, values []ast.Node) error {
+	n.kind = list
+	n.items = make([]*node, len(values))
+	for i, value := range values {
+		item, err := a.resolve(value)
+		if err != nil {
+			return err
+		}
+		n.items[i] = item
 	}
 	return nil
 }

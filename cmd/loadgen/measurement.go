@@ -34,7 +34,7 @@ type measurement struct {
 }
 
 // perform calls runStudy while showing its progress, and prints the result. If the study ends
-// early, perform prints the measurements so far, and the error says how to resume.
+// early, it prints the measurements so far, and the error says how to resume.
 func (m measurement) perform(ctx context.Context, runStudy func(study.Options) (*result.Result, error)) error {
 	display := newStudyDisplay(m.console, m.Quiet)
 	r, err := runStudy(study.Options{
@@ -151,11 +151,7 @@ func showFirstBlock(out report.Terminal, note func(string)) func(*result.Result,
 		if blockDone || studyDone {
 			return
 		}
-		runsPerBlock := 0
-		for _, d := range r.Study.Disks {
-			runsPerBlock += len(r.Study.On(d).Configs)
-		}
-		blockDone = progress.Done%runsPerBlock == 0
+		blockDone = progress.Done%runsPerBlock(r) == 0
 		elapsedAfterNextRun := time.Since(began) + progress.LastRun*5/4 // with a margin of 25 %
 		earlyTableDue := !tableShown && elapsedAfterNextRun >= firstTableWithin
 		tableDue := blockDone || earlyTableDue
@@ -173,6 +169,14 @@ func showFirstBlock(out report.Terminal, note func(string)) func(*result.Result,
 		note(strings.TrimRight(text.String(), "\n"))
 		tableShown = true
 	}
+}
+
+// runsPerBlock returns the number of runs in a block: one for each configuration on each disk.
+func runsPerBlock(r *result.Result) (runs int) {
+	for _, d := range r.Study.Disks {
+		runs += len(r.Study.On(d).Configs)
+	}
+	return runs
 }
 
 // saveAndPrint writes the HTML report to the result directory, and the short answer to standard

@@ -31,7 +31,7 @@ type progress struct {
 	position atomic.Pointer[position] // never nil
 
 	mu       sync.Mutex
-	lastLine time.Time // when the last line was written; guarded by mu
+	lastLine time.Time // guarded by mu
 
 	stop chan struct{}
 	done sync.WaitGroup
@@ -41,7 +41,7 @@ type progress struct {
 type position struct {
 	done int64         // in units of the total
 	left time.Duration // 0 if not known
-	text string        // the current activity
+	text string
 	// details, if not nil, returns further lines. Only the goroutine that displays them calls it.
 	details func() []string
 }
@@ -216,7 +216,7 @@ func (p *progress) note(format string, args ...any) {
 	}
 }
 
-// close stops the progress display. Nothing is written after it returns.
+// close stops the periodic output and erases the bar. It waits until both have ended.
 func (p *progress) close() {
 	close(p.stop)
 	p.done.Wait()

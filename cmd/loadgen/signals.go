@@ -44,7 +44,7 @@ func watchForClosedPipe(f *os.File, stopProgram func()) io.Writer {
 	return pipe{f, stopProgram}
 }
 
-// A pipe is an output stream that calls end when its reader has closed it.
+// A pipe is an output stream that calls onClosed when its reader has closed it.
 type pipe struct {
 	w   io.Writer
 	end func()

@@ -51,7 +51,7 @@ func (c *soakCommand) Run(ctx context.Context, con console) error {
 	}
 	timeUnderLoad := time.Duration(options.Lives()) * options.KillEvery
 	display := newProgress(con.stderr, c.Quiet, timeUnderLoad.Milliseconds(), con.statusEvery)
-	var shortfalls []result.Shortfall // why the memory limit cannot be applied, if so
+	var shortfalls []result.Shortfall // empty unless the memory limit cannot be applied
 	options.Plan.MemoryLimit, shortfalls = study.MemoryLimit(options.Plan.Workload, host.VolumeOf(c.Dir))
 	for _, shortfall := range shortfalls {
 		display.note("%s", shortfall.Line())

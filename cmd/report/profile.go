@@ -157,7 +157,7 @@ func (f *profileFlags) load(kind string, runs []string) error {
 
 // sources tells pprof what to show. It sets the flags for the view, and returns the name of a
 // loaded profile as a list of one. With one profile, that is "A". With two, it is "B", from which
-// pprof subtracts A. After a failure, sources sets f.err and returns nil.
+// pprof subtracts A. After a failure, it sets f.err and returns nil.
 func (f *profileFlags) sources() []string {
 	defaults := map[string]string{
 		"symbolize": "none", // loadgen's profiles already contain symbols

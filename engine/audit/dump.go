@@ -135,7 +135,6 @@ func (d Dump) withLimit(line lineFunc) lineFunc {
 	}
 }
 
-// ignoreLimit returns err, or nil if err is errLimit.
 func ignoreLimit(err error) error {
 	if errors.Is(err, errLimit) {
 		return nil
@@ -325,7 +324,6 @@ func (q *queue) eachEntry(from int64, showFault lineFunc, visit func(offset int6
 	return nil
 }
 
-// faultAt returns a FaultLine for the entry at a queue offset.
 func (q *queue) faultAt(offset int64, format string, args ...any) FaultLine {
 	file, position := q.faultLocation(offset)
 	return faultLine(ConsumeQueue, file, position, format, args...)

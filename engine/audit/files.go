@@ -126,7 +126,7 @@ func (c chain) mostCommonSize() (best int64) {
 // A window is a read buffer that caches one part of one file at a time. It opens and closes the
 // file for each read, so that auditing thousands of queues does not exhaust file descriptors.
 type window struct {
-	chunk int64 // minimum read size in bytes
+	chunk int64
 	path  string
 	from  int64
 	buf   []byte
@@ -147,9 +147,12 @@ func (w *window) view(f numberedFile, position, n int64) ([]byte, error) {
 	return w.buf[start:][:n:n], nil
 }
 
+// invalidate discards the buffered bytes, by forgetting which file they came from.
+func (w *window) invalidate() { w.path = "" }
+
 // fill replaces the buffer's contents with n bytes of f, starting at a byte position.
 func (w *window) fill(f numberedFile, position, n int64) error {
-	w.path = "" // invalidate the buffer in case the read fails
+	w.invalidate() // in case the read fails
 	file, err := fsutil.Open(f.path)
 	if err != nil {
 		return fmt.Errorf("audit: %w", err)

@@ -62,7 +62,7 @@ type indexWalk struct {
 
 	content    []byte  // contents of files[0]; nil until loaded
 	itemNumber int     // number of the current item in files[0]
-	lastOffset int64   // log offset in the last item read
+	lastOffset int64   // log offset in the last item consumed
 	keyHashes  []int32 // hashes of the current record's keys
 	tagsHash   int32   // hash of the current record's tags; noTagsHash if it has none
 }
@@ -78,17 +78,9 @@ func loadIndex(r *Report, root string, layout index.Layout, log *logWalk) (*inde
 		return nil, err
 	}
 	r.Index.Files = len(files)
-	var sizedFiles chain // only names and sizes, for auditSizes
-	for _, f := range files {
-		sizedFiles = append(sizedFiles, numberedFile{name: f.name, size: f.Bytes})
-	}
-	wantSize := sizedFiles.mostCommonSize()
-	layoutGiven := layout != index.Layout{}
-	if layoutGiven {
-		wantSize = layout.FileBytes()
-	}
-	sizedFiles.auditSizes(r, Index, wantSize)
+	auditIndexSizes(r, files, layout)
 
+	layoutGiven := layout != index.Layout{}
 	w := &indexWalk{layout: layout, layoutGiven: layoutGiven, report: r, log: log}
 	for _, f := range files {
 		if f.Empty() {
@@ -99,6 +91,20 @@ func loadIndex(r *Report, root string, layout index.Layout, log *logWalk) (*inde
 	}
 	w.hasItems = len(w.files) > 0
 	return w, nil
+}
+
+// auditIndexSizes checks the files against the layout's size, or else their most common size.
+func auditIndexSizes(r *Report, files []indexFile, layout index.Layout) {
+	var sizedFiles chain // only names and sizes, for auditSizes
+	for _, f := range files {
+		sizedFiles = append(sizedFiles, numberedFile{name: f.name, size: f.Bytes})
+	}
+	wantSize := sizedFiles.mostCommonSize()
+	layoutGiven := layout != index.Layout{}
+	if layoutGiven {
+		wantSize = layout.FileBytes()
+	}
+	sizedFiles.auditSizes(r, Index, wantSize)
 }
 
 // fileWasUnsynced reports whether the store crashed before the current index file, w.files[0], was
@@ -213,7 +219,6 @@ func (w *indexWalk) upperBound() int64 {
 	return nextOffset
 }
 
-// advance counts the current index item and moves to the next one.
 func (w *indexWalk) advance() {
 	w.itemNumber++
 	w.report.Index.Items++
@@ -237,6 +242,19 @@ func (w *indexWalk) checkRecord(rec *message.Record) error {
 	if !message.TransactionOf(rec.SysFlag).Indexed() {
 		return nil
 	}
+	w.hashKeysAndTags(rec)
+	if len(w.keyHashes) == 0 && w.tagsHash == noTagsHash {
+		return nil
+	}
+	w.report.Index.Keys += int64(len(w.keyHashes))
+	if err := w.checkUnmatched(rec.PhysicalOffset); err != nil {
+		return err
+	}
+	return w.matchItems(rec)
+}
+
+// hashKeysAndTags stores in w the hashes under which the index may list rec.
+func (w *indexWalk) hashKeysAndTags(rec *message.Record) {
 	w.keyHashes = w.keyHashes[:0]
 	if key, ok := rec.Properties.Get(message.PropertyUniqueKey); ok {
 		w.keyHashes = append(w.keyHashes, message.KeyHash(rec.Topic, key))
@@ -248,14 +266,6 @@ func (w *indexWalk) checkRecord(rec *message.Record) error {
 	if tags, ok := rec.Properties.Get(message.PropertyTags); ok {
 		w.tagsHash = message.TagsIndexHash(rec.Topic, tags)
 	}
-	if len(w.keyHashes) == 0 && w.tagsHash == noTagsHash {
-		return nil
-	}
-	w.report.Index.Keys += int64(len(w.keyHashes))
-	if err := w.checkUnmatched(rec.PhysicalOffset); err != nil {
-		return err
-	}
-	return w.matchItems(rec)
 }
 
 // matchItems consumes the index items that point to rec. It reports items that match no key of rec,
@@ -309,7 +319,6 @@ func (w *indexWalk) openAddsKeys(rec *message.Record) bool {
 	return crashed || afterLastIndexedRecord
 }
 
-// consume remembers the log offset of the current index item and advances to the next item.
 func (w *indexWalk) consume(item index.Item) {
 	w.lastOffset = item.Physical
 	w.report.Index.PhysicalEnd = item.Physical

@@ -10,7 +10,6 @@ import (
 	"commitlab/engine/message"
 )
 
-// Read sizes in bytes for scanning the commit log and for reading single records.
 const (
 	logChunk   = 1 << 20
 	probeChunk = 4 << 10
@@ -28,6 +27,9 @@ func headerHasOffset(b []byte, offset int64) bool {
 	return len(b) >= physicalOffsetEnd && int64(binary.BigEndian.Uint64(b[physicalOffsetAt:])) == offset
 }
 
+// sizeAndMagicBytes is the length of the two fields with which every record starts.
+const sizeAndMagicBytes = message.BlankBytes
+
 // headBytes is an upper bound on the number of bytes before the body of a record.
 const headBytes = 128
 
@@ -41,7 +43,7 @@ type logWalk struct {
 	limit  int64 // log offset at which the scan stops
 	// hasExternalFiles states that RocketMQ keeps some files of the log in other directories.
 	hasExternalFiles bool
-	// visit is called for each record that can be decoded and has the correct physical offset. The
+	// visit is called for each record that can be decoded and has the correct offset and size. The
 	// record is valid only until visit returns.
 	visit func(rec *message.Record) error
 	// nextQueueOffsets holds the queue offset after the latest record of each queue.
@@ -89,7 +91,7 @@ func newLogWalk(r *Report, root string) (*logWalk, error) {
 	return l, nil
 }
 
-// run scans the log and calls visit for each record. Corruption is added to the report. run returns
+// run scans the log and calls visit for each record. Corruption is added to the report. It returns
 // an error only if a read fails, ctx is canceled, or visit fails.
 // Ranges that the store skips are passed over, and the scan stops at l.limit.
 func (l *logWalk) run(ctx context.Context) error {
@@ -177,7 +179,6 @@ func (l *logWalk) skipCorruption(f numberedFile, at, searchFrom int64, fault *me
 // returns a fault, and next is the position from which to search for another record.
 func (l *logWalk) scanNext(f numberedFile, at int64) (next int64, fault *message.CheckError, err error) {
 	remainingBytes := f.size - at
-	const sizeAndMagicBytes = message.BlankBytes // every record starts with these two fields
 	head, err := l.src.view(f, at, sizeAndMagicBytes)
 	if err != nil {
 		return 0, nil, err
@@ -263,19 +264,28 @@ func decodeAndCheck(b []byte, offset int64) (rec message.Record, decoded bool, f
 	if _, _, err := message.Check(b, options); err != nil {
 		return rec, decoded, err.(*message.CheckError)
 	}
-	// Check has verified only the CRC of the body. A property may also hold a CRC of the whole
-	// record. If the separator before that property is corrupt, Properties.Get misses it, but
-	// engine.Open still finds it. So search the raw bytes first.
-	if decoded && bytes.Contains(rec.Properties, []byte(message.PropertyRecordCRC)) {
-		options.Checksum = message.ChecksumStrongest // verifies the record CRC if there is one
-		if _, ok := rec.Properties.Get(message.PropertyRecordCRC); ok {
-			options.Checksum = message.ChecksumRecord // also rejects a malformed or misplaced one
-		}
-		if _, _, err := message.Check(b, options); err != nil {
-			return rec, decoded, err.(*message.CheckError)
-		}
+	if !decoded {
+		return rec, false, nil
 	}
-	return rec, decoded, nil
+	return rec, true, checkRecordCRC(b, &rec, options) // Check has verified only the body's CRC
+}
+
+// checkRecordCRC verifies the CRC of the whole record, if its properties have one. rec was decoded
+// from b.
+func checkRecordCRC(b []byte, rec *message.Record, options message.CheckOptions) *message.CheckError {
+	// Search the raw bytes. If the separator before the property is corrupt, Properties.Get misses
+	// it, but engine.Open still finds it.
+	if !bytes.Contains(rec.Properties, []byte(message.PropertyRecordCRC)) {
+		return nil
+	}
+	options.Checksum = message.ChecksumStrongest // verifies the record CRC if there is one
+	if _, ok := rec.Properties.Get(message.PropertyRecordCRC); ok {
+		options.Checksum = message.ChecksumRecord // also rejects a malformed or misplaced one
+	}
+	if _, _, err := message.Check(b, options); err != nil {
+		return err.(*message.CheckError)
+	}
+	return nil
 }
 
 // checkQueueOffset checks that the queue offsets of each queue's records increase. It must be
@@ -284,7 +294,7 @@ func decodeAndCheck(b []byte, offset int64) (rec message.Record, decoded bool, f
 func (l *logWalk) checkQueueOffset(rec *message.Record) {
 	logOffset := rec.PhysicalOffset
 	queued := message.TransactionOf(rec.SysFlag).Queued()
-	deleted := logOffset < l.report.State.DeletedTopics[string(rec.Topic)].BeforeIn(rec.QueueID)
+	deleted := l.report.State.deletedWithTopic(rec)
 	mayBePastLogEnd := logOffset > l.firstFault // recovery may truncate the log at that fault
 	if !queued || deleted || mayBePastLogEnd {
 		return
@@ -312,7 +322,7 @@ func (l *logWalk) recordAt(offset int64) (rec message.Record, foundInstead strin
 	if found, err := l.looksLikeRecord(f, position); err != nil || !found {
 		return rec, "bytes that are not a record", err
 	}
-	b, err := l.probe.view(f, position, message.BlankBytes)
+	b, err := l.probe.view(f, position, sizeAndMagicBytes)
 	if err != nil {
 		return rec, "", err
 	}
@@ -357,8 +367,6 @@ func (l *logWalk) findRecordStart(f numberedFile, position int64) (int64, error)
 	if err != nil || len(extents) == 0 {
 		return f.size, err
 	}
-	const sizeAndMagicBytes = message.BlankBytes
-
 	dataEnd := extents[len(extents)-1].To // the rest of the file is a hole
 	for chunkPosition := position; chunkPosition < dataEnd; {
 		chunk, err := l.src.view(f, chunkPosition, logChunk)
@@ -388,7 +396,7 @@ func (l *logWalk) findRecordStart(f numberedFile, position int64) (int64, error)
 // judging by its magic number, size and physical offset.
 func (l *logWalk) looksLikeRecord(f numberedFile, at int64) (bool, error) {
 	header, err := l.probe.view(f, at, physicalOffsetEnd)
-	if err != nil || len(header) < message.BlankBytes {
+	if err != nil || len(header) < sizeAndMagicBytes {
 		return false, err
 	}
 	size, magic := message.PeekHeader(header)
@@ -408,7 +416,7 @@ func (l *logWalk) isRecordBoundary(f numberedFile, at int64) (bool, error) {
 	if at >= f.size {
 		return at == f.size, nil
 	}
-	b, err := l.probe.view(f, at, message.BlankBytes)
+	b, err := l.probe.view(f, at, sizeAndMagicBytes)
 	if err != nil {
 		return false, err
 	}

@@ -53,7 +53,7 @@ func (l *logWalk) addToRun(f numberedFile, position int64, rec *message.Record) 
 }
 
 // seal marks f as full, after the scan has found end-of-file padding at a byte position. The mark
-// is set on the run of valid records before the padding. Like engine.Open, seal ignores padding
+// is set on the run of valid records before the padding. Like engine.Open, it ignores padding
 // that directly follows corruption.
 func (l *logWalk) seal(f numberedFile, position int64) {
 	run := l.runEndingAt(f, position)

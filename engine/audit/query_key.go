@@ -60,7 +60,7 @@ type keySearch struct {
 	topic, key string
 	hash       int32
 	log        *logWalk
-	unclean    bool           // the store is open or has crashed
+	unclean    bool           // the store has an abort marker
 	layout     index.Layout   // of the latest file, and probably of the next
 	seen       map[int64]bool // log offsets of the records that have been read
 

@@ -61,15 +61,15 @@ func (s queueStart) search(log *logWalk, q *queue) (int64, error) {
 		if err != nil {
 			return 0, err
 		}
-		// Without a match, q.search returns endInQueue, so the next round begins there.
-		beginInQueue, err = q.search(beginInQueue, endInQueue, func(offset int64, e consumequeue.Entry) (bool, error) {
+		match, err := q.search(beginInQueue, endInQueue, func(offset int64, e consumequeue.Entry) (bool, error) {
 			rec, _, err := log.recordAt(e.PhysicalOffset)
 			return s.reached(offset, &rec), err
 		})
-		found := beginInQueue < endInQueue
+		found := match < endInQueue
 		if err != nil || found {
-			return beginInQueue, err
+			return match, err
 		}
+		beginInQueue = match // without a match, this is the end of the section
 	}
 	return beginInQueue, nil // no message matches, so this is the end of the queue
 }

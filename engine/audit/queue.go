@@ -25,7 +25,7 @@ type queue struct {
 	first, limit int64  // range of queue offsets that the files cover
 	src          window
 	matched      [][]uint64      // for each file, a bitmap of the entries matched with a record
-	end          int64           // offset after the last entry, or first; set by queueWalk
+	end          int64           // offset after the last entry; advanced by queueWalk
 	logRange     commitlog.Range // log range that the entries refer to; set by queueWalk
 	trustedBelow int64           // engine.Open does not verify entries below this offset
 

@@ -149,7 +149,7 @@ func (t *queueTable) checkRecord(rec *message.Record) error {
 	for pos := range rec.LightPositions() {
 		// RocketMQ may store a light queue entry at a lower offset than the record lists, so search
 		// for the entry.
-		lightQueue := t.byName[string(pos.Topic)][pos.QueueID] // may be nil, which find accepts
+		lightQueue := t.byName[string(pos.Topic)][pos.QueueID] // may be nil, which findEntry accepts
 		actualOffset, found, err := lightQueue.find(rec.PhysicalOffset, pos.QueueOffset)
 		if err != nil {
 			return err
@@ -197,7 +197,7 @@ func (t *queueTable) checkPosition(rec *message.Record, pos message.QueuePositio
 		return nil
 	}
 	if _, _, hasFile := q.fileOf(pos.QueueOffset); hasFile {
-		return t.claim(q, pos.QueueOffset, rec, severity) // compares the entry with the record
+		return t.claim(q, pos.QueueOffset, rec, severity)
 	}
 	if pos.QueueOffset < q.first {
 		// engine.Open may assume that the missing files expired, and then does not restore them.
@@ -264,22 +264,33 @@ func (t *queueTable) checkEntry(q *queue, offset int64, got consumequeue.Entry, 
 		t.entryFault(q, offset, s, "is %s, but its record requires %s", entryText(got), entryText(want))
 		return nil
 	case hasExtension:
-		ext, found, err := t.readExtension(q, got.TagsCode)
-		if err != nil {
+		if err := t.checkExtension(q, offset, got.TagsCode, rec, tagsHash, s); err != nil {
 			return err
-		}
-		codeMatches := rec.IsTagsCode(ext.TagsCode) || ext.TagsCode == tagsHash
-		matches := codeMatches && ext.StoreTimestamp == rec.StoreTimestamp
-		if found && !matches {
-			t.entryFault(q, offset, s,
-				"has an extension entry with tags code %d and store time %d, but its record has tags code %d and store time %d",
-				ext.TagsCode, ext.StoreTimestamp, tagsHash, rec.StoreTimestamp)
 		}
 	case !hasExpectedCode: // a delayed message whose entry has the hash
 		summary.Untimed++
 	}
 	summary.Live++
 	summary.PhysicalEnd = max(summary.PhysicalEnd, got.End())
+	return nil
+}
+
+// checkExtension reports a fault for the entry at a queue offset if its extension entry, at the
+// given address, has another tags code or store time than rec. A missing one is not a fault.
+func (t *queueTable) checkExtension(
+	q *queue, offset, address int64, rec *message.Record, tagsHash int64, s Severity,
+) error {
+	ext, found, err := t.readExtension(q, address)
+	if err != nil {
+		return err
+	}
+	codeMatches := rec.IsTagsCode(ext.TagsCode) || ext.TagsCode == tagsHash
+	matches := codeMatches && ext.StoreTimestamp == rec.StoreTimestamp
+	if found && !matches {
+		t.entryFault(q, offset, s,
+			"has an extension entry with tags code %d and store time %d, but its record has tags code %d and store time %d",
+			ext.TagsCode, ext.StoreTimestamp, tagsHash, rec.StoreTimestamp)
+	}
 	return nil
 }
 

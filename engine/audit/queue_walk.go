@@ -7,7 +7,7 @@ import (
 )
 
 // A queueWalk reads one queue after the scan of the log. It counts the entries, and checks those
-// that no record has claimed.
+// that no record has matched.
 type queueWalk struct {
 	table  *queueTable
 	queue  *queue
@@ -97,7 +97,6 @@ func (w *queueWalk) visit(offset int64, e consumequeue.Entry) error {
 //
 // Any other entry is a fault, whose severity depends on whether engine.Open would repair it.
 func (w *queueWalk) checkUnclaimed(offset int64, e consumequeue.Entry) error {
-	q := w.queue
 	logMin, logEnd := w.report.CommitLog.Min, w.report.CommitLog.End
 	torn := w.mayBeTorn(offset) // not durable at a crash, so engine.Open repairs it
 	_, skipped := w.report.skippedRangeAt(e.PhysicalOffset)
@@ -111,25 +110,38 @@ func (w *queueWalk) checkUnclaimed(offset int64, e consumequeue.Entry) error {
 				"points before the start of the log at %d, although an earlier entry points into the log", logMin)
 		}
 	case e.End() > logEnd:
-		if !w.sawPastEnd { // findEnd uses the first such entry as evidence of a lost record
-			w.sawPastEnd = true
-			w.table.danglingOffsets[e.PhysicalOffset] = true
-		}
-		checkedByOpen := offset >= q.trustedBelow
-		truncatedByOpen := checkedByOpen && e.PhysicalOffset >= logEnd
-		w.fault(offset, e, queueOrIndexSeverity(torn || truncatedByOpen),
-			"points past the end of the log at %d", logEnd)
-	case !skipped: // it points into the log, but not at its own record
-		description, err := w.log.describe(e.PhysicalOffset)
-		if err != nil {
-			return err
-		}
-		// engine.Open rebuilds a queue that starts with deleted records, and truncates a queue when
-		// it truncates the log.
-		rebuiltByOpen := q.logRange.From < w.report.State.DeletedTopics[q.topic].BeforeIn(q.id)
-		truncatedByOpen := torn && e.PhysicalOffset >= w.log.firstFault
-		w.fault(offset, e, queueOrIndexSeverity(rebuiltByOpen || truncatedByOpen), "points at %s", description)
+		w.reportPastLogEnd(offset, e)
+	case !skipped:
+		return w.reportWrongTarget(offset, e)
 	}
+	return nil
+}
+
+// reportPastLogEnd adds a fault for a queue entry whose record ends past the end of the log.
+func (w *queueWalk) reportPastLogEnd(offset int64, e consumequeue.Entry) {
+	logEnd := w.report.CommitLog.End
+	if !w.sawPastEnd { // findEnd uses the first such entry as evidence of a lost record
+		w.sawPastEnd = true
+		w.table.danglingOffsets[e.PhysicalOffset] = true
+	}
+	checkedByOpen := offset >= w.queue.trustedBelow
+	truncatedByOpen := checkedByOpen && e.PhysicalOffset >= logEnd
+	w.fault(offset, e, queueOrIndexSeverity(w.mayBeTorn(offset) || truncatedByOpen),
+		"points past the end of the log at %d", logEnd)
+}
+
+// reportWrongTarget adds a fault for a queue entry that points into the log, but not at its record.
+func (w *queueWalk) reportWrongTarget(offset int64, e consumequeue.Entry) error {
+	q := w.queue
+	description, err := w.log.describe(e.PhysicalOffset)
+	if err != nil {
+		return err
+	}
+	// engine.Open rebuilds a queue that starts with deleted records, and truncates a queue when
+	// it truncates the log.
+	rebuiltByOpen := q.logRange.From < w.report.State.DeletedTopics[q.topic].BeforeIn(q.id)
+	truncatedByOpen := w.mayBeTorn(offset) && e.PhysicalOffset >= w.log.firstFault
+	w.fault(offset, e, queueOrIndexSeverity(rebuiltByOpen || truncatedByOpen), "points at %s", description)
 	return nil
 }
 

@@ -59,7 +59,7 @@ type Fault struct {
 	What     string   `json:"what"`
 	Severity Severity `json:"severity,omitempty"` // empty in a FaultLine
 
-	offset int64 // log offset, for faults in the commit log
+	offset int64 // only for faults in the commit log
 }
 
 func (f Fault) String() string { return fmt.Sprintf("%s at byte %d: %s", f.File, f.Position, f.What) }
@@ -162,7 +162,6 @@ func (r *Report) add(f Fault, format string, args ...any) {
 	}
 }
 
-// note adds a note to the report, unless it already has listLimit notes.
 func (r *Report) note(format string, args ...any) {
 	if len(r.Notes) < listLimit {
 		r.Notes = append(r.Notes, fmt.Sprintf(format, args...))

@@ -98,7 +98,7 @@ func IndexHasTags(ctx context.Context, dir string) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if !ok { // no more items
+		if !ok {
 			return false, nil
 		}
 		rec, _, err := log.recordAt(item.Physical) // a missing record is zero, and has no tags

@@ -21,7 +21,7 @@ func dataExtents(path string, position, size int64) (extents []segment.Extent, e
 		if err != nil {
 			return extents, err
 		}
-		if dataStart == size { // no more data
+		if dataStart == size {
 			return extents, nil
 		}
 		position, err = fsutil.NextHole(file, dataStart+1, size)

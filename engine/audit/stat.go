@@ -77,12 +77,7 @@ func ReadStat(ctx context.Context, path string) (*Stat, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, f := range indexFiles {
-		stat.Index.Files++
-		stat.Index.Bytes += f.Bytes
-		stat.Index.Items += int64(f.itemCount())
-		stat.Index.End = max(stat.Index.End, f.Header.EndPhysical)
-	}
+	stat.Index = summarizeIndex(indexFiles)
 	stat.CommitLog = report.CommitLog.LogStat
 	dispatchedEnd, err := stat.addQueues(ctx, log, queues.all)
 	if err != nil {
@@ -94,6 +89,16 @@ func ReadStat(ctx context.Context, path string) (*Stat, error) {
 	}
 	stat.CommitLog.FirstStoreMs = firstRecord.StoreTimestamp
 	return stat, stat.scanTail(ctx, log, dispatchedEnd)
+}
+
+func summarizeIndex(files []indexFile) (stat IndexStat) {
+	for _, f := range files {
+		stat.Files++
+		stat.Bytes += f.Bytes
+		stat.Items += int64(f.itemCount())
+		stat.End = max(stat.End, f.Header.EndPhysical)
+	}
+	return stat
 }
 
 // addQueues summarizes the queues, and returns the log offset after the last record in any of them.
@@ -171,12 +176,12 @@ func (s *Stat) scanTail(ctx context.Context, l *logWalk, from int64) error {
 	i := l.files.indexOf(from)
 	if i < 0 {
 		s.CommitLog.End = from
-		return nil // the last record ends exactly at the end of its file
+		return nil // no log file holds that offset, so there is nothing to scan
 	}
 	l.files = l.files[i:]
 	l.start = from - l.files[0].base
 	l.visit = func(rec *message.Record) error {
-		deleted := rec.PhysicalOffset < l.report.State.DeletedTopics[string(rec.Topic)].BeforeIn(rec.QueueID)
+		deleted := l.report.State.deletedWithTopic(rec)
 		if message.TransactionOf(rec.SysFlag).Queued() && !deleted {
 			s.countLag(rec)
 		}

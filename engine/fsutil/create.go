@@ -21,8 +21,8 @@ type NewFile struct {
 // appears at path at once.
 func CreateNew(path string) (*NewFile, error) {
 	f, err := createUnnamed(path)
-	named := errors.Is(err, errors.ErrUnsupported)
-	if named { // fall back to an ordinary file
+	needsName := errors.Is(err, errors.ErrUnsupported)
+	if needsName {
 		f, err = open(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644)
 		if err != nil {
 			return nil, err
@@ -31,12 +31,12 @@ func CreateNew(path string) (*NewFile, error) {
 		return nil, &os.PathError{Op: "create", Path: path, Err: err}
 	}
 	if err := inheritFromDir(f, path); err != nil {
-		if named {
+		if needsName {
 			err = errors.Join(err, Unlink(path))
 		}
 		return nil, errors.Join(err, f.Close())
 	}
-	return &NewFile{File: f, named: named}, nil
+	return &NewFile{File: f, named: needsName}, nil
 }
 
 // Named reports whether the file is linked into its directory and will therefore survive Close.

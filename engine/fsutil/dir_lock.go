@@ -71,7 +71,7 @@ func ReserveLock(path string) (*DirLock, error) {
 }
 
 // reserve locks the lock file and its directory. If the file does not exist, it only checks that
-// nobody holds the lock. The caller must call Release even if reserve fails.
+// nobody holds the lock. The caller must call Release even after an error.
 func (l *DirLock) reserve() error {
 	f, err := open(l.path, os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrNotExist) {

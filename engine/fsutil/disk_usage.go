@@ -73,6 +73,7 @@ func WithFreeSpace(path string, err error) error {
 
 // Allocated returns the disk space used by the files under dir, in bytes. It includes allocated but
 // unwritten blocks and excludes holes. Files deleted during the call may or may not be counted.
+// Allocated does not understand the names that [Pin] returns.
 func Allocated(dir string) (bytes int64, err error) {
 	err = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
@@ -94,7 +95,6 @@ func Allocated(dir string) (bytes int64, err error) {
 	return bytes, nil
 }
 
-// entryAllocatedBytes returns the disk space that the file of a directory entry occupies.
 func entryAllocatedBytes(entry fs.DirEntry) (int64, error) {
 	info, err := entry.Info()
 	if err != nil {

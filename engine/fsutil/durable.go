@@ -64,7 +64,6 @@ func writeSynced(tempPath, finalPath string, data []byte) error {
 	return errors.Join(f.Truncate(int64(len(data))), f.Sync(), f.Close())
 }
 
-// unlinkIfExists removes the temporary file of a failed ReplaceFile, if it exists.
 func unlinkIfExists(path string) error {
 	return ignoreNotExist(Unlink(path))
 }

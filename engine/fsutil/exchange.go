@@ -33,8 +33,8 @@ func Exchange(a, b string) error {
 	return Rename(a+".old", a)
 }
 
-// Inode returns the inode number of path, or 0 if path does not exist. The number identifies a file
-// across renames.
+// Inode returns the inode number of path, or 0 if path cannot be examined. The number identifies a
+// file across renames.
 func Inode(path string) uint64 {
 	info, err := Lstat(path)
 	if err != nil {

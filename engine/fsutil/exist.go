@@ -5,7 +5,6 @@ import (
 	"os"
 )
 
-// ignoreNotExist returns nil if err means that a path does not exist, and err otherwise.
 func ignoreNotExist(err error) error {
 	if errors.Is(err, os.ErrNotExist) {
 		return nil

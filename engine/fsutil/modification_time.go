@@ -73,7 +73,7 @@ func (m *ModTimes) AdvanceMarker() error {
 	m.mu.Lock()
 	latestUnix := m.latestUnix
 	m.mu.Unlock()
-	// advance adds one second, so latestUnix-1 is enough for the marker to reach latestUnix.
+	// advancePast adds one second, so latestUnix-1 is enough for the marker to reach latestUnix.
 	return m.advance(m.markerPath, max(m.floorUnix, latestUnix-1))
 }
 

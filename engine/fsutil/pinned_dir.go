@@ -22,7 +22,7 @@ import (
 type pin struct {
 	name   string
 	dir    *os.File // nil if the directory could not be opened
-	err    error    // why dir is nil
+	err    error    // why dir is nil or osPath is unknown
 	osPath string   // a path by which the operating system reaches dir
 	users  int      // guarded by pins.mu
 }
@@ -46,18 +46,7 @@ var pins = struct {
 // location that the directory had when it was pinned. Only the opening of files then follows a
 // rename.
 func Pin(path string) (name string, unpin func()) {
-	path = filepath.Clean(path)
-	absolutePath := path
-	fd, err := retryInterruptedValue(func() (int, error) { return unix.Open(path, directoryFlags, 0) })
-	if !filepath.IsAbs(path) {
-		// filepath.Abs uses $PWD, which may contain symbolic links. A ".." in path would then lead
-		// to the wrong directory.
-		wd, wdErr := syscall.Getwd()
-		absolutePath = filepath.Join(wd, path)
-		if wdErr != nil && err == nil {
-			err = errors.Join(wdErr, unix.Close(fd))
-		}
-	}
+	fd, absolutePath, err := openDirectory(filepath.Clean(path))
 	p := &pin{err: err} // a failed pin is registered too, so that each use reports the error
 	if err == nil {
 		p = newPin(os.NewFile(uintptr(fd), absolutePath), filepath.EvalSymlinks)
@@ -70,6 +59,21 @@ func Pin(path string) (name string, unpin func()) {
 		p.name = fmt.Sprintf("%s (%d)", absolutePath, n)
 	}
 	return p.name, p.register()
+}
+
+// openDirectory opens a directory, ignoring any pins. absolutePath is set even if it fails.
+func openDirectory(path string) (fd int, absolutePath string, err error) {
+	fd, err = retryInterruptedValue(func() (int, error) { return unix.Open(path, directoryFlags, 0) })
+	if filepath.IsAbs(path) {
+		return fd, path, err
+	}
+	// filepath.Abs uses $PWD, which may contain symbolic links. A ".." in path would then lead to
+	// the wrong directory.
+	wd, wdErr := syscall.Getwd()
+	if wdErr != nil && err == nil {
+		err = errors.Join(wdErr, unix.Close(fd))
+	}
+	return fd, filepath.Join(wd, path), err
 }
 
 // PinBelow pins a subdirectory of a pinned directory, using the subdirectory's path as the name of

@@ -22,7 +22,7 @@ func NextHole(f *os.File, off, size int64) (int64, error) {
 }
 
 // seek returns the offset of the next data or hole in f, depending on whether lseek is seekData or
-// seekHole. If the file system does not support the query, seek returns fallback.
+// seekHole. If the file system does not support the query, it returns fallback.
 // If there is no such offset before size, the length of the file, it returns size.
 func seek(f *os.File, off, size int64, lseek func(fd int, off int64) (int64, error), fallback int64) (int64, error) {
 	if off >= size {

@@ -108,7 +108,7 @@ func (r *Record) parse(b []byte) (end int, fault *CheckError) {
 		}
 		return 0, newCheckError(DefectMagic, int64(magic), int64(MagicV1))
 	}
-	// As in RocketMQ, every field must lie within b, and no length may exceed the record size.
+	// As in RocketMQ, every field must lie within b, and the body may not exceed the record size.
 	if len(b) < offBornHost { // b ends within the fields that have fixed offsets
 		return 0, badField("head", len(b), offBornHost)
 	}

@@ -93,7 +93,7 @@ func (p *Plan) Prepare(m *Message, limits *Limits) error {
 // planProperties computes how many bytes the properties will take in the record, and adds them to
 // p.Size. If the properties change, a second call replaces the length that the first one added.
 func (p *Plan) planProperties(properties Properties) error {
-	if p.dropCRC { // Encode omits the CRC property of an earlier record
+	if p.dropCRC {
 		properties = properties.Delete(PropertyRecordCRC)
 	}
 	propertiesBytes := len(properties)
@@ -151,7 +151,7 @@ func (p *Plan) Encode(dst []byte, m *Message, queueOffset, physicalOffset, store
 	n += putTopic(dst[n:], p.Version, m.Topic)
 	be.PutUint16(dst[n:], uint16(p.propertiesBytes))
 	n += propertiesLenBytes
-	if p.dropCRC { // the message carries the CRC property of an earlier record
+	if p.dropCRC {
 		n += m.Properties.copyWithout(dst[n:], PropertyRecordCRC)
 	} else {
 		n += copy(dst[n:], m.Properties)

@@ -66,7 +66,6 @@ func (r *region) Populate(off, n int64, mode PopulateMode) error {
 			return nil
 		}
 		// Some emulators report success but do nothing, so check that the pages are in memory.
-		// After one successful check, populateWorks disables the check for the whole process.
 		if lastPageAbsent(mem) {
 			return fmt.Errorf("%w: madvise succeeded, but the pages are not in memory", errors.ErrUnsupported)
 		}

@@ -9,6 +9,15 @@ func (r *region) StartWriteback(off, n int64) error {
 // residentBit is set in the byte that mincore returns for a page that is in memory.
 const residentBit = 1
 
+func allPagesResident(pageStates []byte) bool {
+	for _, state := range pageStates {
+		if state&residentBit == 0 {
+			return false
+		}
+	}
+	return true
+}
+
 // Resident reports whether all pages of a range are in memory. It checks them in chunks, so that a
 // buffer of fixed size is enough.
 func (r *region) Resident(off, n int64) (allResident bool, err error) {
@@ -21,11 +30,7 @@ func (r *region) Resident(off, n int64) (allResident bool, err error) {
 				return err
 			}
 			pageCount := roundUpToPage(chunkBytes) / pageSize
-			for _, state := range pageStates[:pageCount] {
-				if state&residentBit == 0 {
-					allResident = false
-				}
-			}
+			allResident = allPagesResident(pageStates[:pageCount])
 			mem = mem[chunkBytes:]
 		}
 		return nil

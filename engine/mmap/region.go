@@ -67,7 +67,7 @@ func (r *region) ReadAt(p []byte, off int64) (read int, err error) {
 func (r *region) SetFile(f *os.File) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if conn, err := f.SyscallConn(); err == nil { // fails only if f is closed
+	if conn, err := f.SyscallConn(); err == nil { // fails only if f is nil
 		r.file, r.conn = f, conn
 	}
 }

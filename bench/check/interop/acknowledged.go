@@ -123,14 +123,17 @@ func expectedRecord(m *Message, got recordLine) recordLine {
 	}
 	level, err := strconv.Atoi(want.Properties[message.PropertyDelay]) // fails if there is no delay
 	delayed := err == nil && level > 0 && message.TransactionOf(want.SysFlag).Queued()
-	if !delayed {
-		return want
+	if delayed {
+		want.moveToScheduleTopic(min(level, highestLevel))
 	}
-	level = min(level, highestLevel)
-	want.Properties[message.PropertyDelay] = strconv.Itoa(level)
-	want.Properties[message.PropertyRealTopic] = want.Topic
-	want.Properties[message.PropertyRealQueue] = strconv.Itoa(int(want.QueueID))
-	want.Topic = message.ScheduleTopic
-	want.QueueID = int32(level - 1) // level 1 uses queue 0
 	return want
+}
+
+// moveToScheduleTopic changes the record as a store does for a message with the given delay level.
+func (r *recordLine) moveToScheduleTopic(level int) {
+	r.Properties[message.PropertyDelay] = strconv.Itoa(level)
+	r.Properties[message.PropertyRealTopic] = r.Topic
+	r.Properties[message.PropertyRealQueue] = strconv.Itoa(int(r.QueueID))
+	r.Topic = message.ScheduleTopic
+	r.QueueID = int32(level - 1) // level 1 uses queue 0
 }

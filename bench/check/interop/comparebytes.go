@@ -69,7 +69,7 @@ func (c *comparison) compareLogs() error {
 // their offsets may differ only if some message records differ in size.
 func (c *comparison) compareBlanks() error {
 	c.Blanks = len(c.a.blanks)
-	mayBeShifted := c.Sizes > 0 // compareLogs has counted the records that differ in size
+	mayBeShifted := c.Sizes > 0
 	if len(c.a.blanks) != len(c.b.blanks) && !mayBeShifted {
 		return fmt.Errorf("%w: %d blank records in %s, %d in %s",
 			errDiffers, len(c.a.blanks), c.a.dir, len(c.b.blanks), c.b.dir)

@@ -117,7 +117,7 @@ func Steps(steps ...string) (*Script, error) {
 type generator struct {
 	spec Spec
 	rng  splitMix64
-	n    int // number of the current operation
+	n    int
 }
 
 // intN returns a pseudo-random number in [0, n), from the top 31 bits of the next random value.
@@ -134,7 +134,7 @@ func (g *generator) operation(n int) Operation {
 	g.n = n
 	o := Operation{Kind: "put", Number: n, Since: V4}
 	// Each special kind of message has a fixed position in every 50 operations, so that short
-	// scripts contain all kinds. Most kinds also occur at random.
+	// scripts are likely to contain all kinds. A roll that selects an earlier case takes priority.
 	position := n % 50
 	roll := g.intN(100) // the thresholds are cumulative: 8 % batches, 4 % prepared, and so on
 	switch {
@@ -164,7 +164,7 @@ func (g *generator) operation(n int) Operation {
 // delayed returns a message with a long delay, or an ordinary one if the spec forbids delays.
 func (g *generator) delayed() Message {
 	m := g.message()
-	if g.spec.NoRewritten { // forbids messages that a store would modify, such as delayed ones
+	if g.spec.NoRewritten {
 		return m
 	}
 	// By default there are 18 delay levels, so the store must lower 25 to 18.
@@ -173,8 +173,7 @@ func (g *generator) delayed() Message {
 }
 
 // forLightQueues returns a message that lists light queues (LMQ), to which the store adds it as
-// well as to its own queue. A store rewrites the properties of such a message, so with
-// Spec.NoRewritten the message lists none.
+// well as to its own queue. With Spec.NoRewritten, the message lists none.
 func (g *generator) forLightQueues() Message {
 	m := g.message()
 	// RocketMQ 4.9 drops the WAIT property when it adds light queue offsets to a message, so omit it.

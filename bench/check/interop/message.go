@@ -55,7 +55,7 @@ func (m *Message) encode() *message.Message {
 		properties = append(properties, pair[0]+"\x01"+pair[1]+"\x02"...)
 	}
 	if m.OpenEnded && len(properties) > 0 {
-		properties = properties[:len(properties)-1] // drop the last separator
+		properties = properties[:len(properties)-1]
 	}
 	return &message.Message{
 		Topic:          m.Topic,

@@ -12,7 +12,7 @@ import (
 // misses describes the steps that missed the objective.
 type misses struct {
 	list         []miss
-	steps        int // including those that met the objective
+	steps        int
 	excused      int
 	medianStolen time.Duration // the median of all steps
 }

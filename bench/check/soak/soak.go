@@ -76,7 +76,7 @@ type life struct {
 
 	// These fields describe the restart after the kill, and are zero if the restart failed.
 	reopenTime time.Duration
-	readBack   int64 // messages
+	readBack   int64
 }
 
 // Run performs the soak run and does not delete the store afterwards. A failed check is recorded in

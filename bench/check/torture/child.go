@@ -133,7 +133,6 @@ func (c *child) setUpDisk() error {
 		c.firstLogFile = &firstFile{Disk: disk, reporter: c.reporter}
 		disk = c.firstLogFile
 	}
-	// The cutter wraps the log's mappings, so that it can kill the process within a batch.
 	c.cutter = &batchCutter{
 		Mapper:  c.faults,
 		buffers: c.options.SyncPath == engine.SyncPwrite,
@@ -211,22 +210,14 @@ const faultTimeout = 2 * time.Second
 // triggerCrash starts the planned crash, and returns without waiting for it. It injects the planned
 // disk fault, if any. A goroutine then ends the process, by a kill or a simulated power failure.
 func (c *child) triggerCrash() {
-	// The goroutine calls crash when crashNow is closed, or after timeout at the latest.
-	var crashNow <-chan struct{}
-	timeout := faultTimeout
-	crash := c.failPower
 	switch c.Session.Ending {
 	case endClose: // a clean shutdown has no fault
-		return
 	case endKill:
-		timeout = time.Duration(c.Session.DelayUs) * time.Microsecond
-		crash = c.kill
 		if c.Session.killsInBatch() {
-			// c.cutter kills the process within the next suitable batch. The goroutine is only a
-			// fallback, in case there is no such batch.
 			c.cutter.armed.Store(true)
-			crashNow = c.moreAcked
-			timeout = batchTimeout
+			c.scheduleCrash(c.kill, c.moreAcked, batchTimeout) // in case no suitable batch is put
+		} else {
+			c.scheduleCrash(c.kill, nil, time.Duration(c.Session.DelayUs)*time.Microsecond)
 		}
 	case endDiskFull:
 		calls := c.Session.NoSpaceCalls
@@ -234,20 +225,24 @@ func (c *child) triggerCrash() {
 			calls = math.MaxInt // keep the disk full until Open returns
 		}
 		c.fillDisk(calls)
-		crashNow = c.moreAcked // Session.MoreAcks further puts must succeed first
-		timeout = sessionTimeout
-		crash = c.kill
+		c.scheduleCrash(c.kill, c.moreAcked, sessionTimeout)
 	case endSyncFail:
 		c.setRule(syncFails(c.Session.Calls))
-		crashNow = c.writersDone // the writers give up after the failed sync
+		crash := c.failPower
 		if c.Session.KeepCache {
 			crash = c.kill
 		}
+		c.scheduleCrash(crash, c.writersDone, faultTimeout) // the writers stop after a failed sync
 	case endPower:
-		var rule mmaptest.Rule
-		rule, crashNow = powerOff(c.Session.Calls)
+		rule, powerFailed := powerOff(c.Session.Calls)
 		c.setRule(rule)
+		c.scheduleCrash(c.failPower, powerFailed, faultTimeout)
 	}
+}
+
+// scheduleCrash starts a goroutine that calls crash when crashNow is closed, or after timeout at
+// the latest. crashNow may be nil.
+func (c *child) scheduleCrash(crash func(), crashNow <-chan struct{}, timeout time.Duration) {
 	var enoughWritten <-chan struct{}
 	if c.Large { // disk calls are rare in a large round, so also limit the number of puts
 		enoughWritten = c.moreAcked

@@ -112,7 +112,7 @@ func (r *run) runCommandRound(ctx context.Context, v *violations, round Round) e
 	if err := runChild(ctx, v, h, r.content, r.Command); err != nil || v.found() {
 		return err
 	}
-	killed := !h.closed // the child reports "closed" when its command has finished
+	killed := !h.closed
 	phase := "finished before the kill"
 	if killed {
 		phase = killPhase(layout, oldInodes)
@@ -127,23 +127,25 @@ func (r *run) runCommandRound(ctx context.Context, v *violations, round Round) e
 	}
 
 	tookEffect, err := store.check(ctx, v, &r.summary.Checks)
+	if err == nil && killed && !tookEffect && !v.found() {
+		command.rerunWithoutKill(ctx, v)
+		tookEffect, err = store.check(ctx, v, &r.summary.Checks)
+	}
 	if err != nil {
 		return err
-	}
-	if killed && !tookEffect && !v.found() {
-		retry := commandSpec{Name: command.Name, Store: command.Store}
-		if _, err := retry.execute(ctx); err != nil && ctx.Err() == nil {
-			v.add("%s failed when run again after the kill: %v", command.Name, err)
-		}
-		tookEffect, err = store.check(ctx, v, &r.summary.Checks)
-		if err != nil {
-			return err
-		}
 	}
 	if !tookEffect {
 		v.add("%s did not produce the expected final state (%s)", command.Name, phase)
 	}
 	return nil
+}
+
+// rerunWithoutKill runs the command again in this process, and adds any failure to v.
+func (c commandSpec) rerunWithoutKill(ctx context.Context, v *violations) {
+	retry := commandSpec{Name: c.Name, Store: c.Store}
+	if _, err := retry.execute(ctx); err != nil && ctx.Err() == nil {
+		v.add("%s failed when run again after the kill: %v", c.Name, err)
+	}
 }
 
 // The ways to choose the moment at which a command is killed. Each command uses them in turn.
@@ -161,7 +163,6 @@ func (r *run) planKill(ctx context.Context, v *violations, round Round, rng *ran
 	cycle := round.Number / len(commands) // each cycle runs every command once
 	mode := cycle % killModes
 	command := commandSpec{Name: round.Command, Store: r.dir.clone()}
-	// With InSwap, disk calls count only once the repair starts to swap in its rebuilt directories.
 	command.InSwap = round.Command == repair && mode == killInSwap
 	if err := copyTree(r.dir.store(), command.Store); err != nil {
 		return command, err

@@ -51,7 +51,7 @@ func (p put) end() int64 { return p.Offset + p.Size }
 type reporter struct {
 	mu    sync.Mutex
 	out   *json.Encoder // guarded by mu
-	noted sync.Map      // the conditions that note has reported
+	noted sync.Map      // the conditions that have been reported
 }
 
 func newReporter(w io.Writer) *reporter { return &reporter{out: json.NewEncoder(w)} }

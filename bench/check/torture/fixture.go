@@ -208,13 +208,9 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (too
 		return false, err
 	}
 	counts.Audits++
-	hasFaultIn := make(map[audit.Part]bool)
-	for _, fault := range report.Faults {
-		hasFaultIn[fault.Part] = true
-	}
 	// Before a repair, writeFixture corrupted one queue entry and the index item of one message.
 	// If both faults remain, the store is still in its old state, which is allowed.
-	unrepaired := hasFaultIn[audit.ConsumeQueue] && hasFaultIn[audit.Index] && unindexed == 1
+	unrepaired := hasFaultIn(report, audit.ConsumeQueue) && hasFaultIn(report, audit.Index) && unindexed == 1
 	if f.command == repair && unrepaired {
 		return false, nil
 	}
@@ -225,6 +221,15 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (too
 	repaired := f.command == repair // the unrepaired case has returned above
 	expiredFilesDeleted := logMin == f.keepFrom
 	return repaired || topicDeleted || expiredFilesDeleted, nil
+}
+
+func hasFaultIn(report *audit.Report, part audit.Part) bool {
+	for _, fault := range report.Faults {
+		if fault.Part == part {
+			return true
+		}
+	}
+	return false
 }
 
 // hasTopic reports whether the store has a queue of the topic.

@@ -26,16 +26,16 @@ func (h *history) recovered() bool { return h.recoveredEnd > notRecovered }
 
 // add updates the history with one event from the child process.
 func (h *history) add(e event, c *content) {
-	if e.Kind == sending && len(e.Puts) > 1 {
-		h.batches = append(h.batches, e.Puts)
+	for _, p := range e.Puts {
+		h.puts[p.ID] = e.Kind
 	}
 	switch e.Kind {
-	case sending, acked, uncertain, rejected, tooLarge:
+	case sending:
+		if len(e.Puts) > 1 {
+			h.batches = append(h.batches, e.Puts)
+		}
+	case acked:
 		for _, p := range e.Puts {
-			h.puts[p.ID] = e.Kind
-			if e.Kind != acked {
-				continue
-			}
 			h.acks = append(h.acks, p)
 			waitedForSync := !h.async && !c.traits(p.ID).noWait
 			if waitedForSync {

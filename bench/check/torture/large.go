@@ -54,13 +54,13 @@ func planLargeRound(seed uint64, number int) Round {
 		r.Sessions[i].Overrides.MaxBodyBytes = r.Check.MaxBodyBytes
 	}
 
-	// With asynchronous flush, the writers sometimes take a long pause (a rest) a few puts before
+	// With asynchronous flush, the writers sometimes take a long pause a few puts before
 	// the crash. The store then crashes at a low write rate, while still writing to huge pages.
 	first := &r.Sessions[0]
-	mayRest := !first.InOpen && strings.HasPrefix(r.Set, "async")
-	if mayRest && first.Seed%3 == 0 { // one such session in three
-		const acksAfterRest = 2 * maxWriters
-		first.RestAfter = max(first.Acks-acksAfterRest, 0) // 0 means no rest
+	mayPause := !first.InOpen && strings.HasPrefix(r.Set, "async")
+	if mayPause && first.Seed%3 == 0 { // one such session in three
+		const acksAfterPause = 2 * maxWriters
+		first.RestAfter = max(first.Acks-acksAfterPause, 0) // 0 means no pause
 	}
 	return r
 }

@@ -118,8 +118,8 @@ func (h *history) endedAsPlanned(status syscall.WaitStatus) bool {
 	case h.Session.Ending == endClose:
 		return finished
 	case h.Session.keepsCache():
-		return killed && h.dying // the process announced that it would kill itself
+		return killed && h.dying
 	default: // a simulated power failure
-		return succeeded && h.cloned // the process saved the surviving files
+		return succeeded && h.cloned
 	}
 }

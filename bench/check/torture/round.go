@@ -40,8 +40,8 @@ type Session struct {
 	InClose bool `json:"inClose,omitempty"`
 	// DelayUs is the time in microseconds between the crash trigger and the kill signal.
 	DelayUs int `json:"delayUs,omitempty"`
-	// Calls is the number of the disk call at which the power failure or sync failure occurs. Calls
-	// are counted from 1, starting when the crash is triggered.
+	// Calls is the number of the disk call at which power fails, or of the first commit log sync
+	// that fails. The count starts at 1 when the crash is triggered.
 	Calls int `json:"calls,omitempty"`
 	// NoSpaceCalls is the number of disk calls that fail with ENOSPC to simulate a full disk. The
 	// process is killed once the number of further acknowledged puts reaches MoreAcks.
@@ -114,17 +114,11 @@ func planWith(seed uint64, number int, sets []optionSet, drawAcks func(rng *rand
 	rng := rand.New(rand.NewPCG(seed, uint64(number)))
 	r := Round{Number: number, Set: sets[number%len(sets)].name}
 	sessionDelayLevels, checkDelayLevels := delayLevelChoices(seed, number)
-	sessionCount := 1
-	switch rng.IntN(8) { // of eight rounds, one has three sessions and two have two
-	case 0:
-		sessionCount = 3
-	case 1, 2:
-		sessionCount = 2
-	}
+	sessionCount := drawSessionCount(rng)
 	for i := range sessionCount {
 		ending := endings[number%len(endings)]
 		if i > 0 {
-			ending = endings[rng.IntN(2)] // kill or power failure, to interrupt recovery
+			ending = [...]Ending{endKill, endPower}[rng.IntN(2)] // to interrupt recovery
 		}
 		writers := 1 + rng.IntN(maxWriters)
 		r.Sessions = append(r.Sessions, planSession(rng, ending, writers, drawAcks(rng, i), sessionDelayLevels))
@@ -141,6 +135,17 @@ func planWith(seed uint64, number int, sets []optionSet, drawAcks func(rng *rand
 		r.Corruption = corruptions[rng.IntN(len(corruptions))]
 	}
 	return r
+}
+
+// drawSessionCount returns a random number of child processes for a round, usually 1.
+func drawSessionCount(rng *rand.Rand) int {
+	switch rng.IntN(8) {
+	case 0:
+		return 3
+	case 1, 2:
+		return 2
+	}
+	return 1
 }
 
 // planSession returns a random plan for a child process that terminates in the given way. acks is

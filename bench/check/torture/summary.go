@@ -24,14 +24,14 @@ type Summary struct {
 
 	Sessions   map[Ending]int   `json:"sessions"`
 	Acked      int64            `json:"acked"`
-	FailedPuts map[Ending]int64 `json:"failedPuts"` // puts that failed on a full disk or a failed sync
+	FailedPuts map[Ending]int64 `json:"failedPuts"` // by the session's ending, not by cause
 	Stored     int              `json:"stored"`     // records in the store at the end
 	LogBytes   int64            `json:"logBytes"`   // final size of the commit log
 	Deleted    int              `json:"deleted"`    // records deleted by retention
 	Delivered  int              `json:"delivered"`  // delayed messages delivered
 	Checks     Checks           `json:"checks"`
 	// Disturbances counts how often each additional adverse condition was tested, such as a deleted
-	// index file or a changed option.
+	// index file or a shortage of space.
 	Disturbances map[string]int `json:"disturbances"`
 	// Kills counts the rounds by maintenance command and outcome. It is used only with
 	// Options.Commands.

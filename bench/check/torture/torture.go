@@ -47,9 +47,8 @@ type Options struct {
 	Fault Fault
 }
 
-// A Fault is a defect that is injected on purpose to show that the crash test detects it. With
-// "lie", syncs do nothing. With "drop", a durable message is erased. With "swap", an interrupted
-// repair is never completed. The empty string means no fault.
+// A Fault is a defect that is injected on purpose to show that the crash test detects it. The empty
+// string means no fault.
 type Fault string
 
 const (

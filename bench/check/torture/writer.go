@@ -194,15 +194,15 @@ func (w *writer) hasOversizedBody(puts []put) bool {
 	return false
 }
 
-// shortPause is how long a writer sleeps after finding the disk full. It is also the minimum pause
-// between puts once the crash has been triggered.
+// shortPause is the sleep after a put that failed in a shortage, and between polls of the writers'
+// progress. It is also the minimum pause between puts once the planned puts are done.
 const shortPause = 200 * time.Microsecond
 
 // pause sleeps between two puts, normally for Session.PauseUs.
 func (w *writer) pause() {
 	pause := time.Duration(w.Session.PauseUs) * time.Microsecond
-	restIsDue := w.Session.RestAfter > 0 && w.acks.Load() >= int64(w.Session.RestAfter)
-	if restIsDue && !w.rested { // one long pause, so that the store sees a low write rate
+	longPauseDue := w.Session.RestAfter > 0 && w.acks.Load() >= int64(w.Session.RestAfter)
+	if longPauseDue && !w.rested { // so that the store sees a low write rate
 		w.rested = true
 		pause = restTime
 	}

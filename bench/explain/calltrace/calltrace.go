@@ -1,7 +1,7 @@
 // Package calltrace is the part of "loadgen explain" that runs inside a store. It sends Go's
 // execution trace to the lab, and marks the slow calls in it.
 //
-// The store connects to the Unix socket that [Variable] gives. When the lab sends a byte, the store
+// The store connects to the Unix socket in [AddressEnv]. When the lab sends a byte, the store
 // answers with its process ID in one line, and then with the trace. The trace ends when the lab
 // closes its side.
 package calltrace
@@ -28,7 +28,7 @@ const (
 	markCategory = "slow call"
 )
 
-// Offer connects to the lab ("loadgen explain") if the environment has [Variable]. A goroutine then
+// Offer connects to the lab ("loadgen explain") if [AddressEnv] is set. A goroutine then
 // sends Go's execution trace when the lab requests it.
 func Offer() error {
 	address := os.Getenv(Variable)
@@ -74,8 +74,8 @@ func Request(store io.Writer, stream *bufio.Reader) (pid int, err error) {
 // Enabled reports whether a trace is being sent.
 func Enabled() bool { return trace.IsEnabled() }
 
-// Mark logs a finished call of the current goroutine in the execution trace, if the call was slow
-// and tracing is on. Mark is safe for concurrent use.
+// Mark logs a finished call of the current goroutine in the execution trace, if tracing is
+// on. It is safe for concurrent use.
 func Mark(operation string, start time.Time, took time.Duration) {
 	if took > Threshold && Enabled() {
 		// Convert start to CLOCK_MONOTONIC. origin and originNs are the same moment on both clocks.
@@ -84,7 +84,7 @@ func Mark(operation string, start time.Time, took time.Duration) {
 	}
 }
 
-// ParseMark decodes a log event that Mark wrote. The times are nanoseconds of CLOCK_MONOTONIC.
+// ParseMark decodes a log event of MarkIfSlow. The times are nanoseconds of CLOCK_MONOTONIC.
 // For any other event, ok is false and the other results are meaningless.
 func ParseMark(category, message string) (operation string, from, to int64, ok bool) {
 	_, err := fmt.Sscan(message, &operation, &from, &to)

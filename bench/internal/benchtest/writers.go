@@ -31,7 +31,7 @@ type sharedLoop struct {
 	mu      sync.Mutex // guards the following fields
 	b       *testing.B
 	timer   *Timer
-	started int // calls handed out so far
+	started int
 	done    bool
 	failure error
 }
@@ -94,6 +94,6 @@ const maxCallsPerTurn = 256
 
 // callsPerTurn returns how many benchmark iterations a writer claims at once: about 1 % of the
 // calls that each writer has made so far, from 1 to maxCallsPerTurn. Claiming many at once avoids
-// contention on the benchmark's own lock. Claiming only 1 % lets all writers finish at about the
+// contention on sharedLoop.mu. Claiming only 1 % lets all writers finish at about the
 // same time.
 func callsPerTurn(callsMade int) int { return min(1+callsMade/100, maxCallsPerTurn) }

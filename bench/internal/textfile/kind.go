@@ -82,12 +82,11 @@ var typicalLines = []pattern{
 	{"the properties of another program", regexp.MustCompile(`^[\w-]+(\.[\w-]+)+\s*=`)},
 }
 
-// Mistaken explains a failed read if the user gave the wrong kind of file or directory, such as a
-// study file instead of a workload. The error says what path looks like, and which command reads
-// that. Mistaken returns nil if it finds no such mistake, or if path is unreadable, a pipe or a
-// device.
+// Mistaken explains a failed read if the user gave the wrong kind of file or directory, such
+// as a study file instead of a workload. The error says what path looks like, and which command
+// reads that. It is nil if there is no such mistake, or if path is unreadable, a pipe or a device.
 //
-// The kind is a guess from the start of the file, so do not use Mistaken to validate input.
+// The kind is a guess from the start of the file, so do not use this function to validate input.
 func Mistaken(path string, want Kind) error {
 	got, compressed := kindOf(path)
 	wantsYAML := want == Study || want == Workload
@@ -153,22 +152,28 @@ func isDir(path string) bool {
 // a pattern that identifies a kind by a single match. If there is none, each line votes for the
 // first kind in typicalLines that it matches, and the kind with the most votes wins.
 func kindOfText(text string) (mostFrequent Kind) {
-	for _, p := range markers {
-		if p.MatchString(text) {
-			return p.kind
-		}
+	if kind, ok := firstMatch(markers, text); ok {
+		return kind
 	}
 	votes := map[Kind]int{}
 	for line := range strings.Lines(text) {
-		for _, p := range typicalLines {
-			if p.MatchString(strings.TrimSpace(line)) {
-				votes[p.kind]++
-				if votes[p.kind] > votes[mostFrequent] {
-					mostFrequent = p.kind
-				}
-				break
-			}
+		kind, ok := firstMatch(typicalLines, strings.TrimSpace(line))
+		if !ok {
+			continue
+		}
+		votes[kind]++
+		if votes[kind] > votes[mostFrequent] {
+			mostFrequent = kind
 		}
 	}
 	return mostFrequent
+}
+
+func firstMatch(patterns []pattern, text string) (kind Kind, ok bool) {
+	for _, p := range patterns {
+		if p.MatchString(text) {
+			return p.kind, true
+		}
+	}
+	return "", false
 }

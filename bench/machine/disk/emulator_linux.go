@@ -95,19 +95,10 @@ func emulate(s *shared) error {
 	if err := unix.SetNonblock(connectionFD, true); err != nil {
 		return fmt.Errorf("use the FUSE connection: %w", err)
 	}
-
-	// The following tuning is optional, so its errors are ignored.
-	//
-	// Avoid huge pages. In a virtual machine, the first write to one took about 5 ms, which would
-	// delay an answer.
+	// Try to avoid huge pages. In a virtual machine, the first write to one took about 5 ms, which
+	// would delay an answer.
 	_ = unix.Madvise(data, unix.MADV_NOHUGEPAGE)
-	runtime.LockOSThread() // prctl applies to one thread
-	// Let timers fire at most 1 ns late.
-	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, 1, 0, 0, 0)
-	// Avoid a deadlock: when this thread needs memory, it must not wait for I/O to its own disk.
-	_ = unix.Prctl(unix.PR_SET_IO_FLUSHER, 1, 0, 0, 0)
-	// Name the thread for the traces of loadgen explain.
-	_ = os.WriteFile("/proc/thread-self/comm", []byte("disk-emulator"), 0)
+	lockAndTuneThread()
 
 	e := emulator{shared: s, data: data, schedule: schedule{model: s.model()}, start: time.Now()}
 	err = e.run()
@@ -117,6 +108,18 @@ func emulate(s *shared) error {
 		return nil
 	}
 	return err
+}
+
+// lockAndTuneThread binds the calling goroutine to its thread, and tunes that thread for serving a
+// disk. The settings are optional, so errors are ignored.
+func lockAndTuneThread() {
+	runtime.LockOSThread()
+	const timerSlackNs = 1
+	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, timerSlackNs, 0, 0, 0)
+	// Avoid a deadlock: when this thread needs memory, it must not wait for I/O to its own disk.
+	_ = unix.Prctl(unix.PR_SET_IO_FLUSHER, 1, 0, 0, 0)
+	// Name the thread for the traces of loadgen explain.
+	_ = os.WriteFile("/proc/thread-self/comm", []byte("disk-emulator"), 0)
 }
 
 // run alternates between sending the answers that are due and waiting for a request, until standard

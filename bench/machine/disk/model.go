@@ -135,7 +135,7 @@ func set(m *result.DiskModel, key, value string) (err error) {
 // A fileSystem says how to make and mount a file system quickly, and so that it writes nothing in
 // the background.
 type fileSystem struct {
-	tools        string // the package that has its mkfs
+	tools        string // as Linux distributions name it
 	mkfsOptions  []string
 	mountOptions string
 }

@@ -22,7 +22,7 @@ type shared struct {
 
 	// The parent writes these at any time.
 	throttled           atomic.Bool // whether the model applies
-	parentRemovesDevice atomic.Bool // whether the parent removes the device
+	parentRemovesDevice atomic.Bool
 
 	// The emulator writes the fields of a result.DiskUsage.
 	cpu, requests, bytes, occupied, modelled, late atomic.Int64

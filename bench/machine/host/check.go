@@ -60,7 +60,6 @@ func (c *findings) add(s Severity, what, why, advice string) {
 	c.list = append(c.list, Finding{Severity: s, What: what, Why: why, Advice: advice})
 }
 
-// addIf adds a finding if it applies.
 func (c *findings) addIf(applies bool, s Severity, what, why, advice string) {
 	if applies {
 		c.add(s, what, why, advice)

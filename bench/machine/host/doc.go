@@ -6,6 +6,5 @@
 // explanation and advice.
 //
 // Collect never fails, although containers hide some files and other operating systems have none of
-// them. Facts that cannot be read are listed in Facts.Unknown. This package changes no system
-// settings.
+// them. Facts that cannot be read keep their zero values. This package changes no system settings.
 package host

@@ -1,7 +1,7 @@
 package host
 
 // Facts describes the machine, the process and the store directory of a benchmark run. A fact that
-// could not be read keeps its zero value and is listed in Unknown.
+// could not be read keeps its zero value. Unknown lists the failures, except for files in /sys.
 type Facts struct {
 	// The machine's hardware and operating system.
 	Hostname       string `json:"hostname,omitempty"`

@@ -49,7 +49,7 @@ const markerRadius = 2.5
 // isLinear reports whether the lane shows an amount on a linear scale, rather than latencies.
 func (l Lane) isLinear() bool { return l.Unit != "" }
 
-// height returns the height of the lane in pixels. With an empty scale, there is only the heading.
+// height returns the height of the lane in pixels. With an empty range, there is only the heading.
 func (l Lane) height() float64 {
 	switch {
 	case l.scale.empty():
@@ -152,6 +152,7 @@ func (l Lane) latencyLayout(ceilingY, baseY float64) (toY func(float64) float64,
 		ns := math.Pow(10, exponent)
 		labels = append(labels, label{ns, RoundDuration(ns)})
 	}
-	scale := logScale{min: math.Pow(10, lowExponent), max: math.Pow(10, highExponent), from: baseY, upTo: ceilingY}
+	lowNs, highNs := math.Pow(10, lowExponent), math.Pow(10, highExponent)
+	scale := logScale{min: lowNs, max: highNs, from: baseY, upTo: ceilingY}
 	return scale.at, labels
 }

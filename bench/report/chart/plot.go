@@ -116,7 +116,8 @@ func (p Plot) drawSeries(c *canvas, toX func(float64) float64, yScale logScale) 
 		s.drawMark(c, toX)
 	}
 	if p.Objective > 0 {
-		c.text("strong", left+4, yScale.at(p.Objective)-6, start, "objective "+RoundDuration(p.Objective))
+		labelX, labelY := left+4, yScale.at(p.Objective)-6
+		c.text("strong", labelX, labelY, start, "objective "+RoundDuration(p.Objective))
 	}
 }
 

@@ -6,7 +6,7 @@ import "math"
 // increase, as on a vertical axis.
 type logScale struct {
 	min, max   float64 // range of values; 0 < min < max
-	from, upTo float64 // pixel positions of min and max
+	from, upTo float64
 }
 
 // at returns the pixel position of v. Values outside the scale are clamped, so that zero lies on

@@ -130,12 +130,11 @@ func (a timeAxis) at(t time.Duration) float64 {
 	return timeLeft + share*(right-timeLeft)
 }
 
-// drawBars draws spans as bars that rise from the pixel position baseY. The time axis is divided
-// into a fixed number of narrow columns, and each column shows the highest span that covers it. toY
-// converts a value to a pixel position, which is smaller for higher values.
-func (a timeAxis) drawBars(c *canvas, class string, spans []Span, baseY float64, toY func(float64) float64) {
+// columnHeights divides the axis into narrow columns, and returns the pixel height of the highest
+// span in each. An extra column at the end stays 0, which closes the outline of the bars.
+func (a timeAxis) columnHeights(spans []Span, baseY float64, toY func(float64) float64) [columns + 1]float64 {
 	columnAt := func(t time.Duration) int { return int(math.Round((a.at(t) - timeLeft) / columnWidth)) }
-	var heights [columns + 1]float64 // the last stays 0 and closes the outline
+	var heights [columns + 1]float64
 	for _, span := range spans {
 		if span.To < 0 || span.From > a.length { // outside the axis
 			continue
@@ -146,6 +145,13 @@ func (a timeAxis) drawBars(c *canvas, class string, spans []Span, baseY float64,
 			heights[i] = max(heights[i], baseY-toY(span.Value))
 		}
 	}
+	return heights
+}
+
+// drawBars draws spans as bars that rise from the pixel position baseY. toY converts a value to a
+// pixel position, which is smaller for higher values.
+func (a timeAxis) drawBars(c *canvas, class string, spans []Span, baseY float64, toY func(float64) float64) {
+	heights := a.columnHeights(spans, baseY, toY)
 	// One path outlines all bars, with a step wherever the height changes. In an SVG path, M sets
 	// the start, H and V draw horizontal and vertical lines, and z closes the outline.
 	fmt.Fprintf(&c.b, `<path class="%s" d="M%s %s`, class, px(timeLeft), px(baseY))

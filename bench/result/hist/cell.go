@@ -12,8 +12,7 @@ const (
 // These constants reproduce HdrHistogram's bucket layout for this package's range and precision.
 // The first 2048 buckets are 1 ns wide. After that, the width doubles every 1024 buckets.
 //
-// In this package, "bucket" and "cell" both mean one counter. These constants use HdrHistogram's
-// terms instead: a sub-bucket is one counter, and bucketCount is the number of different widths.
+// In this package, "bucket" and "cell" both mean one counter. HdrHistogram calls it a sub-bucket.
 const (
 	subBucketBits = 11
 	subBucketMask = 1<<subBucketBits - 1

@@ -28,8 +28,7 @@ const beforeFirst = -1
 
 // next advances to the next non-empty bucket and reports whether there is one.
 func (c *cursor) next() bool {
-	// The buckets are either in c.all or in c.packed. A writable histogram has a plain array, in
-	// which empty buckets must be skipped.
+	// A writable histogram has a plain array, in which empty buckets must be skipped.
 	for i, n := range c.all {
 		if n > 0 {
 			c.cell += i + 1

@@ -137,7 +137,7 @@ func (l layout) buckets(unitNs float64) buckets {
 //	values  0  1  2  3  4-5  6-7  8-11  12-15
 func (b buckets) upperEnd(index int64) float64 {
 	doublings := max(index/b.perDoubling-1, 0)
-	width := math.Ldexp(b.smallestNs, int(doublings)) // smallestNs * 2^doublings
+	width := math.Ldexp(b.smallestNs, int(doublings)) // multiplies by 2^doublings
 	widthsFromZero := index - doublings*b.perDoubling + 1
 	nextBucketStart := width * float64(widthsFromZero)
 	return nextBucketStart - b.unitNs
@@ -154,7 +154,7 @@ func (b buckets) resolution() Resolution {
 // A packer builds a compact Dist from ascending values.
 type packer struct {
 	dist     *Dist
-	previous int        // the last cell that was packed
+	previous int
 	pending  filledCell // not packed yet, because further values may fall into it
 }
 
@@ -230,7 +230,7 @@ type layout struct {
 	digits    uint32
 	lowest    uint64
 	scale     float64
-	wordBytes int // the size of each count, or varintCounts
+	wordBytes int // 2, 4, 8 or varintCounts
 }
 
 // varintCounts is the wordBytes of a histogram whose counts have no fixed size.

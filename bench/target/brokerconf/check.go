@@ -122,7 +122,7 @@ func (c *checker) applyBrokerRules() {
 }
 
 // adjustments holds, by key, the message that is shown when RocketMQ limits or rounds the value of
-// a setting. The functions clamp and applyBrokerRules compute the adjusted values.
+// a setting. limitOrRound and applyBrokerRules compute the adjusted values.
 var adjustments = map[string]string{
 	"diskMaxUsedSpaceRatio":       "the value is limited to between 10 and 95",
 	"diskSpaceWarningLevelRatio":  "the value is limited to between 35 and 90",

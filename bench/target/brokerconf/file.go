@@ -62,26 +62,33 @@ func Load(path string) (*File, error) {
 		// Prefer an error that says what the path is, for example a store's directory.
 		return nil, cmp.Or(textfile.Mistaken(path, textfile.BrokerConf), err)
 	}
-	// Parse accepts almost any text, as Java does. To detect a wrong file, count the lines that
-	// start with a RocketMQ key.
-	keyLines, otherLines := countKeys(data)
-	if keyLines < otherLines {
-		// Refuse the file if it is of another kind that the lab recognizes.
-		if err := textfile.Mistaken(path, textfile.BrokerConf); err != nil {
-			return nil, err
-		}
-	}
-	isText := bytes.IndexByte(data, 0) < 0 // Parse has a better error for binary files
-	const maxLinesWithoutKey = 3
-	if keyLines == 0 && otherLines > maxLinesWithoutKey && isText {
-		return nil, fmt.Errorf("%s has no key of RocketMQ; want a broker.conf with lines such as brokerName=broker-a",
-			path)
+	if err := checkFileKind(path, data); err != nil {
+		return nil, err
 	}
 	f, err := Parse(data)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return f, nil
+}
+
+// checkFileKind returns an error if data, the content of path, is evidently not a broker.conf.
+// Parse cannot detect that, because it accepts almost any text, as Java does.
+func checkFileKind(path string, data []byte) error {
+	keyLines, otherLines := countKeys(data)
+	if keyLines < otherLines {
+		// Refuse the file if it is of another kind that the lab recognizes.
+		if err := textfile.Mistaken(path, textfile.BrokerConf); err != nil {
+			return err
+		}
+	}
+	isText := bytes.IndexByte(data, 0) < 0 // Parse has a better error for binary files
+	const maxLinesWithoutKey = 3
+	if keyLines == 0 && otherLines > maxLinesWithoutKey && isText {
+		return fmt.Errorf("%s has no key of RocketMQ; want a broker.conf with lines such as brokerName=broker-a",
+			path)
+	}
+	return nil
 }
 
 var leadingKey = regexp.MustCompile(`^\x{feff}?([\w.-]+)`)
@@ -156,11 +163,7 @@ func parseEntries(data []byte) (entries []entry, err error) {
 			e.continued = true
 		}
 		e.end = lineEnd
-		trailingBackslashes := len(line) - len(strings.TrimRight(line, `\`))
-		endsWithBackslash := trailingBackslashes%2 == 1 // a pair is an escaped backslash
-		if endsWithBackslash {
-			line = line[:len(line)-1]
-		}
+		line, endsWithBackslash := cutContinuation(line)
 		joinedLines.WriteString(line)
 		text := joinedLines.String()
 		continues := endsWithBackslash && offset < len(data)
@@ -175,6 +178,15 @@ func parseEntries(data []byte) (entries []entry, err error) {
 		entries = append(entries, e)
 	}
 	return entries, nil
+}
+
+// cutContinuation removes the backslash that continues a line on the next one, if there is one.
+func cutContinuation(line string) (before string, found bool) {
+	trailingBackslashes := len(line) - len(strings.TrimRight(line, `\`))
+	if trailingBackslashes%2 == 0 { // a pair is an escaped backslash
+		return line, false
+	}
+	return line[:len(line)-1], true
 }
 
 // blanks are the characters that Java properties treat as white space within a line.

@@ -112,7 +112,7 @@ func matchesFormat(key, value string) bool {
 // valid value from the file is included even if it equals the default on this machine.
 //
 // Settings depend on each other, so do not override a setting in the returned map. Instead, call
-// With, parse its result, and call Broker on the new File.
+// WithOverrides, parse its result, and call ChangedSettings on the new File.
 func (f *File) Broker(v Version) map[string]string {
 	changed := make(map[string]string)
 	for key, value := range f.resolve(v) {

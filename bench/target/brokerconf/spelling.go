@@ -58,15 +58,8 @@ func (c *checker) checkUnknownKey(e entry) {
 	}
 	meantAsComment := e.value == "" || startsLikeComment(key)
 	switch {
-	case fixedPaths[key] != "": // a path that tutorials set, but that is not configurable
-		f.Problem = "RocketMQ has no such key"
-		f.Advice = "delete the line"
-		f.Effect += "; RocketMQ always uses <storePathRootDir>/" + fixedPaths[key]
-		wantedPath := path.Clean(javaTrim(e.value))
-		actualPath := path.Join(c.effective["storePathRootDir"], fixedPaths[key])
-		if wantedPath == actualPath {
-			f.Consequence = Harmless
-		}
+	case fixedPaths[key] != "":
+		c.explainUnconfigurablePath(&f, key, e.value)
 	case intendedKey == "" && meantAsComment:
 		f.Consequence = Harmless
 		f.Problem = "the line is not a setting"
@@ -103,6 +96,19 @@ func (c *checker) suggestKey(f *Finding, intendedKey string, k keyInfo, e entry)
 	if f.Fix != "" && alreadySet && !strings.HasPrefix(e.key, byteOrderMark) {
 		f.Fix = ""
 		f.Advice = fmt.Sprintf("delete the line, because line %d already sets %s", existing.line, intendedKey)
+	}
+}
+
+// explainUnconfigurablePath completes the finding for a path that tutorials set, but that RocketMQ
+// does not read. The line is harmless if it gives the path that RocketMQ uses anyway.
+func (c *checker) explainUnconfigurablePath(f *Finding, key, value string) {
+	f.Problem = "RocketMQ has no such key"
+	f.Advice = "delete the line"
+	f.Effect += "; RocketMQ always uses <storePathRootDir>/" + fixedPaths[key]
+	wantedPath := path.Clean(javaTrim(value))
+	actualPath := path.Join(c.effective["storePathRootDir"], fixedPaths[key])
+	if wantedPath == actualPath {
+		f.Consequence = Harmless
 	}
 }
 

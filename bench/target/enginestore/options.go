@@ -115,7 +115,7 @@ func applyOne(o *engine.Options, name, value string) error {
 	return fmt.Errorf("option %q does not exist; loadgen list --options shows those that do", name)
 }
 
-// settingsOf returns the options that are not zero, in the form that apply accepts.
+// settingsOf returns the options that are not zero, in the form that setOptions accepts.
 func settingsOf(o engine.Options) map[string]string {
 	settings := make(map[string]string)
 	for _, f := range fields {

@@ -27,7 +27,7 @@ type store struct {
 
 	mu             sync.Mutex
 	heldViews      map[uint32]engine.View      // guarded by mu; by the ID of the request
-	lastTechniques map[string]engine.Technique // guarded by mu; as of the last status, or nil before it
+	lastTechniques map[string]engine.Technique // guarded by mu; as of the last OpStatus, or nil before it
 }
 
 // forever is a retention time that no run reaches.

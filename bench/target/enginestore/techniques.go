@@ -12,10 +12,9 @@ import (
 // MemoryLock is the name under which a store reports that it could not lock its files.
 const MemoryLock = engine.TechniqueMemoryLock
 
-// Needs returns the engine techniques, such as huge pages, that the user has explicitly asked for.
-// A technique is listed only if an override selects it. The exception is mlock, which is also
-// listed if the built-in configuration enables it. Needs returns nil if config or an override is
-// invalid.
+// Needs returns the engine techniques, such as huge pages, that an override selects.
+// It also lists mlock if the built-in configuration enables it. It returns nil if config or an
+// override is invalid.
 func Needs(config string, overrides map[string]string) (techniques []string) {
 	p, err := Program("", config, overrides) // no executable, because only the settings are needed
 	if err != nil {

@@ -18,7 +18,7 @@ const NamePrefix = "commitlab-"
 // Options say which broker is driven, and what is created on it.
 type Options struct {
 	Address                string // HOST:PORT
-	Topics, Queues, Groups int    // Queues is the number in each topic
+	Topics, Queues, Groups int
 	// Process is the broker's process if the lab has started it, and otherwise nil.
 	Process *target.Process
 	// Timeout limits the time to connect, and that of each request to create or remove something.
@@ -28,17 +28,15 @@ type Options struct {
 // A Broker is a client of one broker. It is not safe for concurrent use.
 type Broker struct {
 	Options
-	// Sync and Indexed report whether the broker flushes synchronously, and whether it indexes
-	// keys.
-	Sync, Indexed bool
+	Sync, Indexed bool // from the broker's settings
 
-	prefix         string // of the names
+	prefix         string
 	topics, groups []string
-	created        bool           // some of them may exist
+	created        bool           // some of the topics and groups may exist
 	links          []*target.Link // the connections, followed by the pipes of the process
 	lastKeepAlive  time.Time
 
-	calls       []call // by ID
+	calls       []call
 	inFlight    int
 	storedBytes int64 // bytes of the acknowledged puts
 
@@ -138,7 +136,6 @@ func (c *Broker) Send(f *target.Frame) {
 		c.Process.Send(f)
 		return
 	}
-	// Remember the request until its response arrives. c.calls is indexed by request ID.
 	for int(f.ID) >= len(c.calls) {
 		c.calls = append(c.calls, call{})
 	}
@@ -245,17 +242,22 @@ func (c *Broker) connectionLostError() error {
 
 func discard(*target.Frame, time.Time) error { return nil }
 
+// awaitResponses discards responses until none is outstanding, an error occurs or c.Timeout passes.
+func (c *Broker) awaitResponses() {
+	start := time.Now()
+	for c.inFlight > 0 && time.Since(start) < c.Timeout {
+		if err := c.Exchange(100*time.Millisecond, discard); err != nil {
+			return
+		}
+	}
+}
+
 // Stop closes the connections. If the lab started the broker, Stop then calls target.Process.Stop
 // with the timeout. Otherwise it deletes the client's topics and groups, and ignores the timeout.
 func (c *Broker) Stop(timeout time.Duration) error {
 	startedByLab := c.Process != nil
-	// Before deleting the groups, wait for the requests in flight. A pending pull would make the
-	// broker recreate its group.
-	start := time.Now()
-	for !startedByLab && c.inFlight > 0 && time.Since(start) < c.Timeout {
-		if err := c.Exchange(100*time.Millisecond, discard); err != nil {
-			break // stop waiting, but still clean up
-		}
+	if !startedByLab {
+		c.awaitResponses() // a pending pull would make the broker recreate its deleted group
 	}
 	for _, l := range c.links[:min(len(c.links), connectionCount)] { // fewer if Connect failed
 		l.Close()
@@ -263,7 +265,7 @@ func (c *Broker) Stop(timeout time.Duration) error {
 	switch {
 	case startedByLab:
 		return c.Process.Stop(timeout)
-	case !c.created: // Connect failed before it created any topic or group
+	case !c.created:
 		return nil
 	}
 	if err := c.deleteTopicsAndGroups(); err != nil {

@@ -130,11 +130,10 @@ func (c *Broker) topicAndQueue(f *target.Frame) (topic string, queue int64) {
 type call struct {
 	op    target.Op // 0 if the ID is free
 	queue uint32
-	bytes int    // of a put
-	key   string // of a query
+	bytes int
+	key   string
 }
 
-// These are the codes with which a broker answers a pull or a query that has not failed.
 var (
 	pullAnswers  = []int{codeSuccess, codePullNotFound, codePullRetry, codePullMoved}
 	queryAnswers = []int{codeSuccess, codeQueryNotFound}
@@ -153,7 +152,7 @@ func (c call) translate(r *response, reply *target.Frame) (err error) {
 		err = addRecords(reply, r.body, "") // no key: add every record
 	case c.op == target.OpQuery && slices.Contains(queryAnswers, r.Code):
 		err = addRecords(reply, r.body, c.key)
-	default: // any other code is a failure
+	default:
 		reply.Flags = target.Failed
 		reply.Payload = append(reply.Payload, r.failureText()...)
 		if r.busy() {

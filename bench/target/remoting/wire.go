@@ -74,7 +74,7 @@ const (
 // noFlags is the flag of a request that expects a response.
 const noFlags = 0
 
-// A request is appended to a buffer piece by piece: beginRequest, the fields, and end.
+// A request is appended to a buffer piece by piece: beginRequest, the fields, and finish.
 type request struct {
 	b     []byte
 	start int // of the request in b
@@ -82,7 +82,7 @@ type request struct {
 
 // beginRequest starts a RocketMQ request at the end of b. It writes the JSON header up to the
 // opening brace of extFields. The caller adds those fields with addText and addNumber, and then
-// calls end. The broker repeats id in its response.
+// calls finish. The broker repeats id in its response.
 func beginRequest(b []byte, code int, id uint32, flag int) request {
 	const clientVersion = "413" // 5.0.0
 	start := len(b)

@@ -103,7 +103,7 @@ func brokerSettings(config string, overrides map[string]string) (map[string]stri
 	return settings, nil
 }
 
-// ReplacedKinds says in words what Replaced matches.
+// ReplacedKinds says in words what LabOverrides matches.
 const ReplacedKinds = "paths, addresses, replication, authentication, retention, log file size and delay levels"
 
 var replacedKeyPattern = regexp.MustCompile(`(?i:path|addr|ip[12]$|rocketmqHome|plugin|` +

@@ -32,7 +32,7 @@ type memory struct {
 	mu         sync.Mutex
 	queues     []queue // guarded by mu
 	unindexed  bool    // guarded by mu
-	start, end int64   // guarded by mu; of the log
+	start, end int64   // guarded by mu
 }
 
 type queue struct {
@@ -123,7 +123,6 @@ func (m *memory) handle(request, reply *target.Frame) error {
 func (m *memory) bufferedBytes() int64 {
 	m.putMu.Lock()
 	defer m.putMu.Unlock()
-	// putPace.next is the time at which that disk finishes the last accepted put.
 	timeToDrain := max(time.Until(m.putPace.next), 0)
 	bufferedPuts := int64(timeToDrain.Seconds() * m.PutsPerSecond)
 	return bufferedPuts * int64(m.lastBodyBytes)
@@ -166,21 +165,16 @@ func (m *memory) put(request, reply *target.Frame) (err error) {
 			return target.ErrBusy
 		}
 	} else {
-		first, _, _ := target.CutMessage(request.Payload) // the loop below reports any error
+		first, _, _ := target.CutMessage(request.Payload) // decodeMessages reports any error
 		fault = m.admit(len(first.Body))
 		time.Sleep(m.PutDelay)
 	}
 	if err := injectPutFault(fault); err != nil {
 		return err
 	}
-	var batch []target.Message
-	for rest := bytes.Clone(request.Payload); len(rest) > 0; {
-		var message target.Message
-		message, rest, err = target.CutMessage(rest)
-		if err != nil {
-			return err
-		}
-		batch = append(batch, message)
+	batch, err := decodeMessages(bytes.Clone(request.Payload))
+	if err != nil {
+		return err
 	}
 	queue := request.Queue
 	if request.Flags&target.Delayed != 0 {
@@ -191,6 +185,20 @@ func (m *memory) put(request, reply *target.Frame) (err error) {
 		reply.Offset, reply.Position = m.append(queue, batch, fault, filling)
 	}
 	return nil
+}
+
+// decodeMessages returns the messages in the payload of a put. They point into payload.
+func decodeMessages(payload []byte) ([]target.Message, error) {
+	var messages []target.Message
+	for len(payload) > 0 {
+		message, rest, err := target.CutMessage(payload)
+		if err != nil {
+			return nil, err
+		}
+		messages = append(messages, message)
+		payload = rest
+	}
+	return messages, nil
 }
 
 // injectPutFault injects the faults that occur before a message is stored.

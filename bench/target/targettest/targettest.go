@@ -24,7 +24,8 @@ type Store struct {
 	Noise float64
 	// The store stops all puts for the last Stall of every StallEvery, counted from its first put.
 	Stall, StallEvery time.Duration
-	// Each of these lengthens every operation of one kind, and does not hold up the next.
+	// Each of these lengthens every operation of one kind. A put or a lookup occupies its worker
+	// for that time; a dispatch or a deletion does not hold up the next.
 	PutDelay, DispatchDelay, LookupDelay, DestroyDelay time.Duration
 	// BusyPuts is the number of puts at the start of the fill that find the store busy.
 	BusyPuts int64
@@ -36,8 +37,8 @@ type Store struct {
 // These are the values of Store.Fault.
 const (
 	Crash     = "crash"     // the process exits
-	Hang      = "hang"      // puts are no longer answered
-	Pause     = "pause"     // puts are not answered for half a second
+	Hang      = "hang"      // a put blocks its worker for an hour
+	Pause     = "pause"     // a put blocks its worker for half a second
 	Nonsense  = "nonsense"  // text appears between the frames
 	Balloon   = "balloon"   // the process allocates up to 1 GiB
 	Reject    = "reject"    // a put fails

@@ -121,7 +121,7 @@ func (w *writer) writeSizes() {
 	var parts []string
 	for _, class := range sample.sizes {
 		if class.count > 0 {
-			mean := (class.bytes + class.count/2) / class.count // rounded
+			mean := divideRounded(class.bytes, class.count)
 			parts = append(parts, fmt.Sprintf("%dx%d", mean, class.count))
 		}
 	}
@@ -213,18 +213,12 @@ func (w *writer) writeTopics() {
 	// In a workload, all topics have the same number of queues. Use the store's mean, and choose
 	// the number of topics that comes closest to the total.
 	totalQueues := min(w.queues, maxQueues)
-	queuesPerTopic := (w.queues + w.topics/2) / w.topics // rounded
+	queuesPerTopic := divideRounded(w.queues, w.topics)
 	spec.Queues = max(min(queuesPerTopic, totalQueues), 1)
-	spec.Topics = (totalQueues + spec.Queues/2) / spec.Queues // rounded
+	spec.Topics = divideRounded(totalQueues, spec.Queues)
 	spec.Skew = sample.estimateSkew(spec.Topics, spec.Batch)
 
-	var maxPerTopic, maxPerQueue int64 // messages
-	for _, t := range sample.topics {
-		maxPerTopic = max(maxPerTopic, t.messages)
-		for _, n := range t.queues {
-			maxPerQueue = max(maxPerQueue, n)
-		}
-	}
+	maxPerTopic, maxPerQueue := sample.maxMessages()
 	busiestShareInRun := zipfShares(spec.Topics, spec.Skew)[0]
 	w.section("The store has %d topics in use, with %d queues in total. In the run, "+
 		"all topics have the same number of queues. The busiest topic gets %s of the messages (%s in the run), "+
@@ -239,7 +233,20 @@ func (w *writer) writeTopics() {
 	w.field("skew", formatNumber(spec.Skew))
 }
 
-// roundDownToMiB rounds a size down.
+// maxMessages returns the numbers of messages in the busiest topic and in the busiest queue.
+func (s *sample) maxMessages() (perTopic, perQueue int64) {
+	for _, t := range s.topics {
+		perTopic = max(perTopic, t.messages)
+		for _, n := range t.queues {
+			perQueue = max(perQueue, n)
+		}
+	}
+	return perTopic, perQueue
+}
+
+// divideRounded returns a/b, rounded to the nearest integer. Neither may be negative.
+func divideRounded[T int | int64](a, b T) T { return (a + b/2) / b }
+
 func roundDownToMiB(n workload.Bytes) workload.Bytes { return n >> 20 << 20 }
 
 // writeLog writes the log size, the file size and the memory limit, scaled to fit an ordinary
@@ -288,25 +295,30 @@ func (r *runGroup) add(g group) {
 	r.merged++
 }
 
-// mergeGroups returns the consumer groups for the generated workload, with the lagging groups
-// first. It builds them from the store's consumer groups by merging groups that read few messages.
-//
-// Merging is needed because every group in a workload reads at least the busiest topic, so a small
-// group would read too many messages. A workload is also limited to maxRunGroups groups. The
-// parameter busiestShare is the fraction of all messages that go to the busiest topic.
-func (s *shape) mergeGroups(busiestShare float64) (merged []runGroup) {
+// minGroupShare returns the share of all messages that a group of the workload should read at
+// least. busiestShare is the share of the busiest topic. Every group of a workload reads that
+// topic, so a much smaller group cannot be imitated.
+func (s *shape) minGroupShare(busiestShare float64) float64 {
+	minShare := 0.75 * busiestShare
+	if len(s.groups) <= maxRunGroups {
+		return minShare
+	}
+	// There are too many groups, so divide the total share evenly among the allowed number.
 	var totalShare float64
 	for _, g := range s.groups {
 		totalShare += g.share
 	}
-	minShare := 0.75 * busiestShare // groups are merged until they read this share of the messages
-	if len(s.groups) > maxRunGroups {
-		// Merge more, by dividing the total share evenly among the allowed groups. Each of the two
-		// passes below may leave one smaller group, so reserve room for those.
-		const fullGroups, maxEvenShare = maxRunGroups - 2, 0.5
-		evenShare := min(totalShare/fullGroups, maxEvenShare)
-		minShare = max(minShare, evenShare)
-	}
+	const remainderGroups = 2 // merging may leave a small group that lags, and one that keeps up
+	const maxEvenShare = 0.5
+	evenShare := min(totalShare/(maxRunGroups-remainderGroups), maxEvenShare)
+	return max(minShare, evenShare)
+}
+
+// mergeGroups returns the consumer groups for the generated workload, with the lagging groups
+// first. It merges the store's groups until each result reads enough messages. busiestShare is the
+// fraction of all messages that go to the busiest topic.
+func (s *shape) mergeGroups(busiestShare float64) (merged []runGroup) {
+	minShare := s.minGroupShare(busiestShare)
 	// The first pass merges the lagging groups, and the second those that keep up.
 	for _, wantLagging := range []bool{true, false} {
 		var current runGroup
@@ -421,7 +433,7 @@ func (s *shape) describeLag(g group) string {
 		lagTime := time.Duration(g.lag / s.rates.typical * float64(time.Second))
 		return fmt.Sprintf("lags by %s, which producers write in %s at their typical rate",
 			human.Size(int64(g.lag)), roundDuration(lagTime))
-	case g.unknown: // its lag could not be measured
+	case g.unknown:
 		return "assumed to keep up"
 	}
 	return "keeps up"

@@ -65,7 +65,7 @@ func readOffsets(r *reader, dir string) offsets {
 			continue
 		}
 		o := offsets{saved: info.ModTime()}
-		text = bareKey.ReplaceAll(text, []byte(`$1"$2":`)) // RocketMQ omits the quotes of integer keys
+		text = bareKey.ReplaceAll(text, []byte(`$1"$2":`))
 		if err := json.Unmarshal(text, &o); err != nil {
 			problem = malformed
 			continue
@@ -87,7 +87,7 @@ type group struct {
 	// of log. It is zero if the group keeps up.
 	lag     float64
 	unknown bool // no queue entry could be read
-	expired bool // all of its positions are before the start of the log
+	expired bool // all probed positions are before the start of the log
 
 	positions []position
 }
@@ -211,16 +211,18 @@ func (s *shape) measureLag(r *reader, g *group, logEnd float64) error {
 	g.lag /= float64(max(validProbes, 1))
 	g.unknown = validProbes == 0
 	g.expired = validProbes > 0 && expiredProbes == validProbes
-
-	// Clients report their offsets only once per commitInterval, so even a group that keeps up
-	// appears to lag. Ignore that much lag, but at most 2 % of the log.
-	bytesPerInterval := commitInterval.Seconds() * s.rates.typical
-	logBytes := float64(s.log.end - s.log.first)
-	negligibleLag := min(bytesPerInterval, logBytes/50)
-	if g.lag <= negligibleLag {
+	if g.lag <= s.negligibleLagBytes() {
 		g.lag = 0
 	}
 	return nil
+}
+
+// negligibleLagBytes returns the lag that even a group that keeps up appears to have, because
+// clients report their offsets only periodically. It is at most 2 % of the log.
+func (s *shape) negligibleLagBytes() float64 {
+	bytesPerInterval := commitInterval.Seconds() * s.rates.typical
+	logBytes := float64(s.log.end - s.log.first)
+	return min(bytesPerInterval, logBytes/50)
 }
 
 // These stand in for the log offset of a message whose queue entry cannot be read.

@@ -31,14 +31,14 @@ const (
 // versions of the record format.
 var magicPrefix = binary.BigEndian.AppendUint32(nil, message.MagicV1)[:3]
 
-// A commitLog reads a store's commit log between the offsets first and end. Records that the broker
+// A commitLog reads a store's commit log between startOffset and endOffset. Records that the broker
 // appends after openLog has returned are ignored.
 type commitLog struct {
 	*reader
 	dir        string
 	first, end int64
 	fileBytes  int64
-	last       point // the last record
+	last       point
 }
 
 func filePath(dir string, base int64) string { return filepath.Join(dir, fmt.Sprintf("%020d", base)) }
@@ -90,8 +90,7 @@ func (l *commitLog) findEnd(limit int64) error {
 		if limit-l.end <= windowBytes {
 			probeStart = l.end // the rest is small enough for one read
 		}
-		// A short probe could lie inside one record and find nothing. The probe is therefore as
-		// long as the largest record that RocketMQ accepts by default.
+		// A shorter probe could lie inside one record and find nothing.
 		probeEnd := min(limit, probeStart+usualRecordBytes)
 		if err := l.advanceEnd(probeStart, probeEnd, limit); err != nil {
 			return err

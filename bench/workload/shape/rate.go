@@ -93,7 +93,7 @@ func (t timeline) stretches() (all []stretch) {
 func (l *commitLog) refinePeaks(points timeline) (timeline, error) {
 	const maxGaps, partsPerGap = 16, 16
 	var longGaps []stretch
-	for _, gap := range points.sorted().stretches() { // stretches returns the highest rate first
+	for _, gap := range points.sorted().stretches() {
 		canHidePeak := gap.to.ms-gap.from.ms >= 2*rateIntervalMs
 		hasRoomForWindows := gap.to.offset-gap.from.offset >= partsPerGap*windowBytes
 		if canHidePeak && hasRoomForWindows {
@@ -105,19 +105,27 @@ func (l *commitLog) refinePeaks(points timeline) (timeline, error) {
 		partBytes := (gap.to.offset - gap.from.offset) / partsPerGap
 		for i := int64(1); i < partsPerGap && l.beforeDeadline(peakDeadline); i++ {
 			from := gap.from.offset + i*partBytes
-			found := false
-			err := l.scan(from, from+windowBytes, func(rec *message.Record) {
-				if !found { // only the first record of the window
-					points = append(points, pointOf(rec))
-					found = true
-				}
-			})
+			first, found, err := l.firstPointInWindow(from)
 			if err != nil {
 				return nil, err
+			}
+			if found {
+				points = append(points, first)
 			}
 		}
 	}
 	return points.sorted(), nil
+}
+
+// firstPointInWindow returns the log offset and the time of the first record that starts within
+// windowBytes after the log offset from.
+func (l *commitLog) firstPointInWindow(from int64) (first point, found bool, err error) {
+	err = l.scan(from, from+windowBytes, func(rec *message.Record) {
+		if !found {
+			first, found = pointOf(rec), true
+		}
+	})
+	return first, found, err
 }
 
 // rates holds the write rates of the commit log, in bytes per second.

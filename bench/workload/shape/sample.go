@@ -30,7 +30,7 @@ type sample struct {
 	sizes                     [32]struct{ count, bytes int64 } // of bodies, by power of two
 	tags                      map[int32]bool                   // by hash
 	topics                    map[string]*topic                // of applications
-	batches                   map[int]int64                    // messages by the size of their put
+	batches                   map[int]int64
 
 	// These describe the current window.
 	put     put
@@ -41,7 +41,7 @@ type sample struct {
 // A topic counts the sampled messages of one topic.
 type topic struct {
 	messages            int64
-	queues              map[int32]int64 // without delayed messages
+	queues              map[int32]int64 // without delayed and half messages
 	windows, lastWindow int             // number of windows that hold it, and the last of them
 }
 
@@ -91,7 +91,7 @@ func isDelayed(topic string) bool {
 // add adds a record to the statistics. Call it for each record of a window (a sampled range of the
 // log) in order, and then call endWindow.
 func (s *sample) add(rec *message.Record) {
-	if s.latest == (point{}) { // the window's first record joins the timeline of log growth
+	if s.latest == (point{}) { // rec is the window's first record
 		s.points = append(s.points, pointOf(rec))
 	}
 	s.latest = pointOf(rec)
@@ -106,9 +106,8 @@ func (s *sample) add(rec *message.Record) {
 	s.countTopic(rec)
 }
 
-// countPut detects batches among consecutive messages. Between calls, s.put and s.putSize describe
-// the current batch. rec joins that batch if it has the same queue, producer and timestamps, and
-// otherwise starts a new one. A delayed message is a batch of one, and also counts in s.delayed.
+// countPut adds rec to the current batch if it has the same queue, producer and timestamps, and
+// otherwise starts a new batch. A delayed message is a batch of one.
 func (s *sample) countPut(rec *message.Record) {
 	p := put{string(rec.Topic), rec.QueueID, rec.BornTimestamp, rec.StoreTimestamp, rec.BornHost}
 	delayed := isDelayed(p.topic)
@@ -165,15 +164,13 @@ func (s *sample) countTopic(rec *message.Record) {
 	if name == string(rec.Topic) { // otherwise the queue ID is that of a system topic
 		t.queues[rec.QueueID]++
 	}
-	// Count the sampled log ranges (windows) in which the topic appears.
 	if currentWindow := s.windows; t.lastWindow != currentWindow {
 		t.windows++
 		t.lastWindow = currentWindow
 	}
 }
 
-// endPut adds the current batch to the histogram s.batches, and starts an empty batch. The
-// histogram counts messages, not batches: a batch of 8 adds 8 to s.batches[8].
+// endPut counts the messages of the current batch, and starts an empty batch.
 func (s *sample) endPut() {
 	s.batches[s.putSize] += int64(s.putSize)
 	s.put = put{}
@@ -202,13 +199,7 @@ func (s *sample) share(n int64) float64 { return float64(n) / float64(s.messages
 // If a few queues get most of the traffic, single messages often look like a batch by chance. In
 // that case, an estimate above 1 is not trusted, and it returns size 1 with known set to false.
 func (s *sample) estimateBatch() (size int, known bool) {
-	var messagesSoFar int64
-	for _, size = range slices.Sorted(maps.Keys(s.batches)) {
-		messagesSoFar += s.batches[size]
-		if 2*messagesSoFar >= s.messages { // size is the median
-			break
-		}
-	}
+	size = s.medianBatchSize()
 	var sameQueueChance float64 // that two messages go to the same queue
 	for _, t := range s.topics {
 		for _, n := range t.queues {
@@ -222,6 +213,19 @@ func (s *sample) estimateBatch() (size int, known bool) {
 		return 1, false
 	}
 	return size, true
+}
+
+// medianBatchSize returns the smallest size such that at least half of the sampled messages are in
+// batches up to that size.
+func (s *sample) medianBatchSize() (size int) {
+	var messagesSoFar int64
+	for _, size = range slices.Sorted(maps.Keys(s.batches)) {
+		messagesSoFar += s.batches[size]
+		if 2*messagesSoFar >= s.messages {
+			break
+		}
+	}
+	return size
 }
 
 // estimateSkew estimates how unevenly the messages are spread over the topics, as the exponent of a

@@ -41,7 +41,7 @@ type shape struct {
 	groups         []group
 	groupsNote     string // why groups are missing or uncertain
 
-	cached bool // some reads went through the page cache
+	cached bool
 }
 
 // Derive measures the traffic of the store in dir, whose commit log is in logDir. It returns the

@@ -66,7 +66,7 @@ func NewGate(cfg Config) *Gate {
 // means no deadline. Wait fails with segment.ErrOverloaded at the deadline, or with
 // dispatch.ErrStopped or commitlog.ErrClosing.
 func (g *Gate) Wait(d *segment.Deadline) error {
-	// g.line holds the waiting puts. Reserved means that a new put must not overtake them.
+	// While the line is reserved, a new put must not overtake the waiting ones.
 	mayPass := !g.line.Reserved() && !g.mustWait()
 	if mayPass {
 		return g.cfg.Dispatch.Failure() // nil unless dispatch has stopped
@@ -143,7 +143,6 @@ func (g *Gate) waitCause() waits.Cause {
 	if room <= 0 {
 		return cause
 	}
-	// Later calls can skip leastRoom until the log has grown by room bytes.
 	g.noWaitBefore.Store(logEnd + room)
 	return waits.None
 }
@@ -167,7 +166,7 @@ func (g *Gate) leastRoom(logEnd int64) (room int64, cause waits.Cause) {
 	// Measure the checkpoint's lag from dispatchableEnd instead of logEnd. That leaves out records
 	// that wait for a queue repair or for replication, which no checkpoint can cover yet.
 	dispatchableEnd := dispatcher.Offset() + dispatcher.Backlog()
-	allowedEnd := g.cfg.CheckpointLag.Limit(maxBacklog) // the checkpoint plus its allowed lag
+	allowedEnd := g.cfg.CheckpointLag.Limit(maxBacklog)
 	checkpointRoom := allowedEnd - dispatchableEnd
 	if checkpointRoom < room {
 		room, cause = checkpointRoom, waits.Checkpoint

@@ -32,11 +32,10 @@ func (c *Cache) canStartBatch() bool {
 }
 
 // queuePages queues the given pages of b for reading. It skips pages that are in memory, being
-// read, or still being appended to. The caller holds mu, and calls submit afterwards.
+// read, or still being appended to. The caller holds mu, and calls startQueuedReads.
 func (c *Cache) queuePages(b *block, pages pageSet) {
-	// Appends no longer change the first settledBytes of the block.
-	settledBytes := min(max(b.file.Settled()-b.pos, 0), BlockBytes)
-	pages = b.absent(pages) & pagesCovering(0, settledBytes)
+	stableBytes := min(max(b.file.Settled()-b.pos, 0), BlockBytes)
+	pages = b.absent(pages) & pagesCovering(0, stableBytes)
 	alreadyQueued := b.queued != noPages
 	if pages != noPages && !alreadyQueued {
 		c.queue = append(c.queue, b)
@@ -45,7 +44,7 @@ func (c *Cache) queuePages(b *block, pages pageSet) {
 }
 
 // submit starts reading the queued pages in the background, in as many batches as may be in flight.
-// The remaining pages stay queued until a finished batch calls submit again. Their requests are
+// The remaining pages stay queued until a finished batch calls it again. Their requests are
 // planned only then, and so can include pages that readers ask for in the meantime. The caller
 // holds mu.
 func (c *Cache) submit() {
@@ -53,7 +52,7 @@ func (c *Cache) submit() {
 		next := c.nextBatch()
 		if len(next.requests) > 0 {
 			c.batchesInFlight++
-			c.users++ // until readBatch calls leave
+			c.users++ // until readBatch calls leaveAndUnlock
 			go c.readBatch(next)
 		}
 	}
@@ -82,7 +81,7 @@ func (c *Cache) nextBatch() *batch {
 		}
 		if b.queued == noPages {
 			c.queue = c.queue[1:]
-			c.memory.update(b) // forgets the block if it is now unused
+			c.memory.update(b)
 		}
 	}
 	return next
@@ -145,7 +144,7 @@ func (c *Cache) readBatch(batch *batch) {
 	}
 
 	c.mu.Lock()
-	defer c.leave() // unlocks mu, and ends the use that submit registered
+	defer c.leave() // ends the use that startQueuedReads registered
 	c.batchesInFlight--
 	frames := batch.frames
 	for _, r := range batch.requests {

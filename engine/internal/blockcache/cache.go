@@ -67,8 +67,8 @@ func (c *Cache) reset() {
 	c.idleTimer = nil
 }
 
-// enter locks mu and registers the caller as a user, which prevents a reset until leave is called.
-// It starts the idle timer if necessary. If the cache is closed, enter returns false with mu
+// enter locks mu and registers the caller as a user, which prevents a reset until leaveAndUnlock.
+// It starts the idle timer if necessary. If the cache is closed, it returns false with mu
 // unlocked.
 func (c *Cache) enter() bool {
 	c.mu.Lock()
@@ -137,8 +137,8 @@ func (c *Cache) extentOf(offset, size int64) (_ extent, cacheable bool) {
 		return extent{}, false
 	}
 	pos := offset - f.Base()
-	settled := pos+size <= f.Settled() // no append will change these pages
-	return extent{f, pos, size}, settled
+	stable := pos+size <= f.Settled() // no append will change these pages
+	return extent{f, pos, size}, stable
 }
 
 // largestExtent returns the size of the largest range that is loaded for one read.
@@ -191,7 +191,7 @@ func (c *Cache) charge(e extent, miss bool) (sequential bool) {
 }
 
 // queueExtent queues the pages of e for reading, unless they are in memory or being read. The
-// caller holds mu, and calls submit to start the reads.
+// caller holds mu, and calls startQueuedReads afterwards.
 func (c *Cache) queueExtent(e extent) {
 	for b, pages := range c.memory.blocksOf(e) {
 		c.queuePages(b, pages)

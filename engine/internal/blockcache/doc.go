@@ -10,7 +10,7 @@
 // A request for a needed page extends to the wanted pages around it for as long as each gap costs
 // less than another request would. Dense consumers thus share one pass over the log, and sparse
 // ones read only their own records. A wanted page stays in memory until its last consumer has
-// copied it. All other pages are spare, and are replaced oldest first.
+// copied it. All other pages are evictable, and are replaced oldest first.
 //
 // Reads that nobody has announced are charged to their block, which is loaded as a whole once they
 // have cost as much as that would.

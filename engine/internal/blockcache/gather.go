@@ -21,8 +21,7 @@ type Consumer interface {
 // for its next records, to read ahead. queue is any comparable value that identifies the queue.
 //
 // Gather returns the extended buffer and a count n. The caller should consume only items[:n] now.
-// At most maxFromDisk of them need a new disk read, but one is always allowed. maxFromDisk must not
-// exceed len(items).
+// At most maxFromDisk of them need a new disk read. maxFromDisk must be between 1 and len(items).
 //
 // Gather is only an optimization. Bytes stays nil for an item that cannot be read, and for all
 // items if they seem to be in the page cache. The caller then reads such items one by one.
@@ -30,7 +29,7 @@ func (c *Cache) Gather(queue any, consumer Consumer, items []Item, maxFromDisk i
 	if len(items) == 0 {
 		return copies, 0
 	}
-	if open := c.enter(); !open { // on success, mu is locked
+	if open := c.enter(); !open {
 		return copies, len(items)
 	}
 	defer c.leave()
@@ -47,8 +46,8 @@ func (c *Cache) Gather(queue any, consumer Consumer, items []Item, maxFromDisk i
 	s := c.streams.take(queue, items[0].Offset) // this consumer's state from its previous call
 	lastOffset := items[len(items)-1].Offset
 	readBytes := c.startReads(s, extents, lastOffset)
-	// The consumer may panic in announce, so the cleanup is deferred. Without a panic, copyItems
-	// has already released and emptied the extents.
+	// The consumer may panic in refillUpcoming, so the cleanup is deferred. Without a panic,
+	// copyItems has already released and emptied the extents.
 	defer func() {
 		for _, e := range extents {
 			c.memory.release(e)
@@ -149,21 +148,27 @@ func (c *Cache) announce(s *stream, consumer Consumer, lastOffset, readBytes int
 		// the records that are already in s.
 		s.pauseRecords = len(s.records) / 2
 	}
-	if n := len(s.records); n > 0 { // new records must follow those already announced
-		lastOffset = s.records[n-1].offset()
+	c.trackRecords(s, records, lastOffset)
+}
+
+// trackRecords adds the cacheable records that start after the log offset afterOffset to s. It
+// keeps s in log order, by skipping records that a corrupt queue entry has put out of order. The
+// caller holds mu.
+func (c *Cache) trackRecords(s *stream, records []Item, afterOffset int64) {
+	if n := len(s.records); n > 0 {
+		afterOffset = s.records[n-1].offset()
 	}
 	for _, record := range records {
 		e, cacheable := c.extentOf(record.Offset, record.Size)
-		if cacheable && record.Offset > lastOffset { // a corrupt queue entry may be out of order
+		if cacheable && record.Offset > afterOffset {
 			c.streams.announce(s, e)
-			lastOffset = record.Offset
+			afterOffset = record.Offset
 		}
 	}
 }
 
 // upcoming asks the consumer for about the given number of bytes of the records that it will read
-// next. s.next carries the queue offset at which the next call continues. The caller holds mu,
-// which is released during the call.
+// next. The caller holds mu, which is released during the call.
 func (c *Cache) upcoming(s *stream, consumer Consumer, bytes int64) (records []Item) {
 	c.mu.Unlock()
 	defer c.mu.Lock()

@@ -8,8 +8,8 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// leastSpare is the number of spare pages that the memory keeps before it reuses their frames. They
-// serve readers that announce a page shortly after it was read.
+// leastSpare is the number of evictable pages that the memory keeps before it reuses their frames.
+// They serve readers that announce a page shortly after it was read.
 const leastSpare = 8 << 20 / pageBytes
 
 // An extent is a range of a file.
@@ -30,7 +30,7 @@ func (e extent) overlap(pos, n int64) (from, to int64) {
 	return max(e.pos-pos, 0), min(e.pos+e.size-pos, n)
 }
 
-// A block is the state of BlockBytes of a file. It exists while any of its pages is in a set.
+// A block is the state of BlockBytes of a file. It is forgotten when unused; see listOrForget.
 type block struct {
 	file *segment.File
 	pos  int64
@@ -55,17 +55,17 @@ func (b *block) spare() pageSet { return b.present &^ b.wanted }
 // absent returns the subset of pages that is neither in memory nor being read.
 func (b *block) absent(pages pageSet) pageSet { return pages &^ (b.present | b.loading) }
 
-// A memory holds the pages of blocks in frames. A frame is free, holds a spare page, or is reserved
-// because it holds a wanted page or is being read into.
+// A memory holds the pages of blocks in frames. A frame is free, holds an evictable page, or is
+// reserved because it holds a wanted page or is being read into.
 type memory struct {
 	mu       *sync.Mutex // guards the memory and its blocks
-	capacity int         // frames
+	capacity int
 	region   mmap.Region // nil until a frame is needed
 
 	blocks           map[int64]*block // by log offset
-	replaceable      []*block         // includes all blocks with spare pages, oldest first
+	replaceable      []*block         // includes all blocks with evictable pages, oldest first
 	freeFrames       []int32
-	touchedFrames    int // frames that have ever been taken
+	touchedFrames    int
 	reservedFrames   int
 	wantedPages      int // pages, present or not
 	wantedBlocks     int // blocks with such pages
@@ -80,8 +80,7 @@ func (m *memory) availableFrames() int { return m.capacity - m.reservedFrames }
 func (m *memory) canReadAhead(n int) bool { return m.availableFrames()-n >= m.capacity/8 }
 
 // blocksOf yields each block that e overlaps, with the pages of that block that e covers. A missing
-// block is created first. After the loop body, the block is passed to update, which removes it if
-// it is unused.
+// block is created first. It is forgotten again if the loop body leaves it unused.
 func (m *memory) blocksOf(e extent) iter.Seq2[*block, pageSet] {
 	return func(yield func(*block, pageSet) bool) {
 		for pos := e.blockPos(); pos < e.pos+e.size; pos += BlockBytes {
@@ -99,12 +98,11 @@ func (m *memory) blocksOf(e extent) iter.Seq2[*block, pageSet] {
 	}
 }
 
-// update must be called after each change to the page sets of b. If b has spare pages, which are in
-// memory although no reader wants them, it joins the eviction list m.replaceable. If b is not in
-// that list and has no pages in use, it is deleted.
+// update adds b to the eviction list if it has evictable pages, or forgets b if it is unused. It
+// must be called after each change to the page sets of b.
 func (m *memory) update(b *block) {
 	switch {
-	case b.replaceable: // already listed; freeOldestSpare will call update again
+	case b.replaceable: // freeOldestSpare will check b again
 	case b.spare() != noPages:
 		b.replaceable = true
 		m.replaceable = append(m.replaceable, b)
@@ -113,8 +111,8 @@ func (m *memory) update(b *block) {
 	}
 }
 
-// want adds a reference to each page of e, which protects the page from eviction until release is
-// called. It does not load the pages.
+// want adds a reference to each page of e, which protects the page from eviction until
+// unmarkWanted is called. It does not load the pages.
 func (m *memory) want(e extent) {
 	for b, pages := range m.blocksOf(e) {
 		if b.wanted == noPages {
@@ -122,7 +120,7 @@ func (m *memory) want(e extent) {
 		}
 		newlyWanted := pages &^ b.wanted
 		m.wantedPages += newlyWanted.len()
-		m.reservedFrames += (newlyWanted & b.present).len() // these frames are no longer spare
+		m.reservedFrames += (newlyWanted & b.present).len() // these frames are no longer evictable
 		b.wanted |= pages
 		for page := range pages.all {
 			b.wantCounts[page]++
@@ -130,8 +128,8 @@ func (m *memory) want(e extent) {
 	}
 }
 
-// release drops the references that want added to the pages of e. A page without references may be
-// evicted.
+// release drops the references that markWanted added to the pages of e. A page without references
+// may be evicted.
 func (m *memory) release(e extent) {
 	for b, pages := range m.blocksOf(e) {
 		var unwantedPages pageSet
@@ -146,7 +144,7 @@ func (m *memory) release(e extent) {
 			m.wantedBlocks--
 		}
 		m.wantedPages -= unwantedPages.len()
-		m.reservedFrames -= (unwantedPages & b.present).len() // these frames become spare
+		m.reservedFrames -= (unwantedPages & b.present).len() // these frames become evictable
 	}
 }
 
@@ -190,15 +188,15 @@ func (m *memory) canTake(n int) bool {
 // takeFrame reserves a frame, the buffer for one page, and returns its index. The caller must have
 // checked canTake.
 //
-// If no frame is free, takeFrame either grows the cache or evicts spare pages, which are those that
-// no reader currently wants. It prefers to grow while there are few spare pages, because they may
-// serve later readers.
+// If no frame is free, takeFrame either grows the cache or evicts pages that
+// no reader currently wants. It prefers to grow while there are few evictable pages, because they
+// may serve later readers.
 func (m *memory) takeFrame() int32 {
 	for len(m.freeFrames) == 0 {
-		spareFrames := m.touchedFrames - m.reservedFrames // touched means used at least once
-		spareTarget := leastSpare + m.speculativePages
+		evictableFrames := m.touchedFrames - m.reservedFrames
+		evictableTarget := leastSpare + m.speculativePages
 		canGrow := m.touchedFrames < m.capacity
-		if canGrow && spareFrames < spareTarget {
+		if canGrow && evictableFrames < evictableTarget {
 			m.freeFrames = append(m.freeFrames, int32(m.touchedFrames))
 			m.touchedFrames++
 		} else {

@@ -73,7 +73,7 @@ var scratch = sync.Pool{New: func() any { return new(mmap.Aligned(mostSingleByte
 
 // Copy reads the record at byte pos of f directly from the disk, bypassing the cache. It returns at
 // most readableBytes. sizeHint is the expected size; a longer record takes a second read. If no
-// record starts at pos, Copy returns the bytes of the first read. The errors are those of
+// record starts at pos, it returns the bytes of the first read. The errors are those of
 // segment.File.ReadDirect.
 func (c *Cache) Copy(f *segment.File, pos, sizeHint, readableBytes int64, sizeOf SizeFunc) ([]byte, error) {
 	if isOpen := c.enter(); isOpen {
@@ -125,7 +125,7 @@ func (c *Cache) readRecord(
 
 // firstReadBytes returns the size of the first read for the record at pos: enough whole pages for
 // sizeHint bytes, and at least leastSingleBytes. It ignores the hint if the read would exceed
-// mostSingleBytes, or pass the completely written (settled) pages of f.
+// mostSingleBytes, or pass the completely written pages of f.
 func firstReadBytes(f *segment.File, pos, sizeHint int64) int64 {
 	posInPage := pos % pageBytes
 	largestHint := min(mostSingleBytes-posInPage, f.Settled()-pos)

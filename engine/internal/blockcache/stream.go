@@ -131,7 +131,7 @@ func (set *streams) mostRecentlyUsed() *stream  { return set.byUse.Back().Value.
 //     idleTurns reads per open stream.
 //   - Memory is short, or s has been unused for idleTime.
 func (set *streams) abandoned(s *stream, now time.Time) bool {
-	readsSinceUse := set.turn - s.turn // turn counts the reads of all streams
+	readsSinceUse := set.turn - s.turn
 	if readsSinceUse <= idleTurns*int64(set.byUse.Len()) {
 		return false
 	}
@@ -196,11 +196,7 @@ func (set *streams) resizeWindow(s *stream, readBytes int64) int64 {
 	s.windowBytes = min(grownWindow, memoryBytes)
 	usage := set.usage() // 1 means that the streams together are at the limit
 	if set.bytes > 0 {
-		bytesPerStream := float64(set.bytes) / float64(set.byUse.Len()+1) // take has removed s
-		// For example, at a usage of 0.5 each stream may have twice the current average.
-		// Adding 1 avoids a window of 0, which would mark a new stream.
-		fairShareBytes := int64(bytesPerStream/usage) + 1
-		s.windowBytes = min(s.windowBytes, fairShareBytes)
+		s.windowBytes = min(s.windowBytes, set.fairShareBytes(usage))
 	}
 	missingBytes := s.windowBytes - s.bytes
 	nearlyFull := missingBytes < s.windowBytes/4 // wait until a larger batch can be requested
@@ -209,6 +205,14 @@ func (set *streams) resizeWindow(s *stream, readBytes int64) int64 {
 		return 0
 	}
 	return missingBytes
+}
+
+// fairShareBytes returns the largest window for the stream that is being read. For example, at a
+// usage of 0.5 it may have twice the current average of all streams.
+func (set *streams) fairShareBytes(usage float64) int64 {
+	streamCount := set.byUse.Len() + 1 // take has removed the stream that is being read
+	averageBytes := float64(set.bytes) / float64(streamCount)
+	return int64(averageBytes/usage) + 1 // a window of 0 would mark a new stream
 }
 
 // usage returns the amount of upcoming data that the streams track, as a fraction of the limit. It

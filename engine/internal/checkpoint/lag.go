@@ -12,7 +12,7 @@ const MaxLagDistances = 3
 type Lag struct {
 	distance atomic.Int64 // bytes of log between two syncs of all queues; written by the QueueSyncer
 	synced   atomic.Int64 // log offset of the last such sync that has ended; likewise
-	saved    atomic.Int64 // value of synced before the last checkpoint; written by the Writer
+	saved    atomic.Int64 // value of syncedOffset before the last checkpoint; written by the Writer
 }
 
 // Start initializes the Lag with the end of the log after recovery.

@@ -14,7 +14,7 @@ import (
 
 // A Writer is the service that writes the checkpoint file, which records how much of the commit
 // log, the consume queues and the index is on disk. It records this as store times, for RocketMQ,
-// and as log offsets. It runs every second and after each flush of the consume queues.
+// and as log offsets. It runs every second and after each sync of all consume queues.
 //
 // Only Lag and NoteLogDurable are safe for concurrent use.
 type Writer struct {

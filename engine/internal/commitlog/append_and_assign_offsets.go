@@ -153,7 +153,7 @@ func (l *Log) reserve(tail *segment.File, size int64, d *segment.Deadline) (dst 
 	if err != nil {
 		return nil, false, err
 	}
-	if l.window == nil { // no pages are prepared ahead of the writer
+	if l.window == nil {
 		return dst, false, nil
 	}
 	bypassMapping = l.window.Bypass(tail.Base()+tail.Wrote(), size)
@@ -226,7 +226,7 @@ func (l *Log) explainFault(err error, size int64) error {
 }
 
 // noteAppended updates the counters and the last store time after an append of size bytes in total.
-// It wakes the dispatcher (Options.Reader) if that can read the records at once.
+// It wakes the dispatcher if that can read the records at once.
 func (l *Log) noteAppended(tail *segment.File, recordCount, size, storeMs int64) {
 	firstInFile := tail.Wrote() == size
 	if firstInFile { // retention needs the first store time of each file

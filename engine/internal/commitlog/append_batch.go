@@ -67,7 +67,7 @@ func (l *Log) appendBatch(
 		}
 	}
 	tail.PublishBatch(totalBytes)
-	l.unfinishedBytes = 0 // the batch is complete, so there is nothing to erase
+	l.unfinishedBytes = 0
 	*nextQueueOffset += int64(len(batch))
 	l.noteAppended(tail, int64(len(batch)), totalBytes, nowMs)
 	return nil

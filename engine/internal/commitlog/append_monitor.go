@@ -86,9 +86,8 @@ func (p *pulse) idle() time.Duration {
 }
 
 // announceGrowth wakes the services whose work grows with the log. It does so once per stride,
-// which is 2 MiB of the log, or one file if files are smaller. p.grewTo and p.grewAt record the
-// last such wake-up. announceGrowth also updates Log.Growing, which is true until growingFor has
-// passed without a wake-up.
+// which is 2 MiB of the log, or one file if files are smaller. It also updates Log.Growing, which
+// stays true for at least growingFor after each wake-up.
 func (p *pulse) announceGrowth(logEnd int64, now time.Time) {
 	l := p.log
 	stride := min(segment.StrideBytes, l.opt.Files.FileBytes)

@@ -30,7 +30,7 @@ func (l *Log) commit() (int64, error) {
 			l.opt.Reader.WakeIfIdle()
 		}
 		if err != nil {
-			l.pool.Fail(err) // wakes the appends that wait for a buffer
+			l.pool.Fail(err)
 			return writtenBytes, fmt.Errorf("commit: %w", err)
 		}
 		if f.ReadPosition() < f.Size() { // f is the last file with data

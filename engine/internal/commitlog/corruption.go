@@ -54,7 +54,7 @@ func (e *CorruptionError) Error() string {
 func (e *CorruptionError) Unwrap() error { return e.Reason }
 
 // IsInterior reports whether a log offset lies in the middle of a record or in the padding of a
-// file. When Record fails at such an offset, the offset is wrong and the log is not corrupt.
+// file. When ReadRecord fails at such an offset, the offset is wrong and the log is not corrupt.
 // IsInterior searches backward for the nearest record, and returns false if the search fails.
 func (l *Log) IsInterior(offset int64) (interior bool) {
 	f := l.queue.Find(offset)

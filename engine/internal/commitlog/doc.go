@@ -13,15 +13,15 @@
 //
 // # Watermarks
 //
-//	Min ≤ Flushed ≤ Committed ≤ Appended
+//	MinOffset ≤ Flushed ≤ Committed ≤ Appended
 //
 // All four are byte offsets in the log, and never decrease while the log is open. Without transient
 // buffers, Committed equals Appended.
 //
 // # Concurrency
 //
-// Append, AppendBatch, Record, Flush and Snapshot are safe for concurrent use. One lock serializes
-// appends, and commits and syncs each have their own. Reads take none.
+// Append, AppendBatch, ReadRecord, Flush and Snapshot are safe for concurrent use. One lock
+// serializes appends, and commits and syncs each have their own. Reads take none.
 //
 // # Errors
 //

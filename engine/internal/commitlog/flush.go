@@ -30,7 +30,7 @@ func (l *Log) flushTo(limit flushPoint) error {
 	defer l.syncMu.Unlock()
 	if err := l.Failure(); err != nil {
 		if l.pool != nil {
-			l.pool.Fail(err) // wakes the appends that wait for a buffer
+			l.pool.Fail(err)
 		}
 		return err
 	}
@@ -141,7 +141,7 @@ func (l *Log) flushState() flushState {
 func (f *flusher) Step(now time.Time) (int, error) {
 	l := f.log
 	// Let more writers join the next group commit. Without transient buffers, yield the CPU once.
-	// With them, wait until the writers of the previous group commit have resumed (groupReady).
+	// With them, wait until the writers of the previous group commit have resumed.
 	if l.pool == nil {
 		l.group.yieldToWriters()
 	}
@@ -150,16 +150,7 @@ func (f *flusher) Step(now time.Time) (int, error) {
 		return 0, nil // the last member of the previous group commit will wake the flusher
 	}
 
-	// Ask the policy whether a flush is due.
-	state := l.flushState()
-	if l.opt.SyncFlush {
-		state.awaited = outOfBuffers || l.group.waiting() > 0
-	}
-	state.sinceThorough = now.Sub(f.lastThoroughAt)
-	if !now.Before(f.nextFlushAt) { // the flush interval has ended
-		f.nextFlushAt = service.NextMultiple(now, l.opt.FlushInterval)
-		state.periodic = state.appended > state.flushed || l.durableMsIsStale()
-	}
+	state := f.pollState(now, outOfBuffers)
 	if !l.policy.due(state) {
 		return 0, nil
 	}
@@ -167,6 +158,22 @@ func (f *flusher) Step(now time.Time) (int, error) {
 		return 0, nil // the failure has already been reported, and no append waits for it
 	}
 	return f.flush(state, now)
+}
+
+// pollState returns the input for the flush policy. If the flush interval has ended, it also starts
+// the next one.
+func (f *flusher) pollState(now time.Time, outOfBuffers bool) flushState {
+	l := f.log
+	state := l.flushState()
+	if l.opt.SyncFlush {
+		state.awaited = outOfBuffers || l.group.waiting() > 0
+	}
+	state.sinceThorough = now.Sub(f.lastThoroughAt)
+	if intervalEnded := !now.Before(f.nextFlushAt); intervalEnded {
+		f.nextFlushAt = service.NextMultiple(now, l.opt.FlushInterval)
+		state.periodic = state.appended > state.flushed || l.durableMsIsStale()
+	}
+	return state
 }
 
 // durableMsIsStale reports whether a flush is needed to advance DurableMs past the store time of

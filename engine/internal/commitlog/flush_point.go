@@ -24,7 +24,6 @@ const mostPageWait = 100 * time.Millisecond
 // Flushing the writer's current page would write that page twice. It would also cause a page fault
 // in the next append, which can wait for the file system's journal.
 func (l *Log) awaitEndOfHugePage() flushPoint {
-	// With a pool, appends go to transient buffers instead of the mapped pages.
 	mapsHugePages := l.window != nil && l.window.HugePages() && l.pool == nil
 	diskLags := l.Committed()-l.Flushed() >= l.policy.thresholdBytes+strideBytes
 	urgent := l.opt.SyncFlush || diskLags

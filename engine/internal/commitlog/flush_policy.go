@@ -57,8 +57,8 @@ func (p flushPolicy) due(s flushState) bool {
 }
 
 // MaxBacklog returns the number of unflushed bytes above which puts should wait. Unflushed data
-// cannot leave memory, so it should fit in the log's share of the page cache. The result is that
-// share, clamped to between two and four times the amount that triggers a flush.
+// cannot leave memory, so it should fit in the log's share of the page cache. The result is half
+// of that share, clamped to between two and four times the amount that triggers a flush.
 func (l *Log) MaxBacklog() int64 {
 	cachedBytes := l.opt.ColdAfterBytes / 2 // what a PageCache keeps when memory is short
 	minBytes := 2 * l.policy.thresholdBytes // one flush in progress, and the next

@@ -28,7 +28,7 @@ type round struct {
 	// woken is closed when the sync finishes or the first waiter's timeout expires. Waiting appends
 	// block on this one channel, so they need not each create a timer.
 	woken chan struct{}
-	timer *time.Timer // closes woken on timeout; nil if the round has no members
+	timer *time.Timer // closes doneOrTimedOut; nil if the round has no members
 }
 
 func newRound() *round { return &round{done: make(chan struct{}), woken: make(chan struct{})} }
@@ -82,7 +82,7 @@ func (g *group) waiting() int {
 // only if that shared timer fires.
 func (r *round) wait(timeout time.Duration) error {
 	start := time.Now()
-	<-r.woken // the sync has ended, or the first member has timed out
+	<-r.woken
 	select {
 	case <-r.done:
 		return r.err
@@ -113,7 +113,7 @@ func (r *round) waitContext(ctx context.Context) error {
 func (r *round) end(err error) {
 	r.err = err
 	close(r.done)
-	// The timer also closes woken when it fires, and a second close would panic.
+	// The timer also closes doneOrTimedOut when it fires, and a second close would panic.
 	closedByTimer := r.timer != nil && !r.timer.Stop()
 	if !closedByTimer {
 		close(r.woken)

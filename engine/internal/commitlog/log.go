@@ -159,10 +159,9 @@ func (l *Log) openPool() error {
 // Start prepares a recovered log for appends and requests its next file. The caller then runs the
 // Services.
 func (l *Log) Start() {
-	l.writtenFrom.Store(l.Committed()) // earlier records may be missing from the page cache
+	l.writtenFrom.Store(l.Committed())
 	l.readsDirectly.Store(l.blockCache != nil)
-	// The window prepares pages ahead of the writer. It must see the end of the log before the
-	// first append.
+	// The prefaulter must see the end of the log before the first append.
 	if l.window != nil {
 		_, _ = l.window.Step(time.Now()) // never fails
 	}

@@ -17,7 +17,7 @@ type Checkpoint interface {
 	NoteLogDurable(offset int64) error
 }
 
-// Options configure a Log. They have no defaults; only Checkpoint, Growth and Skipped may be
+// Options configure a Log. They have no defaults; only Checkpoint, GrowthWakers and Skipped may be
 // nil.
 type Options struct {
 	Files       segment.Options

@@ -57,7 +57,7 @@ type PageCache struct {
 	lentBytes            func() int64 // page cache that the consume queues and the index take
 	writtenBack, dropped int64        // log offsets
 	// droppedAhead is the log offset up to which data that is still needed has been dropped. Its
-	// reader loads it again, so dropped passes over it a second time.
+	// reader loads it again, so dropCursor passes over it a second time.
 	droppedAhead int64
 }
 
@@ -123,17 +123,19 @@ func (c *PageCache) keepFrom() int64 {
 	logEnd := c.log.Committed()
 	maxKeptBytes := c.log.opt.ColdAfterBytes
 	normalStart := max(c.dropped, c.droppedAhead, c.log.Min(), logEnd-maxKeptBytes)
-
-	// The minimum is half of the maximum, less the page cache that is lent to the consume queues
-	// and the index. It always includes the part that the dispatcher needs.
-	halfBytes := maxKeptBytes / 2
-	dispatcherBytes := min(halfBytes, neededBytes)
-	minKeptBytes := max(halfBytes-c.lentBytes(), dispatcherBytes)
-	latestStart := logEnd - minKeptBytes
+	latestStart := logEnd - c.minKeptBytes()
 	if normalStart+strideBytes > latestStart { // not even one more huge page can be dropped
 		return normalStart
 	}
 	return min(normalStart+c.memoryShortfall(), latestStart)
+}
+
+// minKeptBytes returns how much of the end of the log stays cached even when memory is short. That
+// is half of the normal amount, less the page cache of the consume queues and the index.
+func (c *PageCache) minKeptBytes() int64 {
+	halfBytes := c.log.opt.ColdAfterBytes / 2
+	floorBytes := min(halfBytes, neededBytes)
+	return max(halfBytes-c.lentBytes(), floorBytes)
 }
 
 // memoryShortfall returns the number of bytes by which free memory is short, or 0. The target is
@@ -210,7 +212,6 @@ func (l *Log) Evict() error {
 	if err := l.Flush(); err != nil {
 		return err
 	}
-	// Readers must no longer assume that earlier records are cached.
 	l.writtenFrom.Store(l.Committed())
 	for _, f := range l.queue.Files() {
 		if err := f.Evict(); err != nil && !f.Destroying() { // a deleted file needs no eviction

@@ -7,7 +7,7 @@ import "commitlab/engine/message"
 // zero Span has no records.
 type Span struct {
 	From, To int64 // log offsets: start of the first record, end of the last
-	Next     int64 // queue offset after the highest one
+	Next     int64 // the highest queue offset, plus one
 	FromZero bool  // the first record has queue offset 0
 	// Earlier is nonzero if the queue's offsets restarted at 0. It is the log offset just past the
 	// queue's last record before that restart.
@@ -16,7 +16,7 @@ type Span struct {
 
 // Then merges s with a span of the same queue from a later part of the log. For example, the queue
 // offsets 3-5 followed by 6-9 give 3-9. But 3-5 followed by 0-2 give only 0-2, because the queue
-// has restarted at 0. Earlier then holds the log offset at which the old records end.
+// has restarted at 0.
 func (s Span) Then(later Span) Span {
 	hasRecords := s.To > 0
 	// The same record is merged twice if it lists a light message queue twice. That is not a

@@ -29,7 +29,7 @@ import (
 func (l *Log) Record(rec *message.Record, offset, sizeHint int64) (segment.View, error) {
 	maxViewBytes := int64(math.MaxInt64) // no limit so far
 	if len(l.skipped) > 0 {
-		skippedRange, ok := l.skipped.At(offset) // the first range at or after offset
+		skippedRange, ok := l.skipped.At(offset)
 		if ok && skippedRange.Contains(offset) {
 			return segment.View{}, fmt.Errorf("%w: offset %d is in the corrupt range [%d, %d), which recovery skipped",
 				ErrNotFound, offset, skippedRange.From, skippedRange.To)
@@ -55,7 +55,6 @@ func (l *Log) Record(rec *message.Record, offset, sizeHint int64) (segment.View,
 	var view segment.View
 	var err error
 	isOld := l.IsOld(offset)
-	// Records below writtenFrom were written before the log was opened.
 	mayBeUncached := isOld || offset < l.writtenFrom.Load()
 	if mayBeUncached && l.opt.ColdRead != segment.ColdFault {
 		var residentBytes int64
@@ -82,7 +81,7 @@ func (l *Log) Record(rec *message.Record, offset, sizeHint int64) (segment.View,
 	return view, nil
 }
 
-// decodeFailure converts an error of decodeGuarded to the error that Record returns.
+// decodeFailure converts an error of decodeGuarded to the error that ReadRecord returns.
 func (l *Log) decodeFailure(offset int64, f *segment.File, err error) error {
 	var fault *mmap.FaultError
 	if errors.As(err, &fault) {
@@ -174,8 +173,8 @@ func decodeGuarded(
 }
 
 // Load reads ahead for a reader that scans the log from offset up to limit. It returns the log
-// offset at which the reader should call Load again. The reader must hold a view that Readable
-// returned for offset.
+// offset at which the reader should call ReadAhead again. The reader must hold a view that
+// ViewRange returned for offset.
 func (l *Log) Load(ahead *segment.ReadAhead, offset, limit int64) (loadedTo int64) {
 	f := l.queue.Find(offset)
 	if f == nil {

@@ -67,9 +67,8 @@ type RecoveryPlan struct {
 	// Durable is the offset up to which the log is known to be on disk. Later data must be synced,
 	// because a killed process may have left it only in the page cache.
 	Durable int64
-	// Erase selects how thoroughly stale data after the end of the log is searched for and erased.
-	// If true, the whole rest of the last file is checked. Otherwise only the bytes just after the
-	// end are checked.
+	// Erase searches the whole rest of the last file for stale data to erase, instead of only the
+	// bytes just after End.
 	Erase bool
 	// ReadOnly applies the plan in memory only. The log must then not be appended to.
 	ReadOnly bool

@@ -70,7 +70,7 @@ func (l *Log) cachedFirstMs(f *segment.File) int64 {
 }
 
 // Withdraw rejects new readers of the oldest commit log file, so the log then begins at the next
-// file. The caller must later call Retire to delete the file. Withdraw returns true while existing
+// file. The caller must later call DeleteOldest to delete the file. It returns true while existing
 // readers still hold the file, until the grace period expires. That period starts at the first
 // call.
 func (l *Log) Withdraw(now time.Time, grace time.Duration) (held bool) {
@@ -81,7 +81,7 @@ func (l *Log) Withdraw(now time.Time, grace time.Duration) (held bool) {
 
 // Retire deletes the oldest commit log file, so that the log begins at the next one. The file must
 // start at the given base offset, must be durable and dispatched, and must not be the only file.
-// Existing readers keep it mapped; see Reap.
+// Existing readers keep it mapped; see ContinueDeletions.
 //
 // The first result reports whether the file was removed from the log. If true, any error comes from
 // unmapping or closing the file, and there is nothing to retry. A file that cannot be unlinked
@@ -96,7 +96,7 @@ func (l *Log) Retire(base int64, now time.Time) (retired bool, err error) {
 	}
 	f := files[0]
 	// Destroy unlinks the file. freed means that it has also been unmapped and closed.
-	freed, err := f.Destroy(now, segment.Never) // no time limit for readers yet
+	freed, err := f.Destroy(now, segment.Never)
 	if err != nil {
 		err = fmt.Errorf("delete commit log file %s: %w", f.Path(), err)
 		if !freed { // the unlink or its sync failed, so the file stays in the log
@@ -106,7 +106,7 @@ func (l *Log) Retire(base int64, now time.Time) (retired bool, err error) {
 	l.queue.RemoveFirst(f)
 	l.retired.firstMs.Delete(base)
 	l.retired.files.Add(1)
-	if !freed { // Reap tracks the file until it is unmapped and closed
+	if !freed { // ContinueDeletions tracks the file until it is unmapped and closed
 		l.retired.pendingFiles = append(l.retired.pendingFiles, f)
 	}
 	return true, err
@@ -125,9 +125,10 @@ func (l *Log) Waiting() (files int) {
 	return files
 }
 
-// Reap continues the deletion of the files that Retire has unlinked but that are still mapped. If
-// readers have held such a file for longer than the grace period, Reap frees its disk space by
-// replacing their pages with zeros. It returns the number of files that readers still hold.
+// Reap continues the deletion of the files that DeleteOldest has unlinked but that are still
+// mapped. If readers have held such a file for longer than the grace period, ContinueDeletions
+// frees its disk space by replacing their pages with zeros. It returns the number of files that
+// readers still hold.
 func (l *Log) Reap(now time.Time, grace time.Duration) (heldFiles int, err error) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()

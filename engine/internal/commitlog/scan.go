@@ -24,14 +24,14 @@ type History struct {
 	// Durable is the offset up to which the log is known to be synced, or -1 if that is unknown.
 	Durable int64
 	// DurableMs is a Unix time in milliseconds before which all stored records are durable. It is
-	// used only if Durable is unknown.
+	// used only if DurableOffset is unknown.
 	DurableMs int64
 	// Skipped lists the corrupt ranges that an earlier recovery skipped. A scan resumes after each
 	// of them.
 	Skipped Ranges
 }
 
-// knowsDurableOffset reports whether the Durable field holds an offset.
+// knowsDurableOffset reports whether the DurableOffset field holds an offset.
 func (h History) knowsDurableOffset() bool { return h.Durable >= 0 }
 
 // isDurable reports whether a record with the given end offset and store time is known to be
@@ -85,7 +85,7 @@ type ScanOptions struct {
 	Workers int // number of files to scan concurrently
 	// Offset is a log offset before which nothing needs to be verified. The scan starts at a
 	// record near it if that saves much work, and otherwise at the beginning of the file. After a
-	// crash, Offset should be the start or end of a record.
+	// crash, VerifyFrom should be the start or end of a record.
 	Offset int64
 	// DropFrom, if positive, is the log offset from which durable data leaves the page cache once
 	// it is verified.
@@ -165,13 +165,12 @@ func (s *scanner) run() (scan FileScan, err error) {
 	defer view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults()) // an unreadable page becomes an error
 	s.data = view.Bytes()
-	// The data before the log offset s.opt.Offset needs no verification, so the scan may omit it.
 	scan.Omitted = s.firstToVerify(s.opt.Offset - scan.Base)
 	pos := scan.Omitted
 	for {
 		run := s.walk(pos)
 		scan.Runs = append(scan.Runs, run)
-		if run.Sealed { // the records reach the end of the file
+		if run.Sealed {
 			break
 		}
 		next, found, err := s.nextValidRecord(run.To - s.file.Base())

@@ -11,7 +11,7 @@ import (
 type usage struct {
 	mapped       atomic.Int64 // queues that count toward Options.MaxMapped
 	buffered     atomic.Int64 // queues that are buffered
-	bufferBytes  atomic.Int64 // entries in all buffers
+	bufferBytes  atomic.Int64 // total size of all buffers
 	rootUnsynced atomic.Bool  // a buffered queue may have created a topic directory
 
 	// writeFailed is set when a sync of the file system fails, until each queue has been synced.

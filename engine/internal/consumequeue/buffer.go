@@ -110,7 +110,7 @@ func (q *Queue) writeBuffer() error {
 		return nil
 	}
 	err := missingAsTruncated(q.drain())
-	return errors.Join(err, q.unmap()) // a buffered queue keeps no file open, even after an error
+	return errors.Join(err, q.unmap())
 }
 
 // drain appends the entries in the buffer to the queue's files, and removes them from the buffer.
@@ -216,15 +216,13 @@ func (q *Queue) beginRewrite() error {
 		return nil
 	}
 	q.rewrites++ // tells a concurrent sync of the file system that it may miss a change
-	// The change may make the cached first and last entry stale. Clear them after drain, which
-	// caches the last entry again.
+	// Deferred, because writing the buffer caches the last entry, which the change may make stale.
 	defer q.buffer.clearCachedEntries()
 	return q.drain()
 }
 
 // unmap closes and unmaps the files of a buffered queue, which must keep none open between
-// operations. Files that readers hold stay open. For a mapped queue, unmap does nothing. The caller
-// must hold writeMu.
+// operations. Files that readers hold stay open. The caller must hold writeMu.
 func (q *Queue) unmap() (err error) {
 	if !q.buffered.Load() {
 		return nil

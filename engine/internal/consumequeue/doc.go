@@ -72,9 +72,10 @@
 // It caches the first and last entry, which are enough for startup, shutdown and expiry. Files are
 // opened and mapped on first use:
 //
-//	LoadTable ─► Sum, CorrectMin, Settle ─► … ─► Sync, Sum, Close    opens no file
-//	                                        ├──► Read, Entries, Put  a mapped queue opens the file
-//	                                        └──► truncation          opens all files of the queue
+//	LoadTable ─► Sum, CorrectMin, MakeWritable ─► …
+//	    ├──► Sync, Sum, Close    opens no file
+//	    ├──► Read, Entries, Put  a mapped queue opens the file
+//	    └──► truncation          opens all files of the queue
 //
 // Searches read single pages with pread, and so does the search for the end after a clean shutdown.
 //
@@ -97,9 +98,9 @@
 // # Concurrency
 //
 // Read, Entries, SearchByTime, Min, Max and MaxPhysical may be called from any goroutine.
-// Concurrently with them, a queue allows one writer (Put, Skip, Reset), one caller of Sync, and one
-// cleaner (CorrectMin, DeleteBefore, Reap). TruncateTo and TruncateAt are for recovery and must not
-// run concurrently with readers.
+// Concurrently with them, a queue allows one writer (Put, SkipTo, Reset), one caller of Sync, and
+// one cleaner (CorrectMin, DeleteBefore, Reap). TruncateTo and TruncateAt are for recovery
+// and must not run concurrently with readers.
 //
 // The bytes of an [Entries] value stay mapped until it is released. A deleted file is unlinked and
 // removed from the queue at once, and is unmapped when its last reader releases it.

@@ -22,7 +22,7 @@ type FlusherOptions struct {
 	Appended func() int64
 	// Dispatched returns the current dispatch progress. It is called by Step and SyncAll.
 	Dispatched func() Dispatched
-	// Synced is called after all queues have been synced, when [Flusher.Durable] has a new value.
+	// Synced is called after all queues have been synced and the new DurableEntries published.
 	Synced func()
 	// Truncated is called for each queue in which another process has truncated a file.
 	Truncated func(q NamedQueue, err error)
@@ -103,8 +103,7 @@ func (f *Flusher) Step(now time.Time) (_ int, err error) {
 	return 0, err
 }
 
-// fullSyncDue reports whether Step must sync all queues. It compares the current time and dispatch
-// progress with those that f recorded at the last such sync. The caller must hold mu.
+// fullSyncDue reports whether Step must sync all queues. The caller must hold mu.
 func (f *Flusher) fullSyncDue(dispatched Dispatched, now time.Time) bool {
 	newLogFile := dispatched.Offset/f.opt.LogFileBytes != f.offset/f.opt.LogFileBytes
 	if newLogFile && len(f.table.All()) <= minWorkers {
@@ -117,7 +116,7 @@ func (f *Flusher) fullSyncDue(dispatched Dispatched, now time.Time) bool {
 }
 
 // SyncAll syncs all queues, which makes the entries of all records dispatched before the call
-// durable. It then updates the value that [Flusher.Durable] returns.
+// durable. It then updates the value that Durable returns.
 func (f *Flusher) SyncAll() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

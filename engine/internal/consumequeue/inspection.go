@@ -25,7 +25,7 @@ type Inspection struct {
 	queue    *Queue
 	restored int64  // byte position in the queue below which the files have their full length
 	unread   []Hole // the ranges that have yet to be searched for lost entries, in order
-	holes    []Hole // the lost entries found so far, in order; they precede unread
+	holes    []Hole // the lost entries found so far, in order; they precede unscanned
 }
 
 // Inspect returns an inspection of all unexpired entries. It does no I/O.
@@ -63,8 +63,7 @@ func (in *Inspection) Step() (done bool, err error) {
 }
 
 // restore gives a truncated file its full length again, or creates it if it is missing. The lost
-// entries then read as zeros. On success, it advances in.restored past f, so that the next Step
-// continues with the next file.
+// entries then read as zeros.
 func (in *Inspection) restore(f *segment.File) error {
 	q := in.queue
 	q.lockFiles()

@@ -20,8 +20,8 @@ import (
 // missing root is an empty table. Other directory entries are ignored with a warning. If any queue
 // cannot be loaded, LoadTable fails with an error that lists all such queues.
 //
-// LoadTable changes nothing on disk, and the queues are read-only until Settle is called. Their
-// files are opened and mapped on first use.
+// LoadTable changes nothing on disk, and the queues are read-only until MakeWritable is called.
+// Their files are opened and mapped on first use.
 func LoadTable(root string, o Options) (*Table, error) {
 	if err := o.check(); err != nil {
 		return nil, err

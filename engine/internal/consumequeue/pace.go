@@ -86,7 +86,7 @@ const maxWriteBackTime = 500 * time.Millisecond
 func (t *Table) writeBack(queues []*NamedQueue) {
 	managesPageCache := t.opt.CachedLogBytes > 0
 	worthwhile := managesPageCache && len(queues) > minBatch
-	if !worthwhile || !t.paced.Load() { // paced is false while the store opens or closes
+	if !worthwhile || !t.paced.Load() {
 		return
 	}
 	deadlineOffset := t.pacingDeadline()

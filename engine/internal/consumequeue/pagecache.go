@@ -12,8 +12,7 @@ func (t *Table) CacheBytes() int64 { return t.opt.usage.buffered.Load() * 2 * pa
 // memory. An entry is old if its record is more than Options.CachedLogBytes before the end of the
 // queue's last record.
 //
-// Each call resumes at q.droppedTo, a byte position in the queue, and advances it in ranges of
-// dropBytes. syncedBytes is how much Sync has just made durable. The caller must hold syncMu.
+// syncedBytes is how much Sync has just made durable. The caller must hold syncMu.
 func (q *Queue) dropOld(syncedBytes int64) {
 	leftToKernel := q.opt.CachedLogBytes == 0
 	if leftToKernel || syncedBytes == 0 || q.buffered.Load() {
@@ -31,10 +30,8 @@ func (q *Queue) dropOld(syncedBytes int64) {
 		posInFile := q.droppedTo - f.Base()
 		fromPos := posInFile - posInFile%dropBytes
 		toPos := min(fromPos+dropBytes, f.Size())
-		// To keep a margin in the cache, test the age of the entry dropBytes past the range.
-		laterQueueOffset := (f.Base() + toPos + dropBytes) / EntryBytes
-		laterEntry, ok := q.Read(max(laterQueueOffset, q.Min()))
-		isOld := ok && q.MaxPhysical()-laterEntry.PhysicalOffset > q.opt.CachedLogBytes
+		// To keep a margin in the cache, test the age of an entry one chunk past the range.
+		isOld := q.isOldEntry((f.Base() + toPos + dropBytes) / EntryBytes)
 		if !isOld || f.Flushed() < toPos { // unsynced pages cannot be dropped
 			return
 		}
@@ -43,4 +40,11 @@ func (q *Queue) dropOld(syncedBytes int64) {
 		}
 		q.droppedTo = f.Base() + toPos
 	}
+}
+
+// isOldEntry reports whether the first unexpired entry from a queue offset on may leave the page
+// cache. An entry that cannot be read gives false.
+func (q *Queue) isOldEntry(offset int64) bool {
+	e, ok := q.Read(max(offset, q.Min()))
+	return ok && q.MaxPhysical()-e.PhysicalOffset > q.opt.CachedLogBytes
 }

@@ -10,8 +10,8 @@ import (
 )
 
 // Put stores the entry for a queue offset. It does nothing if the entry already exists or its file
-// has been deleted. An empty queue starts at the offset of its first Put. After an error the queue
-// is unchanged and the call may be retried; see [ConflictError] and [GapError].
+// has been deleted. An empty queue starts at the offset of its first Put. After an error no entry
+// has been added, and the call may be retried; see [ConflictError] and [GapError].
 //
 // An existing entry may hold an extension file address instead of a tags code. It then counts as
 // the same entry if it points to the same record.
@@ -112,7 +112,7 @@ func (q *Queue) isAddressOf(offset, tagsCode int64, want *ExtEntry) bool {
 	return have.TagsCode == want.TagsCode && have.StoreTimestamp == want.StoreTimestamp
 }
 
-// readAheadEntries is the number of entries that a buffered queue reads at once for compare. It is
+// readAheadEntries is the number of entries that a buffered queue reads at once in Put. It is
 // less than a page, because all queues hold that many at the same time during recovery.
 const readAheadEntries = 64
 
@@ -224,8 +224,7 @@ func (q *Queue) Reset(offset int64) error {
 	return nil
 }
 
-// reset empties the queue, so that its next entry has the given queue offset. It deletes the
-// queue's files, discards the entries in memory, and sets Min and Max to offset.
+// reset empties the queue, so that its next entry has the given queue offset.
 func (q *Queue) reset(offset int64) error {
 	q.raiseMin(q.max.Load()) // readers now see an empty queue
 	q.rewrites++             // tells a concurrent syncfs that it may have missed a change

@@ -66,7 +66,7 @@ type Queue struct {
 	files *segment.Queue // safe for concurrent use
 
 	firstPhysical int64 // log offset in the first entry when the queue was loaded; immutable
-	discard       bool  // set by Discard; makes settle empty the queue
+	discard       bool  // makes makeWritable empty the queue
 	extDisabled   bool  // the extension cannot be opened, or the queue is closed; guarded by ext.mu
 
 	mayBuffer bool        // immutable; the queue can change between mapped and buffered
@@ -104,7 +104,7 @@ type Queue struct {
 }
 
 // load opens the queue's directory and finds its end without changing any file. The queue is
-// read-only until its settle method is called.
+// read-only until makeWritable is called.
 func (q *Queue) load() (err error) {
 	if q.files, err = segment.OpenQueue(q.dir, &q.opt.Files, q.opt.Logger); err != nil {
 		q.markClosed() // instead of Close, because there are no files to close

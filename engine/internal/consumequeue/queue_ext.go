@@ -63,7 +63,7 @@ func (q *Queue) openExt() (*extFiles, error) {
 	// Nothing rebuilds an extension file that another process removes. An open descriptor keeps
 	// such a file usable.
 	o.Files.CloseFullFiles = false
-	// If the queue refers to no extension entry, highestAddress is 0, and resume discards them all.
+	// If the queue refers to no extension entry, highestAddress is 0, and all are discarded.
 	_, highestAddress, _, err := q.addressBounds()
 	if err != nil {
 		return nil, err

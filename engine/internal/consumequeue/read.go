@@ -270,7 +270,7 @@ func (q *Queue) lastMessage(end int64) (offset int64, e Entry, ok bool) {
 }
 
 // firstMessage returns the first queue offset in [from, to) whose entry is not a placeholder. If
-// there is none, it returns the end of that range.
+// there is none, or a file cannot be read, it returns the end of that range.
 func (q *Queue) firstMessage(from, to int64) int64 {
 	c := q.cursor()
 	defer c.close()

@@ -52,7 +52,7 @@ func (q *Queue) scanForEnd(files []*segment.File) (result scanState, skippedFile
 	if firstBroken >= 0 {
 		files = files[:firstBroken+1]
 	}
-	durableLogEnd := q.opt.Durable // the entries of the records below this log offset are durable
+	durableLogEnd := q.opt.Durable
 	if q.opt.Clean {
 		durableLogEnd = allDurable
 	}
@@ -100,8 +100,7 @@ func (q *Queue) recoverBounds(start, end int64) error {
 }
 
 // settle makes a loaded queue writable by durably deleting the files after its end. The rest of the
-// last file is zeroed later, by eraseStale. If Discard has been called, settle empties the queue
-// instead.
+// last file is zeroed later, by eraseStale. A queue that needs a rebuild is emptied instead.
 func (q *Queue) settle() error {
 	if q.discard {
 		return q.reset(0)
@@ -111,7 +110,7 @@ func (q *Queue) settle() error {
 		return fmt.Errorf("truncate consume queue %s at byte %d: %w", q.dir, endByte, err)
 	}
 	if !q.opt.Clean {
-		// After a crash, the entries of the records past the log offset Options.Durable may exist
+		// After a crash, the entries of the records past Options.Durable may exist
 		// only in the page cache. The next sync must include them.
 		firstUnsynced := q.EndBelow(q.opt.Durable)
 		q.files.MarkUnsynced(firstUnsynced * EntryBytes)

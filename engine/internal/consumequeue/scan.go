@@ -93,12 +93,11 @@ const (
 
 var pieces = sync.Pool{New: func() any { return new([pieceBytes]byte) }}
 
-// walk reads f, the next file of the queue, in pieces of growing size. It advances s.end, a byte
-// position in the queue, to the first entry that is invalid or not in log order, or else to the end
-// of f.
+// walk reads f, the next file of the queue, in pieces of growing size. It advances the scan to
+// the first entry that is invalid or not in log order, or else to the end of f.
 //
 // Entries that point below the log offset skipBelow need no check. As soon as the scan has found
-// its first message, walk jumps over them with one binary search.
+// its first message, it jumps over them with one binary search.
 func (s *scanState) walk(f *segment.File, skipBelow int64) error {
 	buf := pieces.Get().(*[pieceBytes]byte)
 	defer pieces.Put(buf)
@@ -136,28 +135,39 @@ func (s *scanState) walk(f *segment.File, skipBelow int64) error {
 // all. It does a binary search whose lower bound is the scan position s.end, and stops when at most
 // a page remains. Corruption in the skipped entries is found and repaired when they are read.
 func (s *scanState) skip(f *segment.File, logOffset int64) error {
-	// Like s.end, endByte and midByte count bytes from the start of the queue.
-	for endByte := f.End(); endByte-s.end > searchPieceBytes; {
-		// A power failure can leave an entry half written if it spans two disk sectors. It may then
-		// point too low. So check two adjacent entries, of which at most one spans two sectors.
-		var twoEntries [2 * EntryBytes]byte
-		midByte := s.end + wholeEntries((endByte-s.end)/2)
-		if err := peek(f, twoEntries[:], midByte-f.Base()); err != nil {
+	for upperByte := f.End(); upperByte-s.end > searchPieceBytes; {
+		midByte := s.end + wholeEntries((upperByte-s.end)/2)
+		skipped, err := s.trySkipPast(f, midByte, logOffset)
+		if err != nil {
 			return err
 		}
-		probe := *s // a trial copy of the scan, kept only if both entries can be skipped
-		probe.end = midByte
-		rejected := probe.accept(twoEntries[:])
-		secondQueueOffset := midByte/EntryBytes + 1
-		secondIsMessage := probe.last.offset == secondQueueOffset // false for a placeholder entry
-		canSkipBoth := len(rejected) == 0 && secondIsMessage && probe.logEnd <= logOffset
-		if canSkipBoth {
-			*s = probe // moves s.end past the two entries
-		} else {
-			endByte = midByte
+		if !skipped {
+			upperByte = midByte
 		}
 	}
 	return nil
+}
+
+// trySkipPast moves the scan past the two entries at byte atByte of the queue, if both are valid
+// and the second is a message that ends at or before logOffset.
+//
+// One entry would not be enough. If it spans two disk sectors, a power failure can leave it half
+// written and pointing too low. That cannot happen to two adjacent entries.
+func (s *scanState) trySkipPast(f *segment.File, atByte, logOffset int64) (skipped bool, err error) {
+	var twoEntries [2 * EntryBytes]byte
+	if err := peek(f, twoEntries[:], atByte-f.Base()); err != nil {
+		return false, err
+	}
+	trial := *s
+	trial.end = atByte
+	rejected := trial.accept(twoEntries[:])
+	secondQueueOffset := atByte/EntryBytes + 1
+	secondIsMessage := trial.last.offset == secondQueueOffset
+	if len(rejected) > 0 || !secondIsMessage || trial.logEnd > logOffset {
+		return false, nil
+	}
+	*s = trial
+	return true, nil
 }
 
 // accept advances the scan over the entries in piece, and records the first and last message. It

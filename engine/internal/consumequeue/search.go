@@ -152,7 +152,7 @@ func (q *Queue) firstUnexpired(lo, hi, logStart int64) (int64, error) {
 		return 0, err
 	}
 	// Placeholders and corrupt entries may lie between lastExpired and firstLive. A corrupt entry
-	// counts as unexpired, because its record may still exist. firstMessage stops at such an entry.
+	// counts as unexpired, because its record may still exist.
 	afterExpired := max(lastExpired+1, lo) // lastExpired is -1 if nothing has expired
 	return c.firstMessage(afterExpired, firstLive), nil
 }

@@ -97,6 +97,11 @@ func (q *Queue) checkIntact(f *segment.File) error {
 	// The file system has reported a write error in an unknown file. A sync of f could succeed even
 	// if f was affected, because the kernel may forget the errors of a file that is not open. So
 	// read the unsynced entries back.
+	return verifyUnsynced(f)
+}
+
+// verifyUnsynced returns an error if an unsynced entry of f is unreadable or invalid.
+func verifyUnsynced(f *segment.File) error {
 	from := f.Flushed()
 	entries := make([]byte, f.Wrote()-from)
 	if _, err := f.ReadAt(entries, from); err != nil {

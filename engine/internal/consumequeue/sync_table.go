@@ -180,14 +180,7 @@ func (t *Table) syncTogether(queues []*NamedQueue) (synced int64, stillUnsynced 
 		}
 		q.writeMu.Unlock()
 	}
-	err = t.opt.Files.Disk.SyncFileSystem(t.rootDir)
-	switch {
-	case errors.Is(err, errors.ErrUnsupported):
-		return 0, queues // no sync was attempted
-	case err != nil:
-		t.opt.Logger.Warn("the file system reports a write error in some file, which may belong to another program; syncing each consume queue separately",
-			"err", err)
-		t.opt.usage.writeFailed.Store(true)
+	if !t.trySyncfs() {
 		return 0, queues
 	}
 	eachPaced(t, states, func(s *state) error {
@@ -201,6 +194,17 @@ func (t *Table) syncTogether(queues []*NamedQueue) (synced int64, stillUnsynced 
 		}
 	}
 	return synced, stillUnsynced
+}
+
+// trySyncfs syncs the whole file system and reports whether that succeeded.
+func (t *Table) trySyncfs() bool {
+	err := t.opt.Files.Disk.SyncFileSystem(t.rootDir)
+	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
+		t.opt.Logger.Warn("the file system reports a write error in some file, which may belong to another program; syncing each consume queue separately",
+			"err", err)
+		t.opt.usage.writeFailed.Store(true)
+	}
+	return err == nil
 }
 
 // markSynced is called after a sync of the whole file system on device. It records that the queue

@@ -34,11 +34,11 @@ type Table struct {
 	sorted []NamedQueue // last result of All; guarded by sortMu
 
 	paced  atomic.Bool  // the store is in service; see eachPaced and syncPaced
-	logEnd func() int64 // see FlusherOptions.Appended; set before paced
+	logEnd func() int64 // see FlusherOptions.Appended; set before pacingEnabled
 
-	syncMu sync.Mutex // serializes Sync and rebalance
-	// rootDir is the descriptor for syncing the file system, if queues may be buffered. Settle
-	// opens it before any entry is written, so that it misses no write error.
+	syncMu sync.Mutex // serializes Sync and rebalanceMappings
+	// rootDir is the descriptor for syncing the file system, if queues may be buffered.
+	// MakeWritable opens it before any entry is written, so that it misses no write error.
 	rootDir *os.File
 }
 
@@ -142,7 +142,7 @@ func (t *Table) All() []NamedQueue {
 	t.sortMu.Lock()
 	defer t.sortMu.Unlock()
 	t.mu.Lock()
-	added := t.added // the queues created since the last call, which t.sorted does not have yet
+	added := t.added
 	t.added = nil
 	t.mu.Unlock()
 	if len(added) > 0 { // sort without t.mu, so that Get and GetOrCreate are not blocked

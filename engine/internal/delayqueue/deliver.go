@@ -18,9 +18,9 @@ import (
 // the log offset of the original record in PreparedOffset, which otherwise only transactions use,
 // so that recovery can tell which messages were delivered.
 //
-// A record that is corrupt or has no destination is skipped with a warning. If the record cannot be
-// read or the put fails, Deliver returns an error, and later messages of the level wait. A message
-// is not delivered to a topic or light queue that was deleted after it was put.
+// A message that is corrupt, illegal or without a destination is skipped with a warning. After any
+// other failure, Deliver returns an error, and later messages of the level wait. A message is not
+// delivered to a topic or light queue that was deleted after it was put.
 func (d *Queues) Deliver(level int, offset int64, entry schedule.Entry) error {
 	skip := func(reason error) error {
 		d.Logger.Warn("skipping a delayed message that cannot be delivered",

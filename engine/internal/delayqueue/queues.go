@@ -25,7 +25,7 @@ type Queues struct {
 	Delays   message.DelayLevels
 	Logger   *slog.Logger
 
-	saves         int64 // number of calls to Save
+	saves         int64
 	lastDelivered commitlog.Position
 }
 
@@ -79,17 +79,21 @@ func (d *Queues) Entry(level int, offset int64) (schedule.Entry, bool) {
 		permanentlyLost := d.isLost(q, level, offset)
 		return lostEntry, permanentlyLost
 	}
-	// In these queues, TagsCode normally holds the delivery time. If the queue has extension
-	// files, it may hold the address of an extension entry, which has the real value.
+	return schedule.Entry{PhysicalOffset: entry.PhysicalOffset, DeliverAtMs: d.deliverAtMs(q, entry)}, true
+}
+
+// deliverAtMs returns the delivery time of a delayed message. That is normally the TagsCode of its
+// queue entry, or of the extension entry to which the queue entry points.
+func (d *Queues) deliverAtMs(q *consumequeue.Queue, entry consumequeue.Entry) int64 {
 	if ext, extended := q.Extended(entry.TagsCode); extended {
 		entry.TagsCode = ext.TagsCode
 	}
 	// RocketMQ 4.9 may have written a 32-bit tag hash instead. A real time in ms is far larger.
 	isTagHash := entry.TagsCode <= math.MaxInt32
 	if isTagHash {
-		entry.TagsCode = d.dueMs(entry)
+		return d.dueMs(entry)
 	}
-	return schedule.Entry{PhysicalOffset: entry.PhysicalOffset, DeliverAtMs: entry.TagsCode}, true
+	return entry.TagsCode
 }
 
 // lostEntry represents a delayed message that recovery did not find in the log. It is due

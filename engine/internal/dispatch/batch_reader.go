@@ -48,8 +48,8 @@ func (b *batch) incomplete() bool { return b.err == nil && b.readNothing() }
 // used by one goroutine at a time.
 //
 // Dispatch time is dominated by CPU cache misses: another CPU wrote the records, and their index
-// slots are scattered over a large table. The reader therefore prefetches a whole batch before its
-// first record is dispatched.
+// slots are scattered over a large table. The reader therefore prefetches the records, and the
+// dispatcher prefetches their slots.
 type batchReader struct {
 	log    *commitlog.Log
 	queues *consumequeue.Table
@@ -245,8 +245,8 @@ func (r *batchReader) prepare(job *job) {
 	if r.indexTags {
 		keys.Tags = properties.Tags
 	}
-	keys.Unprepare()                       // discards the hashes of the job's previous record
-	if rec.PhysicalOffset >= r.indexFrom { // earlier records are already indexed
+	keys.Unprepare() // the job is reused
+	if rec.PhysicalOffset >= r.indexFrom {
 		r.index.Prepare(keys)
 	}
 }

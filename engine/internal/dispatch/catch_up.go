@@ -61,7 +61,7 @@ func (d *Dispatcher) catchUp(now time.Time) (records int) {
 // later.
 func (d *Dispatcher) replayLog(p *pass) (records int) {
 	savedQueuesFrom := d.queuesFrom
-	d.queuesFrom = 0   // treat no record as already queued
+	d.queuesFrom = 0
 	d.replaying = true // overwrite queue entries that disagree with the log
 	defer func() {
 		d.queuesFrom = savedQueuesFrom
@@ -99,21 +99,26 @@ func (d *Dispatcher) skipCorruption(corrupt *commitlog.CorruptionError, limit in
 	if next, err = d.log.NextValid(corrupt.Offset, limit); err != nil {
 		return corrupt.Offset, err
 	}
-	// The keys of the corrupt records are unknown. If the index is being repaired and does not have
-	// those records, list them under the special key LostKey. Their queue entries need no work
-	// here: they later become placeholders, which readers report as corruption.
-	indexMember := d.quarantine.pass.active[indexKey]
-	indexNeedsRange := indexMember != nil && indexMember.missingFrom < next && corrupt.Offset > d.index.EndPhysical()
-	if indexNeedsRange {
-		storeMs := d.index.EndMs() // a substitute, because the real store time is unreadable
-		if storeMs == 0 {          // the index is empty
-			storeMs = d.storeMs.Load()
-		}
-		if err := d.index.Put(message.KeyHash("", LostKey), corrupt.Offset, storeMs); err != nil {
-			d.quarantine.fail(indexMember, corrupt.Offset, err)
-		}
-	}
+	// The queues need no work: lost entries become placeholders, which readers report as corrupt.
+	d.indexAsLost(corrupt.Offset, next)
 	return next, nil
+}
+
+// indexAsLost lists the corrupt log range [from, to) under LostKey, because its real keys are
+// unknown. It does nothing unless the index is being repaired and is missing that range.
+func (d *Dispatcher) indexAsLost(from, to int64) {
+	m := d.quarantine.pass.active[indexKey]
+	indexNeedsRange := m != nil && m.missingFrom < to && from > d.index.EndPhysical()
+	if !indexNeedsRange {
+		return
+	}
+	storeMs := d.index.EndMs() // a substitute, because the real store time is unreadable
+	if storeMs == 0 {          // the index is empty
+		storeMs = d.storeMs.Load()
+	}
+	if err := d.index.Put(message.KeyHash("", LostKey), from, storeMs); err != nil {
+		d.quarantine.fail(m, from, err)
+	}
 }
 
 // beginPass starts an attempt to restore the quarantined queues and index.
@@ -146,8 +151,7 @@ func (d *Dispatcher) examine(m *member) (done bool) {
 // examineIndex deletes the index files from the first truncated one on, and sets the log offset
 // from which records must be indexed again.
 func (d *Dispatcher) examineIndex(m *member) {
-	// change takes the quarantine's lock, so that Indexed sees the deletion of the files and the
-	// new m.missingFrom together.
+	// Under the quarantine's lock, Indexed sees the deletion and the new m.missingFrom together.
 	d.quarantine.change(func() {
 		filesBefore := len(d.index.Files())
 		intactTo := d.index.Repair()
@@ -256,7 +260,7 @@ func (d *Dispatcher) replayRecord(job *job) {
 }
 
 // fill is the last phase of a queue's repair. Some lost entries cannot be rebuilt, because their
-// records are deleted or corrupt. fill replaces them with placeholders, so that readers can get
+// records are deleted or corrupt. It replaces them with placeholders, so that readers can get
 // past them.
 //
 // Each call does a small part of the work, and keeps its progress in m.inspection. done is true

@@ -27,7 +27,7 @@ func (d *Dispatcher) recoveryErr() error {
 		return nil
 	}
 	// Without replication, any record may have been readable. With replication, only those that
-	// were already in a queue count, and they end at the log offset queuedAtOpen.
+	// were already in a queue count.
 	replicated := d.confirmed.Load() != notReplicated
 	if dispatchedTo < d.queuedAtOpen || !replicated {
 		return errRecovering

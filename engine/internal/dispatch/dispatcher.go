@@ -113,15 +113,15 @@ type Dispatcher struct {
 	quarantine     *quarantine
 	jumps          *clockJumps
 
-	// deletedMu keeps deleted unchanged without stopping dispatch. After recovery, changing deleted
-	// needs deletedMu and then mu, and reading it needs either.
+	// deletedMu keeps deletedTopics unchanged without stopping dispatch. After recovery, changing
+	// that list needs deletedMu and then mu, and reading it needs either.
 	deletedMu sync.Mutex
 
 	// mu is held while records are dispatched and while a topic's queues are detached, so that no
 	// record is written to a deleted queue. Other goroutines never hold it during I/O.
 	mu      sync.Mutex
 	deleted storedir.DeletedTopics // see deletedMu
-	unsaved bool                   // guarded like deleted, which has changes that are not on disk
+	unsaved bool                   // guarded like deletedTopics
 	fence   *fence                 // guarded by mu; nil unless a deletion is being saved
 	batch   *batch                 // guarded by mu; reused by each Step
 
@@ -202,7 +202,7 @@ func (d *Dispatcher) limit() int64 {
 	return min(d.log.Committed(), d.confirmed.Load())
 }
 
-// Step dispatches new records, at most stepBytes bytes of them. It then continues the repair of any
+// Step dispatches new records, up to about stepBytes of them. It then continues the repair of any
 // quarantined queues. It returns the number of records processed, counting end-of-file padding or a
 // skipped corrupt range as one record.
 func (d *Dispatcher) Step(now time.Time) (records int, err error) {
@@ -265,8 +265,7 @@ func (d *Dispatcher) Idle() time.Duration {
 func (d *Dispatcher) dispatchBatch(b *batch) (records int, err error) {
 	defer b.view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	// Work in groups of jobsAhead records. While one group is written, the CPU loads the index
-	// slots of the next group into its cache.
+	// While one group of records is written, the CPU loads the index slots of the next group.
 	d.prefetch(b.jobs[:min(jobsAhead, len(b.jobs))])
 	for from := 0; from < len(b.jobs); from += jobsAhead {
 		to := min(from+jobsAhead, len(b.jobs))
@@ -333,8 +332,8 @@ func (d *Dispatcher) Offset() int64 {
 	return min(d.quarantine.completeBelow.Load(), d.nextOffset.Load())
 }
 
-// Next returns the log offset of the next record to dispatch. It is beyond Offset while a queue is
-// quarantined.
+// Next returns the log offset of the next record to dispatch. It can be beyond CompleteBelow
+// while a queue is quarantined.
 func (d *Dispatcher) Next() int64 { return d.nextOffset.Load() }
 
 // Backlog returns the number of bytes that only wait for the dispatcher. That excludes unconfirmed

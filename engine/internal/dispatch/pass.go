@@ -38,15 +38,15 @@ func (p *pass) memberMissing(key commitlog.QueueKey, offset int64) *member {
 // drop excludes a queue or the index from the rest of this repair attempt.
 func (p *pass) drop(key commitlog.QueueKey) {
 	delete(p.active, key)
-	p.maySkip = true // the others may need less of the log; see skipUnneeded
+	p.maySkip = true
 }
 
 // work runs one phase of a repair on the pending members, which are quarantined queues or the
 // index. It calls step for the first member until step reports done, and then continues with the
 // next.
 //
-// step decrements the budget p.operationsLeft. When that reaches 0, work returns the unfinished
-// members, which the caller passes in again later.
+// step decrements the budget p.operationsLeft. When that reaches 0, runPhase returns the
+// unfinished members, which the caller passes in again later.
 func (p *pass) work(pending []*member, step func(*member) (done bool)) []*member {
 	for len(pending) > 0 && p.operationsLeft > 0 {
 		done := true // skip a member whose repair has failed or was canceled
@@ -63,7 +63,7 @@ func (p *pass) work(pending []*member, step func(*member) (done bool)) []*member
 // skipUnneeded advances p.replayedTo to the first record that a queue or index under repair may be
 // missing, but not past the log offset limit.
 func (p *pass) skipUnneeded(limit int64) {
-	if !p.maySkip { // p.active has not changed since the last call
+	if !p.maySkip {
 		return
 	}
 	firstNeeded := limit

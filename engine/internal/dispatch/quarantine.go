@@ -58,7 +58,7 @@ type quarantine struct {
 	missed atomic.Int64
 
 	// The remaining fields summarize the quarantined set and can be read without a lock. They are
-	// updated by summarize.
+	// updated by publishSummary.
 	count         atomic.Int64 // number of members
 	completeBelow atomic.Int64 // lowest log offset that a queue may be missing, or allQueuesComplete
 	// indexVersion is 0 while the index is a member, and otherwise 1 plus indexRepairs.
@@ -135,7 +135,7 @@ func (qt *quarantine) hasIndex() bool { return qt.count.Load() > 0 && qt.members
 func (qt *quarantine) hasQueues() bool { return qt.completeBelow.Load() != allQueuesComplete }
 
 // add quarantines a queue or the index, unless it is already quarantined. missingFrom is the log
-// offset of the record that could not be written to it.
+// offset of the first record that it may be missing; the repair lowers it if older data is lost.
 func (qt *quarantine) add(key commitlog.QueueKey, missingFrom int64, reason error) {
 	if qt.members[key] != nil {
 		return

@@ -58,7 +58,7 @@ func (d *Dispatcher) Rebuild(p Plan) error {
 // A rebuild dispatches the commit log during recovery, before there are readers or writers. Reading
 // is half of the work, so a second goroutine reads a few batches ahead:
 //
-//	log ─► read: decode, hash, find queues ─► full ─► store: queue entries, index items
+//	log ─► read: decode, hash, find queues ─► full ─► write: queue entries, index items
 //	       ▲                                          │
 //	       └────────────────── free ◄─────────────────┘
 //
@@ -130,7 +130,7 @@ func (r *rebuild) readAll(from int64) {
 	}
 }
 
-// read reads a batch. Recovery has verified the log up to r.end, so an empty batch is an error.
+// read reads a batch. Recovery has verified the log up to r.end, so an incomplete one is an error.
 func (r *rebuild) read(b *batch, from int64) {
 	r.dispatch.read(b, from, r.end)
 	if b.incomplete() {
@@ -150,7 +150,7 @@ func (r *rebuild) store(b *batch) error {
 // dispatched. Except during Rebuild, the caller must hold mu.
 func (d *Dispatcher) endRecoveryIfDone() {
 	if d.recovering && d.nextOffset.Load() >= d.recoveryEnd {
-		d.queuesFrom = 0 // no record counts as already queued any more
+		d.queuesFrom = 0
 		d.recovering = false
 	}
 }

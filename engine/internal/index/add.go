@@ -19,13 +19,13 @@ type Record struct {
 	Physical  int64 // offset of the record in the commit log
 	StoreMs   int64 // store time in Unix milliseconds
 
-	hashes   []int32 // hashes of the unique key, keys and tags; set by Prepare
+	hashes   []int32 // hashes of the unique key, keys and tags; set by HashKeys
 	prepared bool
 }
 
 // Prepare computes the hashes of a record's keys. Calling it is optional: any goroutine may do so
 // to save Add that work. A rolled-back transactional record gets no hashes. Before reusing r for
-// another log record, call Prepare again or call Unprepare.
+// another log record, call HashKeys again or call ClearHashes.
 func (s *Set) Prepare(r *Record) {
 	r.hashes = r.hashes[:0]
 	r.prepared = true
@@ -68,14 +68,14 @@ func (r *Record) Unprepare() {
 	r.prepared = false
 }
 
-// HasKeys reports whether a prepared record has anything to index.
+// HasKeys reports whether the record has anything to index. Call HashKeys first.
 func (r *Record) HasKeys() bool { return len(r.hashes) > 0 }
 
-// BeginsWith reports whether the first key of a prepared record has the given hash. It also returns
+// BeginsWith reports whether the first key of a hashed record has the given hash. It also returns
 // true if the record has no keys.
 func (r *Record) BeginsWith(hash int32) bool { return len(r.hashes) == 0 || r.hashes[0] == hash }
 
-// Prefetch loads the hash slots of a prepared record into the CPU cache. The slot table is too
+// Prefetch loads the hash slots of a hashed record into the CPU cache. The slot table is too
 // large to stay cached, so a writer should prefetch a whole batch of records before adding them,
 // which overlaps the cache misses.
 func (s *Set) Prefetch(r *Record) {
@@ -98,7 +98,7 @@ func (s *Set) Add(r *Record) error {
 	if !r.prepared {
 		s.Prepare(r)
 	}
-	if r.Physical == s.lastIndexed { // the last indexed record may be missing some keys
+	if r.Physical == s.lastIndexed {
 		return s.addAgain(r)
 	}
 	for _, hash := range r.hashes {

@@ -29,7 +29,7 @@ type Cursor struct {
 	view     segment.View // holds the mapping of file
 	next     int32        // next item to examine; noItem to move to the next file
 	physical int64        // log offset of the candidate; -1 before the first
-	reach    int64        // result of Reach
+	reach    int64        // result of SizeHint
 	peeked   bool         // the next call of Next returns the same candidate
 	item     int32        // number of the candidate's item
 	fault    *Fault
@@ -135,8 +135,8 @@ func (c *Cursor) visit(n int32) (found bool) {
 
 	c.item = n
 	c.physical = item.Physical
-	c.reach = 0 // the estimated size of the record; 0 means unknown
-	if !cold {  // for a cold item, the estimate could cause a disk read
+	c.reach = 0
+	if !cold { // for a cold item, the estimate could cause a disk read
 		c.reach = c.reachOf(n, item.Physical)
 	}
 	return true

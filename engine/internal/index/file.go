@@ -107,7 +107,7 @@ func (f *File) put(hash int32, physical, storeMs, previousFileEndMs int64) (err 
 	}
 	// The hash slots are normally updated in a copy in memory. They must be in the file if:
 	//   - This item fills the file.
-	//   - The file's end time is not past that of the previous file. After a crash, RocketMQ could
+	//   - The item's time is not past the previous file's end time. After a crash, RocketMQ could
 	//     conclude from that time that this file is durable too, and use its slots as they are.
 	fillsFile := n == f.layout.capacity()
 	if storeMs <= previousFileEndMs || fillsFile {
@@ -138,7 +138,7 @@ func (f *File) loadSlotsFor(hash int32) error {
 
 // writeItem encodes a new item into dst, links it into its hash chain and updates the header.
 func (f *File) writeItem(dst []byte, item Item, storeMs int64) {
-	n := f.count.Load() // the number of the new item
+	n := f.count.Load()
 	slot := f.layout.SlotOf(item.Hash)
 	table := f.slotTable.Load() // nil if the slots are in the file
 	if table != nil {

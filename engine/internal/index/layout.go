@@ -32,7 +32,7 @@ func (e Listed) Layout(guess Layout) (layout Layout, ok bool, err error) {
 		if candidate.Check() != nil || candidate.FileBytes() != e.Bytes {
 			continue
 		}
-		score := e.agreement(candidate, f) // the number of consistency checks passed
+		score := e.agreement(candidate, f)
 		// A file that is still being filled may fail one check even with the right layout, because
 		// its slots are not written yet.
 		failsOneCheck := score == perfectScore-1
@@ -116,7 +116,7 @@ func (e Listed) unfinishedIn(l Layout, file io.ReaderAt) bool {
 }
 
 // perfectScore is the score of a candidate file layout that passes all four consistency checks of
-// the agreement method.
+// layoutScore.
 const perfectScore = 4
 
 // agreement scores how well a candidate layout fits an index file, from 0 to 4. It returns 0 if the

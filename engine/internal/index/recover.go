@@ -24,7 +24,7 @@ func (s *Set) Recover() error {
 		return err
 	}
 	files := s.Files()
-	plans, err := s.planRecovery() // plans[i] says how much of files[i] can be kept
+	plans, err := s.planRecovery()
 	if err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func (s *Set) RecoverableEnd() (end int64, hasAllKeys bool, err error) {
 // after Recover. It returns false if the index cannot be read.
 //
 // The caller must first get the record's log offset from RecoverableEnd, which also computes
-// s.recoveryPlans, and must call Prepare on r.
+// s.recoveryPlans, and must call HashKeys on r.
 func (s *Set) KeepsAllKeys(r *Record) bool {
 	missingKeys := len(r.hashes)
 	// Count the record's items, going backward from the last item that is kept.
@@ -206,12 +206,19 @@ func (f *File) planRecovery(knownDurable bool, slotsSum uint32) (plan recoveryPl
 			}, nil
 		}
 	}
-
+	savedItems := 0
 	if !knownDurable {
-		plan.savedItems = f.savedItems(slotsSum)
+		savedItems = f.savedItems(slotsSum)
 	}
+	return f.planByScanning(savedItems), nil
+}
+
+// planByScanning returns a plan that keeps the items before the first corrupt one. The first
+// savedItems items are durable and are not scanned. It may cause a memory fault.
+func (f *File) planByScanning(savedItems int) recoveryPlan {
+	plan := recoveryPlan{savedItems: savedItems}
 	const noLimit = math.MaxInt64
-	plan.items = f.itemsBelow(plan.savedItems, noLimit) // scan up to the first corrupt item
+	plan.items = f.itemsBelow(plan.savedItems, noLimit)
 	if plan.items < plan.savedItems {
 		plan.savedItems = 0 // the file is corrupt
 	}
@@ -219,7 +226,7 @@ func (f *File) planRecovery(knownDurable bool, slotsSum uint32) (plan recoveryPl
 		plan.firstHash = f.layout.Item(f.mapped, 1).Hash
 		plan.endPhysical = f.layout.Item(f.mapped, plan.items).Physical
 	}
-	return plan, nil
+	return plan
 }
 
 // timesAgree reports whether the time span in an index file's header matches the time offset stored
@@ -439,29 +446,33 @@ func (s *Set) Truncate(limit int64) error {
 		if f.endPhysical.Load() < limit {
 			continue
 		}
-		// This is the first file that reaches the limit. Delete the later files and shorten this
-		// one.
 		if err := s.deleteFrom(i + 1); err != nil {
 			return err
 		}
-		// The slots on disk may point at removed items. Treating no item as saved makes repair
-		// rebuild all slots.
-		const savedItems = 0
-		var keepItems int
-		err := mmap.Guard(func() error {
-			keepItems = f.itemsBelow(savedItems, limit)
-			return nil
-		})
-		if err != nil {
-			return fmt.Errorf("index: read %s: %w", f.Path(), err)
-		}
-		if err := s.repair(f, savedItems, keepItems); err != nil {
+		if err := s.truncateFile(f, limit); err != nil {
 			return err
 		}
-		f.durable.Store(false) // the shortened file will be written again
 		break
 	}
 	return s.settle()
+}
+
+// truncateFile removes from f the items of the records at or after the log offset limit.
+func (s *Set) truncateFile(f *File, limit int64) error {
+	const savedItems = 0 // rebuild all slots, because those on disk may point at removed items
+	var keepItems int
+	err := mmap.Guard(func() error {
+		keepItems = f.itemsBelow(savedItems, limit)
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("index: read %s: %w", f.Path(), err)
+	}
+	if err := s.repair(f, savedItems, keepItems); err != nil {
+		return err
+	}
+	f.durable.Store(false) // the shortened file will be written again
+	return nil
 }
 
 // settle deletes the last file if recovery left it empty, and recomputes the set's end offset and

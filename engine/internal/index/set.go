@@ -280,7 +280,7 @@ func (s *Set) Close() error {
 	for _, f := range s.Files() {
 		f.close()
 	}
-	for _, f := range s.deleted { // deleted files that could not be unlinked
+	for _, f := range s.deleted {
 		f.seg.Shutdown()
 	}
 	s.setFiles(nil)

@@ -135,8 +135,8 @@ func (t *slotTable) readFrom(f *File) error {
 	return nil
 }
 
-// writeTo writes the used pages of the table to f. The slots of the unused pages must already be
-// zero in f. Adjacent pages share one system call, because a full default table has 4,883 pages.
+// writeTo writes the used pages of the table to f. The other pages must already match
+// f. Adjacent pages share one system call, because a full default table has 4,883 pages.
 func (t *slotTable) writeTo(f *File) error {
 	for page := 0; page < len(t.pageUsed); page++ {
 		if !t.pageUsed[page] {

@@ -21,7 +21,7 @@ func (r *Reader) Bounds(q *consumequeue.Queue) (first, next int64) {
 
 // Queued reads the message at queueOffset of q into rec, and returns a view that the caller must
 // release. logOffset comes from the message's queue entry. If another record or no record starts
-// there, Queued reports corruption. The error is ErrNotFound only if the message was deleted or
+// there, it reports corruption. The error is ErrNotFound only if the message was deleted or
 // lies in a range that recovery skipped.
 func (r *Reader) Queued(
 	rec *message.Record, q consumequeue.NamedQueue, queueOffset, logOffset int64,
@@ -69,7 +69,7 @@ func (r *Reader) checkAbsence(q consumequeue.NamedQueue, queueOffset, logOffset 
 // rebuilt.
 //
 // Such a loss is expected if retention deleted that part of the log, or recovery skipped some of
-// it. Otherwise Placeholders returns a corruption error, and next is still valid.
+// it. Otherwise it returns a corruption error, and next is still valid.
 func (r *Reader) Placeholders(q consumequeue.NamedQueue, offset int64) (next int64, err error) {
 	next, logFrom, logTo, err := q.Gap(offset) // the lost records were within [logFrom, logTo)
 	if err != nil {

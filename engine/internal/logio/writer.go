@@ -30,7 +30,7 @@ type Writer struct {
 // NoContext stands for the context of a put that has none, and is limited by the timeouts instead.
 var NoContext context.Context
 
-// Put appends a prepared message. With FlushSync it waits until the message is on disk, unless the
+// Put appends a prepared message. With SyncFlush it waits until the message is on disk, unless the
 // message has the property WAIT=false.
 func (w *Writer) Put(ctx context.Context, m *message.Message, plan *message.Plan) (commitlog.Position, error) {
 	d := segment.Deadline{Context: ctx, Timeout: w.AppendTimeout, Counters: w.Waits}

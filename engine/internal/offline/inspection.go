@@ -42,7 +42,7 @@ type Inspection struct {
 
 // A waitingRecord is a delayed message that the saved delivery progress shows as undelivered.
 type waitingRecord struct {
-	offset          int64 // commit log offset
+	offset          int64
 	level           int
 	hasDeliveryTime bool // a queue entry holds the delivery time
 }
@@ -172,7 +172,6 @@ func (in *Inspection) Expired(policy retention.Policy, delivery *schedule.Servic
 	if in.opener.Replicated() { // unconfirmed records are kept
 		state.Limit = min(end, in.opener.Saved.ConfirmOffset)
 	}
-	// state.Delayed is 1 + the log offset of the oldest undelivered message, or 0 if there is none.
 	// Include the scanned messages, which may not be in their queues yet.
 	for _, w := range in.waiting {
 		if state.Delayed == 0 || w.offset < state.Delayed {

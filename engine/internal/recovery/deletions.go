@@ -148,14 +148,14 @@ func (e *Evidence) lastDeletion(keys []commitlog.QueueKey) commitlog.Range {
 			deletion.From = max(deletion.From, e.Log[key].Earlier) // end of its old records
 		}
 	}
+	if deletion.From == 0 { // no queue has restarted
+		return commitlog.Range{}
+	}
 	// A queue whose new records start before deletion.From belongs to an earlier restart.
 	for _, key := range keys {
 		if span := e.Log[key]; e.restarted(key) && span.From >= deletion.From {
 			deletion.To = min(deletion.To, span.From) // start of its new records
 		}
-	}
-	if deletion.From == 0 { // no queue has restarted
-		return commitlog.Range{}
 	}
 	// If another queue continues across the restart, the topic was not deleted and only the
 	// restarted queue was lost.

@@ -78,11 +78,8 @@ func FindEnd(scans []commitlog.FileScan, history commitlog.History, policy strin
 		end.Corruptions = append(end.Corruptions, corruption)
 		switch policy {
 		case Skip:
-			resumeAt := corruption.NextValid
-			if resumeAt < 0 { // no valid record follows, so skip the rest of the durable part
-				resumeAt = corruption.Durable
-			}
-			if resumeAt < 0 { // the durable part is unknown, so there is nowhere to resume
+			resumeAt, known := resumeOffset(corruption)
+			if !known {
 				return end, nil
 			}
 			end.skip(resumeAt)
@@ -94,6 +91,15 @@ func FindEnd(scans []commitlog.FileScan, history commitlog.History, policy strin
 		}
 	}
 	return end.checkTail(scans, history, policy)
+}
+
+// resumeOffset returns the log offset at which the log continues if c is skipped: the next valid
+// record, or else the end of the durable part.
+func resumeOffset(c *commitlog.CorruptionError) (offset int64, known bool) {
+	if c.NextValid >= 0 {
+		return c.NextValid, true
+	}
+	return c.Durable, c.Durable >= 0
 }
 
 // checkNoFiles applies the corruption policy to a log without files. Such a log is corrupt only if

@@ -38,7 +38,7 @@ func (o *Opener) claim() error {
 }
 
 // makeRoom initializes the cleaner's clock from the store times in the log, and deletes expired
-// files if the disk is full.
+// files if disk usage is above DiskMaxUsedPercent.
 func (o *Opener) makeRoom() error {
 	storeTimesMs := []int64{o.End.LatestMs}
 	for _, head := range o.found.Heads {

@@ -152,8 +152,7 @@ func (o *Opener) loadDispatcher() error {
 		// dispatch the whole log, which finds the jumps again.
 		o.found.QueuesComplete = false
 	}
-	indexUsable := o.found.Index
-	if o.Index != nil && !indexUsable {
+	if o.Index != nil && !o.found.Index {
 		dispatcher.QuarantineIndex(o.Log.Min(), o.Index.Unavailable())
 	}
 	return nil

@@ -20,14 +20,14 @@ type Directory struct {
 	Dispatch bool // the store maintains consume queues
 	// QueuesComplete reports that the queues have all entries below Saved.Positions.QueuesDurable.
 	QueuesComplete bool
-	Index          bool  // the store maintains a key index
+	Index          bool  // the store has a key index, and it could be loaded
 	IndexEnd       int64 // log offset of the last record that the index keeps; -1 if none
 	IndexComplete  bool  // the index has all keys of that record
 	// DelaysComplete reports that the saved delivery progress of delayed messages is at least as
 	// recent as Saved.Positions.DelaysSaved.
 	DelaysComplete bool
 
-	Rule string // Durable or First
+	Rule string // FromDurable or FromFirstFile
 }
 
 // A Start says where recovery begins to verify and dispatch the commit log.
@@ -94,7 +94,6 @@ func (d *Directory) startAtCheckpoint() Start {
 	saved := d.Saved.Positions
 	start := Start{Offset: saved.LogDurable, Reason: "the log is known to be durable up to here"}
 	if d.Clean {
-		// Verify the last normalBytes of the log, but at most NormalFiles files.
 		oldestAllowedFile := d.Heads[max(len(d.Heads)-NormalFiles, 0)]
 		start.Offset = max(oldestAllowedFile.Base, saved.LogDurable-normalBytes)
 		start.Reason = "after a clean shutdown, the end of the log is verified"
@@ -120,12 +119,17 @@ func (d *Directory) startAtCheckpoint() Start {
 		deliveriesFrom = Clamp(logStart, saved.DelaysSaved, logEnd)
 	}
 	start.lowerTo(deliveriesFrom, "the delivery progress of delayed messages was saved up to here")
-
-	// Find the file that holds start.Offset, or else the last file.
-	for start.File < len(d.Heads)-1 && d.Heads[start.File].End <= start.Offset {
-		start.File++
-	}
+	start.File = d.fileIndexAt(start.Offset)
 	return start
+}
+
+// fileIndexAt returns the index of the first log file that ends past offset, or else of the last.
+func (d *Directory) fileIndexAt(offset int64) int {
+	i := 0
+	for i < len(d.Heads)-1 && d.Heads[i].End <= offset {
+		i++
+	}
+	return i
 }
 
 // lowerTo makes the verification start at offset, unless it already starts there or earlier.
@@ -151,7 +155,7 @@ func (d *Directory) indexedBefore() int64 {
 	if d.IndexComplete || indexIsEmpty {
 		return saved.Indexed
 	}
-	return d.IndexEnd // some keys of this last record may be missing
+	return d.IndexEnd
 }
 
 // Clamp returns offset, or the nearest offset in [first, end].

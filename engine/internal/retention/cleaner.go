@@ -91,8 +91,8 @@ type Cleaner struct {
 // NewCleaner returns a Cleaner that looks for files to delete in its first Step.
 func NewCleaner(config Config) *Cleaner {
 	c := &Cleaner{Config: config, began: time.Now()}
-	// Under the initial decision, puts never wait for a deletion. Reject makes them check the disks
-	// and fail if one is full. The decision applies until Start, or forever if Manual is set.
+	// Under the initial decision, puts never wait for a deletion, and fail only if a disk is
+	// full. The decision applies until Start, or forever if Manual is set.
 	const never = math.MaxInt64
 	c.decision.Store(&Decision{ReviewAt: never, WaitAt: never, Reject: true})
 	return c
@@ -124,9 +124,8 @@ func (c *Cleaner) Idle() time.Duration {
 	return time.Until(c.Schedule.PassAt)
 }
 
-// busy reports whether Step has work before the next scheduled pass (round of deletions). It has if
-// the current pass is unfinished, or if the last decision may be out of date. The caller holds the
-// lock.
+// busy reports whether Step has work before the next scheduled pass (round of deletions). The
+// caller holds the lock.
 func (c *Cleaner) busy() bool {
 	inPass := c.Schedule.Left > 0 || len(c.pending.queues) > 0
 	return inPass || c.unsettled || c.needsReview()
@@ -157,7 +156,7 @@ func (c *Cleaner) Step(now time.Time) (again int, err error) {
 		state, decision = c.decide(now)
 	}
 	deleteNow := decision.Urgent && decision.Delete != nil
-	if !deleteNow && now.Before(c.Schedule.ResumeAt) { // in a pause
+	if !deleteNow && now.Before(c.Schedule.ResumeAt) {
 		return 0, flushErr
 	}
 	if c.Schedule.Left == 0 { // between passes
@@ -194,8 +193,7 @@ func (c *Cleaner) continuePass(state State, file *Deletion) (deleted bool, err e
 // decide applies the policy to the current state. It publishes the decision for puts to obey, and
 // sets the rate at which the reaper frees deleted files. The caller holds the lock.
 func (c *Cleaner) decide(now time.Time) (State, Decision) {
-	// A put sets noSpace when it finds the disk full. Read the flag before measuring the disks, so
-	// that it is never cleared because of a measurement from before that put.
+	// Read the flag first, so that it is never cleared because of an older measurement.
 	noSpace := c.noSpace.Load()
 	state := c.observe(now)
 	if noSpace {
@@ -205,11 +203,10 @@ func (c *Cleaner) decide(now time.Time) (State, Decision) {
 	c.Reaper.SetLeastRate(decision.FreeRate)
 	if !c.Manual { // with Manual, puts must not wait for a deletion that may never be requested
 		c.decision.Store(&decision)
-		// In these cases the decision may change without a put, so Step must keep checking.
 		c.unsettled = decision.Urgent || state.Full || state.Freeing
 	}
 	if noSpace && !decision.Relief {
-		c.noSpace.Store(false) // no space is about to be freed, so puts need not wait
+		c.noSpace.Store(false)
 	}
 	return state, decision
 }
@@ -236,14 +233,7 @@ func (c *Cleaner) observe(now time.Time) State {
 		Limit:      c.Limit(),
 		Delayed:    OldestDelayed(c.Delivery, c.Log.Min()),
 	}
-	// Deleted files keep their disk space until the reaper frees them; they are the backlog. If
-	// a file has been freed since the last call, remember the current end of the log.
-	backlogBytes := int64(state.Backlog) * c.Policy.FileBytes
-	freedTo := c.Log.Min() - backlogBytes // log offset below which all files are freed
-	if freedTo > c.freedTo {
-		c.freedAt = state.Appended
-	}
-	c.freedTo = freedTo
+	c.trackFreedFiles(state.Backlog, state.Appended)
 	state.FreedAt = c.freedAt
 
 	// Set Freeing before measuring the disks. In the opposite order, a file that is freed in
@@ -256,6 +246,17 @@ func (c *Cleaner) observe(now time.Time) State {
 		state.Obstructed = true // dispatch of the oldest file waits for a repair or replication
 	}
 	return state
+}
+
+// trackFreedFiles remembers logEnd if the space of a deleted file has been freed since the last
+// call. The caller holds the lock.
+func (c *Cleaner) trackFreedFiles(unfreedFiles int, logEnd int64) {
+	unfreedBytes := int64(unfreedFiles) * c.Policy.FileBytes
+	freedBelow := c.Log.Min() - unfreedBytes
+	if freedBelow > c.freedTo {
+		c.freedAt = logEnd
+	}
+	c.freedTo = freedBelow
 }
 
 // Limit returns the log offset below which all records are flushed and dispatched. Only files below

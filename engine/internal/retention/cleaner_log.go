@@ -22,7 +22,7 @@ const (
 )
 
 // apply tries to delete the file that the policy has selected, and then updates the decision that
-// puts obey. A nil file means that nothing can be deleted now. In that case apply forgets earlier
+// puts obey. A nil file means that nothing can be deleted now. In that case it forgets earlier
 // failures and logs why files are kept. The caller holds the lock.
 func (c *Cleaner) apply(state State, file *Deletion) (deleted bool, err error) {
 	if file == nil {

@@ -25,8 +25,6 @@ func (c *Cleaner) Rejection() error {
 	return nil
 }
 
-// needsReview reports whether a new decision is due, because the log has reached the ReviewAt
-// offset of the last one or a disk is out of space.
 func (c *Cleaner) needsReview() bool {
 	return c.Log.Appended() >= c.decision.Load().ReviewAt || c.outOfSpace()
 }
@@ -43,7 +41,7 @@ func (c *Cleaner) ReportNoSpace() {
 	disks, _ := c.Disk.measure() // the disk watch logs measurement errors
 	c.markExhausted(disks)
 	deletionIsUrgent := Fullest(disks).Percent > c.Policy.urgentPercent()
-	mayFreeSpace := deletionIsUrgent || c.decision.Load().Relief // Relief: space is about to be freed
+	mayFreeSpace := deletionIsUrgent || c.decision.Load().Relief
 	if mayFreeSpace && !c.Manual {
 		c.noSpace.Store(true)
 	}
@@ -53,9 +51,7 @@ func (c *Cleaner) ReportNoSpace() {
 // A large file may not fit even though the real usage is below all configured thresholds.
 func (c *Cleaner) markExhausted(disks []Disk) {
 	for i, disk := range disks {
-		// WholeFilesIn is the log's directory if a new file takes all its blocks at once. Otherwise
-		// it is "", and no disk is marked.
-		if disk.Path != c.WholeFilesIn {
+		if disk.Path != c.WholeFilesIn { // "" unless new log files take all their blocks at once
 			continue
 		}
 		// disk.Used omits the space that the log has allocated for future appends. A new file

@@ -28,13 +28,18 @@ func (c *Cleaner) DeleteExpired() (filesDeleted int, err error) {
 		filesDeleted++
 		c.sleep()
 	}
-	for { // each round cleans one batch of queues
+	return filesDeleted, c.cleanAllQueues()
+}
+
+// cleanAllQueues repeats finishPass, which cleans one batch of queues, until no queue is left.
+func (c *Cleaner) cleanAllQueues() error {
+	for {
 		c.Lock()
 		err := c.finishPass(time.Now())
 		done := len(c.pending.queues) == 0
 		c.Unlock()
 		if err != nil || done {
-			return filesDeleted, err
+			return err
 		}
 		c.sleep()
 	}

@@ -31,7 +31,7 @@ func (c *Cleaner) reportKept(state State) {
 	}
 	messages, dueMs := waitingDelayed(c.Delivery, keptFiles[0].Base, keptFiles[len(keptFiles)-1].End)
 	if messages == 0 {
-		return // all are delivered, and the files are deleted once that progress is saved
+		return // they have just been delivered, or their queue entries cannot be read
 	}
 	c.warnedKept = true
 	c.Logger.Warn("commit log files are kept past their retention because they hold undelivered delayed messages; keepDelayed=off deletes the files and loses those messages",

@@ -29,7 +29,7 @@ const (
 
 // Start initializes the clock when a store is opened. It reports whether lastStoreTime, the time of
 // the newest record, is so long ago that the gap is treated as a forward jump of the wall clock.
-// The other arguments are as for [Clock.At].
+// The other arguments are as for [Clock.TrustedTime].
 func (c *Clock) Start(lastStoreTime, wall time.Time, elapsed time.Duration) (jumped bool) {
 	c.running = true
 	c.wall = wall.Round(0) // drops the monotonic reading
@@ -64,7 +64,7 @@ func (c *Clock) At(wall time.Time, elapsed time.Duration) (now time.Time, jumped
 	c.running = true
 	c.wall = wall
 	c.elapsed = elapsed
-	if elapsed-c.jumpedAt >= settleTime { // the jump has lasted long enough to be trusted
+	if elapsed-c.jumpedAt >= settleTime {
 		c.untrusted = 0
 	}
 	return wall.Add(-c.untrusted), jumped

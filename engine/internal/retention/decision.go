@@ -55,8 +55,7 @@ const (
 func (p Policy) Decide(s State) Decision {
 	var d Decision
 	oldestFile, due := p.oldestDue(s)
-	flushedAndDispatchedTo := s.Limit
-	if due && oldestFile.End <= flushedAndDispatchedTo && s.Backlog < MaxBacklog {
+	if due && oldestFile.End <= s.Limit && s.Backlog < MaxBacklog {
 		d.Delete = &oldestFile
 	}
 	bytesUntilOversize := p.bytesUntilOversize(s)
@@ -64,32 +63,37 @@ func (p Policy) Decide(s State) Decision {
 	d.Urgent = due && spaceIsShort
 
 	deletesSoon := d.Urgent && !s.Obstructed
-	d.Relief = s.Freeing || deletesSoon // space is about to be freed
+	d.Relief = s.Freeing || deletesSoon
 	d.Reject = s.Full && !d.Relief
 
-	// Work out how far the size limit lets the log grow. The limit is ignored if the log already
-	// exceeds it and no deletion is coming, because puts would wait in vain.
-	backlogBytes := int64(s.Backlog) * p.FileBytes // deleted, but not freed yet
-	logRoom := int64(unlimited)
-	if bytesUntilOversize > 0 || deletesSoon {
-		// The log may exceed its limit by one file, counting the files that wait to be freed.
-		roomInLimit := bytesUntilOversize + p.FileBytes - backlogBytes
-		// A log far above its limit must shrink without stopping all puts. They may therefore write
-		// half a file each time that a file is freed.
-		writtenSinceLastFree := s.Appended - s.FreedAt
-		roomWhileShrinking := p.FileBytes/2 - writtenSinceLastFree
-		logRoom = max(roomInLimit, roomWhileShrinking, 0)
-	}
+	logRoom := p.logRoom(s, deletesSoon)
 	diskRoom, growthOnDisks := p.diskRoom(s.Disks, d.Relief)
 	allowedGrowth := min(logRoom, growthOnDisks)
 	d.WaitAt = s.Appended + allowedGrowth
-	// Decide again halfway to WaitAt, after one file, or at the size limit, whichever comes first.
+	// Decide again halfway there, after one file, or at the size limit, whichever comes first.
 	d.ReviewAt = s.Appended + min(allowedGrowth/2, p.FileBytes)
 	if bytesUntilOversize > 0 {
 		d.ReviewAt = min(d.ReviewAt, s.Appended+bytesUntilOversize)
 	}
-	d.FreeRate = freeRate(backlogBytes, min(logRoom, diskRoom), s.Growth)
+	unfreedBytes := int64(s.Backlog) * p.FileBytes
+	d.FreeRate = freeRate(unfreedBytes, min(logRoom, diskRoom), s.Growth)
 	return d
+}
+
+// logRoom returns by how many bytes the size limit lets the log grow before puts must wait.
+func (p Policy) logRoom(s State, deletesSoon bool) int64 {
+	bytesUntilOversize := p.bytesUntilOversize(s)
+	if bytesUntilOversize <= 0 && !deletesSoon {
+		return unlimited // puts would wait in vain
+	}
+	// The log may exceed its limit by one file, counting the deleted files that wait to be freed.
+	unfreedBytes := int64(s.Backlog) * p.FileBytes
+	roomInLimit := bytesUntilOversize + p.FileBytes - unfreedBytes
+	// A log far above its limit must shrink without stopping all puts. They may therefore write
+	// half a file each time that a file is freed.
+	writtenSinceLastFree := s.Appended - s.FreedAt
+	roomWhileShrinking := p.FileBytes/2 - writtenSinceLastFree
+	return max(roomInLimit, roomWhileShrinking, 0)
 }
 
 // oldestDue reports whether the policy wants the oldest file deleted, and returns that file if so.

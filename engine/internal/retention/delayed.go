@@ -2,8 +2,8 @@ package retention
 
 import "commitlab/engine/internal/schedule"
 
-// OldestDelayed returns the log offset of the oldest undelivered delayed message plus one, as
-// State.Delayed requires. It returns 0 if there is no such message, or no delivery service.
+// OldestDelayed returns the log offset of the oldest undelivered delayed message plus one.
+// It returns 0 if there is no such message, or no delivery service.
 func OldestDelayed(delivery *schedule.Service, logStart int64) int64 {
 	if delivery != nil {
 		if logOffset, ok := delivery.Oldest(logStart); ok {

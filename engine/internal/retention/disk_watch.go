@@ -51,7 +51,7 @@ func (d *DiskWatch) Step(time.Time) (int, error) {
 }
 
 // measure returns the usage of every disk that can be measured, and an error for the others. It
-// also updates the results of Check and Percent.
+// also updates the results of FullError and UsedPercent.
 func (d *DiskWatch) measure() (disks []Disk, err error) {
 	d.mu.Lock() // also while measuring, so that an older result never replaces a newer one
 	defer d.mu.Unlock()

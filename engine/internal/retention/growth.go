@@ -5,14 +5,13 @@ import (
 	"time"
 )
 
-// growthTime is the time constant of the average in growth.
 const growthTime = 2 * time.Second
 
 // growth is the moving average of the speed at which the log grows.
 type growth struct {
 	offset    int64 // end of the log at seenAt
 	seenAt    time.Time
-	perSecond float64 // bytes
+	perSecond float64
 }
 
 // observe updates the exponential moving average of the log's growth rate, given the current end of

@@ -46,7 +46,7 @@ type State struct {
 	// readers, or its dispatch waits for a repair or for replication.
 	Obstructed bool
 	// Limit is the log offset below which records are flushed and dispatched. A file that ends past
-	// Limit is kept.
+	// it is kept.
 	Limit int64
 	// Delayed is the log offset of the first undelivered delayed message plus one, or 0 if there is
 	// none.
@@ -105,7 +105,6 @@ func (p Policy) due(s State, i int) (file Deletion, isDue bool) {
 	fullestDisk := Fullest(s.Disks)
 	// High usage is not critical while earlier deletions are still freeing space.
 	diskCritical := fullestDisk.Percent > p.DiskCleanForciblyPercent && !s.Freeing
-	// s.Delayed is 1 + the log offset of the oldest undelivered delayed message, or 0 if none.
 	holdsDelayed := s.Delayed > 0 && file.End >= s.Delayed
 	if p.KeepDelayed && holdsDelayed && !diskCritical {
 		return file, false
@@ -119,7 +118,7 @@ func (p Policy) due(s State, i int) (file Deletion, isDue bool) {
 		return file, true
 	}
 	var newestStoreTime time.Time
-	trustedNow := s.Now.Add(-s.Ahead) // without recent forward jumps of the clock
+	trustedNow := s.Now.Add(-s.Ahead)
 	newestStoreTime, file.AgeWarning = newestRecordTime(s.Files, i, trustedNow)
 	if age := trustedNow.Sub(newestStoreTime); age >= p.FileReserved {
 		file.Reason = fmt.Sprintf("expired: the newest record is %v old, fileReserved is %v",
@@ -149,28 +148,14 @@ const implausible = 24 * time.Hour
 // file.
 //
 // The estimate is the store time of the first record in the next file. If that time is unreadable
-// or in the future, later files are tried, and finally the modification time of files[i]. The
-// warning result then explains why.
+// or in the future, later files are tried, and finally the modification time of files[i].
 //
 // In case the clock was set back, the estimate is never earlier than the first record of this or
 // any older file.
 func newestRecordTime(files []commitlog.FileState, i int, now time.Time) (newest time.Time, warning string) {
 	maxPlausibleMs := now.Add(implausible).UnixMilli()
-	estimateMs := int64(0) // 0 means unknown, as it does in FirstMs
-	for _, f := range files[i+1:] {
-		if f.FirstMs > 0 && f.FirstMs <= maxPlausibleMs {
-			estimateMs = f.FirstMs
-			break
-		}
-		if warning == "" && f.FirstMs > maxPlausibleMs {
-			warning = fmt.Sprintf("the first record of a later file has the store time %v, which is in the future",
-				time.UnixMilli(f.FirstMs))
-		}
-	}
+	estimateMs, warning := firstPlausibleMs(files[i+1:], maxPlausibleMs)
 	if estimateMs == 0 {
-		if warning == "" {
-			warning = "no store time can be read from a later file"
-		}
 		warning += "; the file's modification time is used instead"
 		estimateMs = files[i].ModifiedMs
 	}
@@ -180,4 +165,22 @@ func newestRecordTime(files []commitlog.FileState, i int, now time.Time) (newest
 		}
 	}
 	return time.UnixMilli(estimateMs), warning
+}
+
+// firstPlausibleMs returns the first known and plausible store time with which one of laterFiles
+// begins, or 0. It returns a warning if there is none, or if it has skipped a time in the future.
+func firstPlausibleMs(laterFiles []commitlog.FileState, maxPlausibleMs int64) (storeMs int64, warning string) {
+	for _, f := range laterFiles {
+		if f.FirstMs > 0 && f.FirstMs <= maxPlausibleMs {
+			return f.FirstMs, warning
+		}
+		if warning == "" && f.FirstMs > maxPlausibleMs {
+			warning = fmt.Sprintf("the first record of a later file has the store time %v, which is in the future",
+				time.UnixMilli(f.FirstMs))
+		}
+	}
+	if warning == "" {
+		warning = "no store time can be read from a later file"
+	}
+	return 0, warning
 }

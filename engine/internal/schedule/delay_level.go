@@ -22,7 +22,7 @@ type level struct {
 	// up to which skipDelivered has looked for these messages. Only Step uses the two fields.
 	delivered    []int64
 	searchOffset int64
-	// nextWorkMs is the time at which deliver has more work, as of its last call; guarded by mu.
+	// nextWorkMs is the time at which deliverDue has more work, as of its last call; guarded by mu.
 	nextWorkMs int64
 }
 
@@ -44,6 +44,9 @@ func newRun(start, end int64) run {
 	const nothingCached = -1 // matches no queue offset
 	return run{start: start, end: end, sortedEnd: start, cachedOffset: nothingCached}
 }
+
+// dropBefore removes the messages below a queue offset from r, which may become empty.
+func (r *run) dropBefore(offset int64) { r.start = min(max(r.start, offset), r.end) }
 
 // openEnd is an end offset that means "up to the end of the queue, however far it grows".
 const openEnd = math.MaxInt64
@@ -102,7 +105,7 @@ func (l *level) stillSearching() bool {
 }
 
 // exclude marks the message at a queue offset as delivered. The offset must lie in the last of
-// l.runs, the ranges of undelivered messages. For example, excluding 7 turns [5, openEnd) into
+// l.runs, the ranges of undelivered messages. For example, marking 7 turns [5, openEnd) into
 // [5, 7) and [8, openEnd).
 func (l *level) exclude(offset int64) {
 	last := &l.runs[len(l.runs)-1]
@@ -121,7 +124,7 @@ func (l *level) offset() int64 { return l.runs[0].start }
 // outOfOrder reports whether a message has been delivered while an earlier one in the same queue is
 // still waiting.
 func (l *level) outOfOrder() bool {
-	// The runs are the ranges of undelivered messages, so a gap between two was delivered.
+	// The messages in a gap between two runs were delivered.
 	for i := 1; i < len(l.runs); i++ {
 		if l.runs[i-1].end != l.runs[i].start {
 			return true
@@ -141,15 +144,11 @@ func (l *level) deliver(nowMs int64) (total int, err error) {
 	defer l.mu.Unlock()
 	first, next := l.store.Bounds(l.number)
 	next = l.skipDelivered(first, next)
-	l.nextWorkMs = neverMs             // split and deliverRun lower it
-	for i := 0; i < len(l.runs); i++ { // split may add runs
+	l.nextWorkMs = neverMs // the calls below lower it
+	for i := 0; i < len(l.runs); i++ {
+		l.runs[i].dropBefore(first) // retention may have deleted waiting messages
+		l.split(i, next)            // may insert a run after this one
 		r := &l.runs[i]
-		if r.start < first { // retention has deleted waiting messages
-			r.start = first
-		}
-		r.start = min(r.start, r.end) // a completely deleted run becomes empty
-		l.split(i, next)              // starts a new run where the delivery times decrease
-		r = &l.runs[i]                // split may have reallocated l.runs
 		delivered, runErr := l.deliverRun(r, min(r.end, next), nowMs, stepDeliveries-total)
 		total += delivered
 		err = errors.Join(err, runErr) // the other runs are still delivered
@@ -158,11 +157,11 @@ func (l *level) deliver(nowMs int64) (total int, err error) {
 	return total, err
 }
 
-// splitEntries is the maximum number of queue entries that one call to split examines.
+// splitEntries is the maximum number of queue entries that splitUnsorted examines per call.
 const splitEntries = 1 << 16
 
 // split keeps l.runs[i], a range of undelivered messages, sorted by delivery time. If a message is
-// due earlier than the one before it, split divides the range at that message. For example, the
+// due earlier than the one before it, the range is divided at that message. For example, the
 // times 10, 20, 15, 30 become the ranges 10, 20 and 15, 30.
 //
 // Each call examines up to splitEntries entries. It resumes at the queue offset sortedEnd, where
@@ -238,7 +237,7 @@ func (l *level) oldest(logStart int64) (physical int64, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	first, next := l.store.Bounds(l.number)
-	for _, r := range l.runs { // the ranges of undelivered messages, in queue order
+	for _, r := range l.runs {
 		for offset := max(r.start, first); offset < min(r.end, next); offset++ {
 			entry, ok := l.store.Entry(l.number, offset)
 			if !ok {

@@ -37,7 +37,7 @@ type Store interface {
 	// End returns the queue offset after the last message of a level, including messages that have
 	// not been dispatched to the queue yet.
 	End(level int) int64
-	// Entry reads one queue entry. ok is false if the entry has been deleted.
+	// Entry reads one queue entry. ok is false if the entry has been deleted or cannot be read.
 	Entry(level int, offset int64) (e Entry, ok bool)
 	// StoredMs returns the store time of an entry's message, or 0 if the message cannot be read.
 	StoredMs(e Entry) int64
@@ -70,7 +70,7 @@ type Service struct {
 	store   Store
 	levels  []*level
 	offsets map[int]int64 // queue offset of each level's first undelivered message
-	saved   map[int]int64 // offsets as last saved
+	saved   map[int]int64
 
 	savedAt     time.Time
 	savedLogEnd int64 // end of the log at savedAt
@@ -86,8 +86,8 @@ type coverage struct {
 }
 
 // Covered tells recovery where to start searching the commit log for deliveries of delayed
-// messages. All deliveries before LogOffset are already reflected in the progress file. Sum is the
-// sum of the queue offsets in that file, which lets recovery detect an older version of the file.
+// messages. All deliveries before LogOffset are already reflected in the progress file.
+// QueueOffsetSum is the sum of the offsets in that file, which reveals an older version of it.
 type Covered struct{ LogOffset, Sum int64 }
 
 // New returns a service that delivers the delayed messages of the given delay levels.
@@ -121,11 +121,7 @@ func (s *Service) Name() string { return "schedule" }
 // delivery offsets periodically. If a delivery fails, that message waits for the next Step. No
 // error ends the Step early; all are returned together.
 func (s *Service) Step(now time.Time) (worked int, err error) {
-	// Covered tells recovery up to which log offset all deliveries are saved. While nothing is
-	// unsaved, that offset follows the end of the log. Freeze it before making new deliveries.
-	if covered := s.Covered(); covered != nil {
-		s.covered.Store(&coverage{Covered: *covered, followsLogEnd: false})
-	}
+	s.freezeCovered()
 	defer s.updateCovered()
 	for _, l := range s.levels {
 		delivered, levelErr := l.deliver(now.UnixMilli())
@@ -183,7 +179,7 @@ func (s *Service) Covered() *Covered {
 
 // Oldest returns the log offset of the oldest undelivered message, from which the commit log must
 // be kept. ok is false if there is none. If a level's queue cannot be read, the result is logStart,
-// the start of the log. Oldest is safe for concurrent use.
+// the start of the log. It is safe for concurrent use.
 func (s *Service) Oldest(logStart int64) (logOffset int64, ok bool) {
 	for _, l := range s.levels {
 		levelOldest, hasUndelivered := l.oldest(logStart)
@@ -202,7 +198,7 @@ type Waiting struct {
 	Level    int
 	Messages int64
 	First    Entry // the message with the lowest log offset
-	DueMs    int64 // earliest delivery time
+	DueMs    int64
 }
 
 // Waiting summarizes the undelivered messages whose log offsets are in [from, to), with one element
@@ -215,6 +211,14 @@ func (s *Service) Waiting(from, to int64) (all []Waiting) {
 		}
 	}
 	return all
+}
+
+// freezeCovered stops the result of Covered, the log offset up to which all deliveries are saved,
+// from following the end of the log. Call it before making new deliveries.
+func (s *Service) freezeCovered() {
+	if covered := s.Covered(); covered != nil {
+		s.covered.Store(&coverage{Covered: *covered, followsLogEnd: false})
+	}
 }
 
 // updateCovered checks whether the saved queue offsets account for every delivery so far. If so,

@@ -92,7 +92,6 @@ func Open(path string, base int64, o *Options) (*File, error) {
 // requested, it also records whether the kernel provided them.
 func (f *File) warm(o *Options) (err error) {
 	wantsHugePages := o.preparesWholeFile() && o.WriteAdvice == AdviseHugePage
-	// checkHugePages calls faultIn exactly once, even without wantsHugePages.
 	faultIn := func() (touched bool) {
 		touched, err = f.touchAndLock(o)
 		return touched

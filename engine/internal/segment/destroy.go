@@ -74,7 +74,7 @@ func (t *teardown) requestDestroy(now time.Time, grace time.Duration) {
 	// but leaves the file on disk.
 	shutDownButOnDisk := firstCall && t.state == unnamed
 	if t.state == serving || shutDownButOnDisk {
-		t.state = retired // the next step unlinks the file
+		t.state = retired
 	} else if now.Sub(t.firstCall.now) >= grace {
 		t.overdue = true // the readers' pages may now be replaced with zeros
 	}
@@ -107,8 +107,8 @@ func (t *teardown) setFreeing(freeing bool) {
 }
 
 // Withdraw rejects new readers of the file without deleting it yet. The caller must call Destroy
-// later. Withdraw returns true while existing readers still hold the file, until the grace period
-// expires. That period starts at the first call.
+// later. RejectReaders returns true while existing readers still hold the file, until the grace
+// period expires. That period starts at the first call.
 func (f *File) Withdraw(now time.Time, grace time.Duration) (held bool) {
 	t := &f.teardown
 	t.mu.Lock()
@@ -139,7 +139,7 @@ func (f *File) Shutdown() {
 		f.teardown.state = unnamed // skips the unlink step
 	}
 	f.teardown.mu.Unlock()
-	alreadyShutDown := !f.life.shutdown() // for example by Withdraw
+	alreadyShutDown := !f.life.shutdown() // for example by RejectReaders
 	if alreadyShutDown {
 		// Releasing the last reference normally schedules the teardown. But that release may have
 		// come before the state change above, when the file could not be unmapped yet.
@@ -147,7 +147,7 @@ func (f *File) Shutdown() {
 	}
 }
 
-// Destroying reports whether Destroy or Withdraw has been called.
+// Destroying reports whether Destroy or RejectReaders has been called.
 func (f *File) Destroying() bool { return f.teardown.destroyed.Load() }
 
 // Held reports whether the file's owner or any reader still holds a reference to it.

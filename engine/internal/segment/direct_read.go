@@ -41,12 +41,11 @@ func (f *File) ReadDirect(p []byte, pos int64) (n int, err error) {
 }
 
 // Gather reads several ranges without using the page cache; see mmap.Region.Gather. The ranges must
-// lie in pages that appends no longer change; see Settled.
+// lie in pages that appends no longer change; see StablePosition.
 func (f *File) Gather(reads []mmap.Read) error {
 	if len(reads) == 0 {
 		return nil
 	}
 	read := func() error { return f.region.Gather(f.Path(), reads) }
-	// checkDirect runs and times the read. It uses the first range to test that direct I/O works.
 	return f.whileMapped(func() error { return f.checkDirect(reads[0].Off, read) })
 }

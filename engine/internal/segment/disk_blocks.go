@@ -14,7 +14,7 @@ import (
 // maxAheadBytes limits how far ahead of the writer the disk blocks of an Incremental file are
 // allocated.
 //
-//	0              wrote           allocated                     size
+//	0            writePos        allocatedPos                    size
 //	├────────────────┼─────────────────┼───────────────────────────┤
 //	│      data      │ allocated ahead │   hole, reads as zeros    │
 //
@@ -90,18 +90,22 @@ func (f *File) allocationEnd(end int64) int64 {
 		return f.size
 	case f.ZeroFills(): // no reserve, because an append waits while the zeros are written
 	default:
-		// Double the size of the whole log, and allocate at least leastReserveBytes of this file.
-		// A small store then stays small. On a large disk, later files are allocated whole.
-		logBytes := f.base + end
-		shortOfMinimumBytes := leastReserveBytes - end
-		wantedBytes := max(logBytes, shortOfMinimumBytes)
-		// Allocated but unwritten blocks may take only a fraction of the free disk space.
-		allowedBytes := f.freeBytes() / logShare
-		unwrittenBytes := end - f.Wrote()
-		reserveBytes = min(wantedBytes, allowedBytes-unwrittenBytes)
+		reserveBytes = f.logReserveBytes(end)
 	}
 	reserveEnd := end + max(reserveBytes, 0)
 	return f.opt.roundUpToBlocks(max(reserveEnd, 1)) // at least one block
+}
+
+// logReserveBytes returns how much of a commit log file to allocate after the position end. It aims
+// to double the size of the whole log, so a small store stays small. Unwritten blocks may take only
+// a fraction of the free disk space. The result is negative if they already take more.
+func (f *File) logReserveBytes(end int64) int64 {
+	logBytes := f.base + end
+	shortOfMinimumBytes := leastReserveBytes - end
+	wantedBytes := max(logBytes, shortOfMinimumBytes)
+	maxUnwrittenBytes := f.freeBytes() / logShare
+	unwrittenBytes := end - f.Wrote()
+	return min(wantedBytes, maxUnwrittenBytes-unwrittenBytes)
 }
 
 // ZeroFills reports whether Allocate gets disk blocks by writing zeros instead of calling
@@ -271,7 +275,7 @@ func (o *Options) roundUpToBlocks(end int64) int64 {
 // system cannot punch holes. It must not run concurrently with an append.
 func (f *File) Trim() error {
 	unusedFrom := min(alignUp(f.Wrote(), pageBytes), f.size)
-	// An earlier Trim may have freed the same range, with nothing allocated since.
+	// An earlier FreeUnusedBlocks may have freed the same range, with nothing allocated since.
 	alreadyTrimmed := f.trimmedFrom == unusedFrom && f.allocated.Load() <= unusedFrom
 	if f.opt.Allocate != Incremental || unusedFrom == f.size || alreadyTrimmed {
 		return nil

@@ -4,14 +4,14 @@
 //
 // # Positions within a file
 //
-//	0            flushed        committed          wrote            size
+//	0          flushedPos     committedPos       writePos           size
 //	├──────────────┼────────────────┼────────────────┼────────────────┤
 //	│   on disk    │ in the page    │ only in a      │   unwritten    │
 //	│              │ cache          │ transient      │                │
 //	│              │                │ buffer         │                │
 //
 // Readers see the data before the committed position. Without transient buffers, appends write
-// directly to the mapping and committed equals wrote. Positions never decrease, except during
+// directly to the mapping and are visible at once. Positions never decrease, except during
 // recovery.
 //
 // # Creating and opening files
@@ -24,7 +24,7 @@
 //
 // # Deleting files
 //
-//	serving ──Destroy──► retired ──deleted───────────────────────────────────► unnamed
+//	serving ──Destroy──► unlinkPending ──deleted─────────────────────────────► unnamed
 //	   └──Shutdown: the file stays on disk─────────────────────────────────────┘ │
 //	                                                                             │
 //	   ┌──last Release───────────────────────────────────────────────────────────┤
@@ -32,7 +32,7 @@
 //	   └─► never opened ─► closed                                                │
 //	                                                                             │
 //	   ┌──Destroy again after the grace period: replace the pages with zeros─────┘
-//	   └─► revoked ─► close ─► emptied ──last Release──► unmap ─► closed
+//	   └─► revoked ─► close ─► blocksFreed ──last Release──► unmap ─► closed
 //
 // The caller of Destroy deletes the file and, if necessary, replaces its pages. If either fails,
 // the state is unchanged and the next Destroy tries again. The [Reaper] unmaps and closes the file;

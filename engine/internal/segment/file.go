@@ -56,14 +56,14 @@ type File struct {
 	seenResident []atomic.Bool // see ProbablyResident
 
 	// allocated is the file position up to which disk blocks are allocated. trimmedFrom is the
-	// position from which Trim last freed blocks. Only the appending goroutine uses these two
-	// fields, except that a Prealloc raises allocated.
+	// position from which FreeUnusedBlocks last freed blocks. Only the appending goroutine uses
+	// these two fields, except that a Prealloc raises allocatedPos.
 	allocated   atomic.Int64
 	trimmedFrom int64
 
 	wrote     atomic.Int64 // written by the appender only
 	committed atomic.Int64 // written by Commit only; unused without transient buffers
-	flushed   atomic.Int64 // written by Sync only
+	flushed   atomic.Int64 // written by Sync, MarkSynced and recovery
 
 	teardown teardown
 }
@@ -92,10 +92,8 @@ func (f *File) Path() string {
 	return f.location
 }
 
-// shareDir makes f store only its directory, dir, instead of its full path. This saves memory,
-// because all files of a queue share the same directory string. The Path method then builds the
-// full path on demand. shareDir must be called before f is added to the queue. It does nothing
-// unless Options.Lazy is set.
+// shareDir saves memory by replacing f's path with the directory string that all files of the queue
+// share. It must be called before f is added to the queue.
 func (f *File) shareDir(dir string) {
 	if f.opt.Lazy {
 		f.location = dir

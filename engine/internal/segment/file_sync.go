@@ -54,8 +54,8 @@ func (f *File) syncRange(from, to int64, method SyncPath) (err error) {
 	return f.endSync()
 }
 
-// SyncAll syncs the whole file, including parts that are believed to be durable already. Recovery
-// uses it because it cannot know how much a killed process had synced.
+// SyncAll syncs the whole file, including parts that are believed to be durable already. It does
+// not advance the flushed position.
 func (f *File) SyncAll() error { return f.syncTo(f.size, mmap.Region.SyncData) }
 
 // SyncTo syncs the first pos bytes of the file with msync, even if they are believed to be durable
@@ -69,7 +69,7 @@ func (f *File) syncTo(pos int64, sync func(r mmap.Region, off, n int64) error) e
 	if err := f.ensureOpen(); err != nil {
 		return err
 	}
-	f.changed.Store(true) // for AdvanceModTime
+	f.changed.Store(true)
 	syncDataAndName := func() error {
 		if err := f.withFile(func(*os.File) error { return asSyncError(sync(f.region, 0, pos)) }); err != nil {
 			return err
@@ -85,7 +85,7 @@ func (f *File) syncTo(pos int64, sync func(r mmap.Region, off, n int64) error) e
 // setFlushed records that the file was synced up to byte pos. If the whole file is now synced, it
 // also advances the modification time.
 func (f *File) setFlushed(pos int64) {
-	f.changed.Store(true) // makes the next AdvanceModTime take effect
+	f.changed.Store(true)
 	if pos == f.size {
 		f.AdvanceModTime()
 	}

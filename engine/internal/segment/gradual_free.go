@@ -64,7 +64,7 @@ func (f *File) openForShrink() {
 func (f *File) shrink() (pauseTime time.Duration, err error) {
 	t := &f.teardown
 	file := t.shrinkFile
-	if file == nil { // the file is not freed gradually
+	if file == nil { // the file is freed all at once
 		return 0, nil
 	}
 	t.shrinkFile = nil
@@ -108,7 +108,7 @@ func (f *File) truncateGradually(file *os.File) (actualPause time.Duration) {
 }
 
 // rateFor returns the minimum rate, in bytes per second, at which f must be freed. Only the file
-// that Step is working on may be freed slowly. For other files, and after Hurry, the rate is
+// that Step is working on may be freed slowly. For other files, and after StopPacing, the rate is
 // infinite.
 func (r *Reaper) rateFor(f *File) float64 {
 	r.mu.Lock()

@@ -11,7 +11,8 @@ import (
 )
 
 // With Options.Lazy, an existing file is not opened or mapped until its contents are first needed,
-// for example by View, Reserve or Sync. Peek, Destroy and the position getters do not map it.
+// for example by View, Reserve or Sync. ReadWithoutMapping, Destroy and the position getters do not
+// map it.
 //
 // Opening can then fail, because the process has run out of descriptors or mappings or because
 // another process changed the file. The caller gets the error, and the next access tries again.
@@ -28,8 +29,8 @@ func existingFile(path string, base int64, o *Options) *File {
 // Opened reports whether the file has been opened and mapped.
 func (f *File) Opened() bool { return f.opened.Load() }
 
-// EnsureOpen opens and maps the file if necessary. It returns ErrClosed if the file was shut down
-// before it was ever opened.
+// EnsureOpen opens and maps the file if necessary. It returns ErrClosed if the file is not open
+// and has been shut down.
 func (f *File) EnsureOpen() error {
 	if f.opened.Load() {
 		return nil

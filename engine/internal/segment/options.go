@@ -111,7 +111,7 @@ type Options struct {
 	// Lazy defers opening and mapping each existing file until its first use. It cannot be combined
 	// with transient write buffers, background prefaulting or background file creation.
 	Lazy bool
-	// EntryBytes is the size of the entries in a Lazy queue, if they all have the same.
+	// EntryBytes is the size of the entries in a LazyOpen queue, if they all have the same.
 	EntryBytes int64
 	// Transient, if not nil, provides the buffers that hold appended data until it is committed.
 	Transient *Pool

@@ -73,7 +73,7 @@ func (w *Window) Bypass(offset, size int64) bool {
 // advise keeps the madvise advice up to date for tail, the file being written, and for the next
 // file. Each file is advised once, and again whenever the write rate calls for another page size.
 // It returns true if huge pages are configured but the writer is too slow for them.
-func (w *Window) advise(tail *File) (smallPages bool) {
+func (w *Window) advise(tail *File) (tooSlowForHugePages bool) {
 	o := w.queue.opt
 	sizeFollowsRate := o.WriteAdvice == AdviseHugePage && !o.preparesWholeFile()
 	if sizeFollowsRate {

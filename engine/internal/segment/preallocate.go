@@ -15,7 +15,7 @@ import (
 var ErrPreallocStopped = errors.New("segment: preallocation is stopped")
 
 // retryAfter is how long to wait before trying again after a log file could not be created. During
-// this delay, Prealloc.Take returns the previous error immediately.
+// this delay, Prealloc.Take returns the previous error, unless a full disk has gained space.
 const retryAfter = 100 * time.Millisecond
 
 // noFile is the value of Prealloc.wantedBase while no file is requested.
@@ -23,7 +23,7 @@ const noFile = -1
 
 // Prealloc is the background service that creates the next file of a queue while the current one is
 // being written, so that the appender gets a file that is already allocated, mapped and locked.
-// In inline mode there is no background work and Take creates the file.
+// In on-demand mode there is no background work and Take creates the file.
 type Prealloc struct {
 	dir    string
 	opt    *Options
@@ -43,10 +43,17 @@ type Prealloc struct {
 }
 
 // NewPrealloc returns a Prealloc that creates log files in dir. It calls the wake function when
-// there is background work for Step. If inline is true, files are created on demand instead and
+// there is background work for Step. If onDemand is true, Take creates the files instead and
 // wake is never called.
-func NewPrealloc(dir string, o *Options, inline bool, wake func()) *Prealloc {
-	return &Prealloc{dir: dir, opt: o, inline: inline, wake: wake, wantedBase: noFile, attemptDone: make(chan struct{})}
+func NewPrealloc(dir string, o *Options, onDemand bool, wake func()) *Prealloc {
+	return &Prealloc{
+		dir:         dir,
+		opt:         o,
+		inline:      onDemand,
+		wake:        wake,
+		wantedBase:  noFile,
+		attemptDone: make(chan struct{}),
+	}
 }
 
 // Name implements service.Service.
@@ -77,7 +84,7 @@ func (p *Prealloc) Step(now time.Time) (int, error) {
 // needsFile reports whether the next file should be created now. The caller holds mu.
 func (p *Prealloc) needsFile() bool {
 	requested := p.wantedBase != noFile
-	due := requested && p.growingTail == nil // a growingTail postpones the creation
+	due := requested && p.growingTail == nil
 	return due && p.readyFile == nil
 }
 
@@ -114,15 +121,13 @@ func (p *Prealloc) allocateAhead() error {
 	p.mu.Lock()
 	f := p.growingTail
 	p.mu.Unlock()
-	if f == nil { // nothing is postponed
+	if f == nil {
 		return nil
 	}
 	nextFileDue, err := f.allocateAhead() // nextFileDue is valid even after an error
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	stillPostponed := p.growingTail == f // may have changed while mu was released
-	// When f has just begun, the oldest file is often being deleted. Creating the next file then
-	// would delay that deletion.
 	if nextFileDue && !f.justBegun() && stillPostponed {
 		p.growingTail = nil
 	}
@@ -158,7 +163,7 @@ func (p *Prealloc) RequestAfter(tail *File) {
 	if tail != nil {
 		p.wantedBase = tail.End()
 		if tail.allocated.Load() < tail.size || tail.justBegun() {
-			p.growingTail = tail // postpones the creation
+			p.growingTail = tail
 		}
 	}
 	p.mu.Unlock()
@@ -186,7 +191,7 @@ func (p *Prealloc) Reserved(tail *File) int64 {
 }
 
 // Take returns the file that starts at the log offset base. It waits for the background service to
-// create the file or, in inline mode, creates the file itself. If the creation fails, Take returns
+// create the file or, in on-demand mode, creates it itself. If the creation fails, Take returns
 // the error, and a later call tries again.
 func (p *Prealloc) Take(base int64, d *Deadline) (*File, error) {
 	if p.inline {
@@ -252,13 +257,12 @@ func (p *Prealloc) takeOrRequest(
 	return nil, p.attemptDone, nil
 }
 
-// Rolled tells the Prealloc that the log has moved on from the full file f. If the file is locked
-// in memory, it will be unlocked.
+// Rolled releases the memory lock of a file that the writer has left, normally in the background.
 func (p *Prealloc) Rolled(f *File) {
 	if !p.opt.MemoryLock {
 		return
 	}
-	if p.inline { // there is no background loop to do it
+	if p.inline {
 		f.unlock(p.opt)
 		return
 	}

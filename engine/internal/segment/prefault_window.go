@@ -35,7 +35,7 @@ type Window struct {
 	writer writeRate
 	pages  pageSize
 
-	bypassRate writeRate // belongs to the writer; see Bypass
+	bypassRate writeRate // belongs to the writer; see ShouldBypassMapping
 
 	sizeBytes int64 // how far ahead of the writer to populate
 	// These are log offsets.
@@ -78,14 +78,13 @@ func (w *Window) Step(now time.Time) (int, error) {
 	// A stride gets no huge page if the writer or requestSmallPages has put small pages in it.
 	expectHugePage := w.pages.huge && w.populatedTo > writerStrideOffset && w.populatedTo >= w.requestedTo
 	populatedBytes := w.populate(expectHugePage)
-	if w.pages.huge { // record how far huge pages may reach, for Bypass
+	if w.pages.huge { // record how far huge pages may reach, for ShouldBypassMapping
 		populatedToInWindow := min(w.populatedTo, w.end())
 		w.pages.hugeTo = max(w.pages.hugeTo, populatedToInWindow, writerStrideOffset+StrideBytes)
 	}
 	return int(populatedBytes), nil
 }
 
-// end returns the log offset at which the window ends.
 func (w *Window) end() int64 { return w.writer.offset + w.sizeBytes }
 
 // followWriter updates the write rate for a writer that has reached the given log offset. From that
@@ -95,12 +94,12 @@ func (w *Window) followWriter(writerOffset int64, now time.Time) {
 	if w.writer.seenAt.IsZero() { // the first call
 		w.writer = writeRate{offset: writerOffset, seenAt: now}
 		// An earlier process may have left huge pages in the page cache. Record how far they may
-		// reach, for Bypass.
+		// reach, for ShouldBypassMapping.
 		w.pages.hugeTo = min(writerOffset+o.PopulateWindowBytes, w.queue.Last().End())
 	}
 	w.writer.observe(writerOffset, now)
 	if o.Populate != PopulateWindow || w.writer.slow() {
-		w.sizeBytes = 0 // populate nothing
+		w.sizeBytes = 0
 		return
 	}
 	// Cover what the writer will append during windowTime, plus a fixed minimum.
@@ -115,7 +114,7 @@ func (w *Window) followWriter(writerOffset int64, now time.Time) {
 func (w *Window) populate(expectHugePage bool) (populatedBytes int64) {
 	o := w.queue.opt
 	f := w.find(w.populatedTo)
-	if f == nil || w.sizeBytes == 0 { // no file holds that offset, or the window is empty
+	if f == nil || w.sizeBytes == 0 {
 		return 0
 	}
 	stridePos := w.populatedTo - f.base

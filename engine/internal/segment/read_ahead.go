@@ -48,8 +48,8 @@ func (a *ReadAhead) Load(f *File, pos, n, scanEndPos int64) (nextLoadPos int64) 
 	if withinLastRequest { // request only the part that is new
 		requestPos = min(a.requestedTo-f.base, requestEndPos)
 	}
-	f.Request(requestPos, requestEndPos) // starts the reads
-	_ = f.LoadPages(pos, loadEndPos-pos) // waits for the first part
+	f.Request(requestPos, requestEndPos)
+	_ = f.LoadPages(pos, loadEndPos-pos) // blocks
 	*a = ReadAhead{from: logOffset, to: f.base + loadEndPos, requestedTo: f.base + requestEndPos}
 	return loadEndPos
 }

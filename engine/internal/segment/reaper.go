@@ -47,7 +47,7 @@ func (r *Reaper) Backlog() int {
 	return len(r.queue)
 }
 
-// FreedBytes returns the total disk space that the Reaper has freed, in bytes.
+// FreedBytes returns the total size of the deleted files that have been closed, including holes.
 func (r *Reaper) FreedBytes() int64 { return r.freedBytes.Load() }
 
 // FreedFiles returns the number of deleted files whose disk space has been freed. r may be nil.

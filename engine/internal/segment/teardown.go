@@ -10,7 +10,7 @@ import (
 
 // A state records how far the deletion or closing of a file has progressed. The package comment has
 // a diagram. States only advance, with one exception: deleting a file that was already shut down
-// moves it back to the retired state.
+// moves it back to the unlinkPending state.
 type state uint8
 
 const (
@@ -53,22 +53,22 @@ const (
 // conditions holds the facts, other than its state, that determine a file's next teardown action.
 type conditions struct {
 	idle    bool // no references are left
-	opened  bool // the file is mapped; files of a Lazy queue may not be
+	opened  bool // the file is mapped; files of a LazyOpen queue may not be
 	overdue bool // the readers' grace period has expired
 }
 
 // nextAction returns the next action needed to release a file in state s, and the state that the
-// action leads to. The action is "nothing" if the file is fully released, or if the file must
+// action leads to. The action is noAction if the file is fully released, or if the file must
 // first wait for Destroy or for its last reader.
 func nextAction(s state, file conditions) (step action, nextState state) {
 	switch {
-	case s == retired: // Destroy was called
+	case s == retired:
 		return removeName, unnamed
-	case s == unnamed && file.idle && !file.opened: // no readers, and nothing to unmap
+	case s == unnamed && file.idle && !file.opened:
 		return forget, closed
 	case s == unnamed && file.idle:
 		return unmap, unmapped
-	case s == unnamed && file.overdue && file.opened: // readers hold it past the grace period
+	case s == unnamed && file.overdue && file.opened:
 		return replacePages, revoked
 	case s == revoked: // the readers see only zeros, so the disk blocks can be freed
 		return closeFile, emptied
@@ -85,19 +85,19 @@ func nextAction(s state, file conditions) (step action, nextState state) {
 // meanwhile. mu is also held while a file is opened on first use.
 type teardown struct {
 	shrinkFile *os.File    // used only by the action in progress; see openForShrink
-	destroyed  atomic.Bool // Destroy or Withdraw was called
+	destroyed  atomic.Bool // Destroy or RejectReaders was called
 
 	mu        sync.Mutex
 	state     state        // guarded by mu
 	acting    bool         // guarded by mu; an action is in progress
 	overdue   bool         // guarded by mu; the grace period has expired
 	freeing   bool         // guarded by mu; Destroy is about to tear the file down
-	firstCall *destroyCall // set once, under mu and before destroyed
+	firstCall *destroyCall // set once, under mu and before destroyRequested
 	err       error        // guarded by mu; errors from unmapping and closing
 }
 
 // A destroyCall records when the deletion of a file was first requested, by a call to Destroy or
-// Withdraw. The grace period for the file's readers starts at that time.
+// RejectReaders. The grace period for the file's readers starts at that time.
 type destroyCall struct {
 	now   time.Time // the time that the caller passed
 	began time.Time // the real time

@@ -26,8 +26,8 @@ type Pool struct {
 	waiting atomic.Int64 // number of appends waiting now
 
 	mu      sync.Mutex
-	failure chan struct{} // guarded by mu; closed and replaced by Fail
-	err     error         // guarded by mu; the error last passed to Fail
+	failure chan struct{} // guarded by mu; closed and replaced by FailWaiters
+	err     error         // guarded by mu; the error last passed to FailWaiters
 
 	regions   []mmap.Region // immutable after NewPool
 	closeOnce sync.Once
@@ -133,8 +133,7 @@ type stage struct {
 	chunks []*chunk // guarded by mu; oldest first, the last one is tail
 }
 
-// A chunk is one write buffer. The base field is the file position at which its data belongs, and
-// the used field is the number of bytes filled so far.
+// A chunk is one write buffer, whose data belongs at filePos.
 type chunk struct {
 	base     int64
 	buf      []byte

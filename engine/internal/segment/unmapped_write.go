@@ -9,9 +9,10 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// The files of a Lazy queue can also be written without holding a descriptor or a mapping: they are
-// created by CreateUnmapped, written by Append, read by Peek and synced together with their file
-// system. Methods that need the mapping still open the file, and Unmap closes it again.
+// The files of a LazyOpen queue can also be written without holding a descriptor or a mapping: they
+// are created by CreateUnmapped, written by Append, read by ReadWithoutMapping and synced together
+// with their file system. Methods that need the mapping still open the file, and Unmap closes it
+// again.
 
 // CreateUnmapped is like Create, but leaves the new file closed. It requires Options.SyncLater.
 func (q *Queue) CreateUnmapped(base int64) (*File, error) { return q.create(base, createUnmapped) }
@@ -108,7 +109,7 @@ func (f *File) Unmap() error {
 		return fmt.Errorf("unmap %s: %w", f.Path(), err)
 	}
 	f.region, f.data = nil, nil
-	f.writing.Store(false) // the next mapping needs the advice for writing again
+	f.writing.Store(false)
 	file := f.file.Swap(nil)
 	if file != nil {
 		return file.Close()

@@ -17,7 +17,7 @@ const leastRate = 2 * StrideBytes
 type writeRate struct {
 	offset    int64 // of the writer, as of seenAt
 	seenAt    time.Time
-	perSecond float64 // bytes
+	perSecond float64
 }
 
 // observe updates the exponential moving average for a writer that has reached the given log

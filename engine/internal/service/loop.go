@@ -104,7 +104,7 @@ func (l *Loop) Start() {
 // Wake asks the loop to call Step soon. It never blocks and is safe for concurrent use.
 func (l *Loop) Wake() { l.waker.Wake() }
 
-// Stop calls Step until the service has no more work, and waits for the loop's goroutine to exit.
+// Stop calls Step until the service has no more work or fails, and waits for the loop to exit.
 // The loop must have been started. Stop may be called more than once.
 func (l *Loop) Stop() {
 	l.stopOnce.Do(func() { close(l.stop) })

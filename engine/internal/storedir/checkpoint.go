@@ -57,7 +57,7 @@ const (
 	checkpointBytes = 4096
 	pageBytes       = 365
 
-	leastBytes   = 40 // size of the fields that RocketMQ 4 writes
+	leastBytes   = 40 // the three times and the two replication offsets
 	positionsAt  = 256
 	sumAt        = 336
 	logDurableAt = 344

@@ -68,19 +68,8 @@ func (l Layout) findFilePointingPast(offset int64) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		for _, f := range slices.Backward(files) {
-			entryCount, last, err := f.lastEntry()
-			if err != nil {
-				return "", err
-			}
-			if entryCount == 0 {
-				continue
-			}
-			pointsToRecord := !last.IsPrefill() // a prefill entry is only a placeholder
-			if pointsToRecord && last.End() > offset {
-				return f.path, nil
-			}
-			break // only the last entry of each queue matters
+		if path, err := findLastEntryPast(files, offset); path != "" || err != nil {
+			return path, err
 		}
 	}
 	files, err := l.indexFiles()
@@ -91,6 +80,26 @@ func (l Layout) findFilePointingPast(offset int64) (string, error) {
 		if !f.Empty() && f.Header.EndPhysical >= offset { // EndPhysical is where the last record starts
 			return f.Path, nil
 		}
+	}
+	return "", nil
+}
+
+// findLastEntryPast returns the path of the file that holds a queue's last entry, if that entry
+// points past logOffset. Otherwise it returns "".
+func findLastEntryPast(queueFiles []numberedFile, logOffset int64) (string, error) {
+	for _, f := range slices.Backward(queueFiles) {
+		entryCount, last, err := f.lastEntry()
+		if err != nil {
+			return "", err
+		}
+		if entryCount == 0 {
+			continue
+		}
+		isPlaceholder := last.IsPrefill()
+		if isPlaceholder || last.End() <= logOffset {
+			return "", nil
+		}
+		return f.path, nil
 	}
 	return "", nil
 }

@@ -15,7 +15,7 @@ type Positions struct {
 	QueuesSum     uint64
 	// Indexed is the log offset below which the keys of all records have been added to the index.
 	// IndexEnd is the log offset of the last of those records that has a key, or -1. The index is
-	// not necessarily synced, so recovery trusts Indexed only if the index on disk still reaches
+	// not necessarily synced, so recovery trusts Indexed only if the index on disk still ends at
 	// IndexEnd.
 	Indexed  int64
 	IndexEnd int64

@@ -74,7 +74,7 @@ func (l Layout) CheckReplaceable() error {
 // metadata. It must not exist yet. If a directory that the repair replaces is a symbolic link, its
 // staged version is created next to the link's target.
 //
-// The caller must hold the store's lock and must call FinishStaging afterward, even if Stage fails.
+// The caller must hold the store's lock and must call FinishStaging afterward, even on failure.
 func (l Layout) Stage() error {
 	staging := l.Staging()
 	mkdirErr := fsutil.Mkdir(string(staging))
@@ -155,14 +155,8 @@ func (l Layout) CommitStaging() error {
 		if commit.Inodes[name] == 0 {
 			continue // the repair has not built this directory
 		}
-		err := walkResolved(stagedDir, func(path, relative string, e fs.DirEntry) error {
-			template, err := ownerTemplate(filepath.Join(l.join(name), relative), e)
-			if err != nil {
-				return err
-			}
-			return fsutil.SetOwner(path, template) // also syncs the file
-		})
-		if err = errors.Join(err, fsutil.SyncDir(filepath.Dir(stagedDir))); err != nil {
+		ownerErr := copyOwners(l.join(name), stagedDir)
+		if err := errors.Join(ownerErr, fsutil.SyncDir(filepath.Dir(stagedDir))); err != nil {
 			return err
 		}
 	}
@@ -175,6 +169,17 @@ func (l Layout) CommitStaging() error {
 		return err
 	}
 	return l.Staging().saveJSON(l.Staging().join(commitName), commit)
+}
+
+// copyOwners gives the files under stagedDir the owners and modes of those under liveDir.
+func copyOwners(liveDir, stagedDir string) error {
+	return walkResolved(stagedDir, func(path, relative string, e fs.DirEntry) error {
+		template, err := ownerTemplate(filepath.Join(liveDir, relative), e)
+		if err != nil {
+			return err
+		}
+		return fsutil.SetOwner(path, template) // also syncs the file
+	})
 }
 
 // ownerTemplate chooses the source of the owner and mode for e, a repaired file or directory that
@@ -258,7 +263,6 @@ func (l Layout) swap(syncDir func(dir string) error) (rolledBack bool, err error
 	if err != nil {
 		return false, err
 	}
-	// commit.Checkpoint is the checkpoint that the store had before the repair.
 	if !bytes.Equal(checkpoint, commit.Checkpoint) {
 		return false, nil // the swap is complete, or another program has used the store since
 	}

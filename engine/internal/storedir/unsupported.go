@@ -48,7 +48,7 @@ type rule struct {
 	pattern string
 	feature Feature
 	// find checks whether the feature is in use. It returns the path of a file that proves it, at
-	// or under path, or "" if there is none. If find is nil, the directory entry is always
+	// or under path, or "" if there is none. If it is nil, the directory entry is always
 	// accepted.
 	find func(l Layout, path string) (string, error)
 }

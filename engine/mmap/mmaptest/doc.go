@@ -9,7 +9,7 @@
 //	                file and monitored by the race detector.
 //	page cache      The real file. Sync, SyncData and WriteAt update it, and so does
 //	                unmapping the last Region of the file.
-//	durable image   Exactly the bytes that Sync and SyncData have covered. If Map is the
+//	durable image   Exactly the bytes that a sync has covered. If Map or WriteAt is the
 //	                first call on a file, the image starts as the file's contents.
 //
 // [Heap.CrashClone] copies a directory as it would be after a power failure: each tracked file is

@@ -48,8 +48,8 @@ type file struct {
 	info            os.FileInfo // for os.SameFile
 	live            []byte      // mapped contents; nil while no Region is mapped
 	mappings        int         // number of Regions not yet unmapped or replaced
-	mayBeModified   bool        // live has had a writable mapping
-	hasStaleReaders bool        // readers of a replaced Region may still use live
+	mayBeModified   bool        // mappedData has had a writable mapping
+	hasStaleReaders bool        // readers of a replaced Region may still use mappedData
 	durable         []byte      // synced contents; bytes past the end of the slice are zero
 	lengthSynced    bool        // whether the length of the file is durable
 }
