@@ -59,15 +59,16 @@ func (f *Facts) recordUnknown(what string, err error) {
 	f.Unknown = append(f.Unknown, fmt.Sprintf("%s: %v", what, err))
 }
 
-// nearestExistingDir returns dir if it exists, and otherwise its nearest existing parent.
+// nearestExistingDir returns dir if it exists, and otherwise its nearest existing parent. It
+// resolves symbolic links, because a link can lead to another volume.
 func nearestExistingDir(dir string) string {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
 		return dir
 	}
 	for {
-		if info, err := os.Stat(abs); err == nil && info.IsDir() {
-			return abs
+		if resolved, err := filepath.EvalSymlinks(abs); err == nil && isDir(resolved) {
+			return resolved
 		}
 		parent := filepath.Dir(abs)
 		if parent == abs { // the root
@@ -75,6 +76,11 @@ func nearestExistingDir(dir string) string {
 		}
 		abs = parent
 	}
+}
+
+func isDir(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
 }
 
 // readRevision records the Git commit that the program was built from. Binaries built by "go run"

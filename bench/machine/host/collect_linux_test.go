@@ -262,3 +262,15 @@ func TestCgroup_LimitsAvailableMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestVolumeOf_FollowsALinkToAnotherVolume(t *testing.T) {
+	link := filepath.Join(t.TempDir(), "link")
+	if err := os.Symlink("/proc", link); err != nil {
+		t.Fatal(err)
+	}
+	for _, dir := range []string{link, filepath.Join(link, "missing")} {
+		if got := VolumeOf(dir).FileSystem; got != "proc" {
+			t.Errorf("%s: got the file system %q, want proc", dir, got)
+		}
+	}
+}
