@@ -79,8 +79,11 @@ func (s *Summary) Text(out io.Writer) error {
 	fmt.Fprintf(w, "Messages acknowledged:\t%d\n", s.Acked)
 	if len(s.Sessions) > 0 { // rounds that kill maintenance commands have no sessions
 		fmt.Fprintf(w, "Delayed messages delivered:\t%d\n", s.Delivered)
-		fmt.Fprintf(w, "Expected put errors:\t%d on a full disk, %d after a failed sync\n",
-			s.FailedPuts[endDiskFull], s.FailedPuts[endSyncFail])
+		var failedPuts int64
+		for _, count := range s.FailedPuts {
+			failedPuts += count
+		}
+		fmt.Fprintf(w, "Expected put errors:\t%d\n", failedPuts)
 		fmt.Fprintf(w, "Final commit log:\t%d records, %d bytes\n", s.Stored, s.LogBytes)
 		fmt.Fprintf(w, "Deleted by retention:\t%d records\n", s.Deleted)
 		fmt.Fprintf(w, "Compared byte for byte:\t%d records\n", s.Checks.Records)
