@@ -16,7 +16,7 @@ type View struct {
 // Release invalidates the message's bytes and sets the byte slices of v to nil. Later calls do
 // nothing, whether on v or on a copy of it.
 func (v *View) Release() {
-	if h := v.lease.end(); h != nil { // nil if v or a copy was already released
+	if h := v.lease.takeHolder(); h != nil { // nil if v or a copy was already released
 		v.dropBytes()
 		h.free()
 	}
@@ -25,13 +25,13 @@ func (v *View) Release() {
 // CopyAndRelease copies the message to ordinary Go memory and releases v. It can fail in the same
 // ways as [Result.CopyAndRelease].
 func (v *View) CopyAndRelease() (StoredMessage, error) {
-	h := v.lease.end()
+	h := v.lease.takeHolder()
 	if h == nil {
 		return StoredMessage{}, errReleased
 	}
 	defer h.free()
 	defer v.dropBytes()
-	copies, err := h.copy([]StoredMessage{v.StoredMessage})
+	copies, err := h.copyMessages([]StoredMessage{v.StoredMessage})
 	if err != nil {
 		return StoredMessage{}, err
 	}
@@ -53,7 +53,7 @@ func (s *Store) At(offset int64) (v View, err error) {
 	if s.reader.IsClosing() {
 		return View{}, fmt.Errorf("read commit log: %w", ErrClosing)
 	}
-	view, err := s.reader.At(&v.Record, offset, logio.UnknownSize)
+	view, err := s.reader.ReadRecord(&v.Record, offset, logio.UnknownSize)
 	if err != nil {
 		// Reading from the middle of an intact record also looks like corruption.
 		if isCorruption(err) && s.log.IsInterior(offset) {

@@ -36,7 +36,7 @@ func rejectsEntry(filter Filter, q *consumequeue.Queue, tagsCode int64) bool {
 // normally the hash of the message's tags. With Options.ConsumeQueueExt, it is instead the address
 // of an extension entry, which holds the hash and an optional filter bitmap.
 func matchEntry(q *consumequeue.Queue, tagsCode int64, filter Filter) bool {
-	if ext, ok := q.Extended(tagsCode); ok {
+	if ext, ok := q.ReadExt(tagsCode); ok {
 		bitMapFilter, checksBitMaps := filter.(BitMapFilter)
 		if checksBitMaps && len(ext.Filter) > 0 && !bitMapFilter.MatchBitMap(ext.Filter) {
 			return false

@@ -98,7 +98,7 @@ func (s *Store) awaitBatch(
 	if err := s.Wait(ctx, topic, queueID, offset); err != nil {
 		return nil, 0, err
 	}
-	largestBatch := s.reads.cached.messages
+	largestBatch := s.readLimits.cached.messages
 	if err := s.Get(r, topic, queueID, offset, largestBatch, nil); err != nil {
 		return nil, r.Next, err // after corruption, the caller can continue at r.Next
 	}

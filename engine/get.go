@@ -53,9 +53,9 @@ type GetResult struct {
 
 // readLimits limits the work of one Get call.
 type readLimits struct {
-	filterEntries int        // unless the caller's limit is higher
-	cached        batchLimit // for messages that are probably in memory
-	cold          batchLimit // for messages that are probably not; see ColdAfterBytes
+	entriesToExamine int        // unless the caller's limit is higher
+	cached           batchLimit // for messages that are probably in memory
+	cold             batchLimit // for messages that are probably not; see ColdAfterBytes
 }
 
 // A batchLimit limits the number and total size of the messages that one Get call returns.
@@ -68,11 +68,11 @@ func (t batchLimit) allows(messages int, bytes int64) bool {
 	return messages <= t.messages && bytes <= t.bytes
 }
 
-// rocketMQReads holds RocketMQ's default read limits.
-var rocketMQReads = readLimits{
-	filterEntries: 800,
-	cached:        batchLimit{messages: 32, bytes: 256 << 10},
-	cold:          batchLimit{messages: 8, bytes: 64 << 10},
+// defaultReadLimits holds RocketMQ's default read limits.
+var defaultReadLimits = readLimits{
+	entriesToExamine: 800,
+	cached:           batchLimit{messages: 32, bytes: 256 << 10},
+	cold:             batchLimit{messages: 8, bytes: 64 << 10},
 }
 
 // Get reads up to limit messages from a queue, starting at a queue offset, and stores them in r. It
@@ -129,7 +129,7 @@ func (s *Store) Get(r *GetResult, topic string, queueID int32, offset int64, lim
 		r.Status, r.Next = OffsetOverflowBadly, r.Max
 	default:
 		queue := consumequeue.NamedQueue{Topic: topic, ID: queueID, Queue: q}
-		return s.readQueue(r, &getRequest{queue: queue, from: offset, limit: limit, filter: filter})
+		return s.readQueue(r, &getRequest{queue: queue, startOffset: offset, maxMessages: limit, filter: filter})
 	}
 	return nil
 }
@@ -141,7 +141,7 @@ func (s *Store) Get(r *GetResult, topic string, queueID int32, offset int64, lim
 // Do not call it for a reader of recent messages. It can be slow after a deletion, because it then
 // reads old queue entries from a busy disk.
 func (s *Store) skipDeleted(r *GetResult, q *consumequeue.Queue) (skipped bool) {
-	r.Min, r.Max = q.MinIn(s.log.Min()), q.Max()
+	r.Min, r.Max = q.MinUnexpired(s.log.MinOffset()), q.Max()
 	if r.Next < r.Min {
 		r.Status, r.Next = OffsetTooSmall, r.Min
 	}
@@ -154,10 +154,10 @@ func limitError(limit int) error {
 
 // A getRequest holds the arguments of a Get whose offset lies within the queue.
 type getRequest struct {
-	queue  consumequeue.NamedQueue
-	from   int64 // queue offset
-	limit  int
-	filter Filter // may be nil
+	queue       consumequeue.NamedQueue
+	startOffset int64 // queue offset
+	maxMessages int
+	filter      Filter // may be nil
 }
 
 // readQueue reads the requested messages into r, and sets r.Status and r.Next. It stays within one
@@ -167,11 +167,11 @@ func (s *Store) readQueue(r *GetResult, req *getRequest) error {
 	entries, err := s.entriesToExamine(r, req)
 	// The entries may have been deleted after Get read the queue's bounds.
 	if errors.Is(err, consumequeue.ErrNotFound) && !s.reader.IsClosing() {
-		r.Status, r.Next = OffsetFoundNull, max(q.Min(), req.from)
+		r.Status, r.Next = OffsetFoundNull, max(q.Min(), req.startOffset)
 		return nil
 	}
 	if err != nil {
-		s.dispatch.QuarantineIfTruncated(q.Queue, q.Topic, q.ID, req.from)
+		s.dispatch.QuarantineIfTruncated(q.Queue, q.Topic, q.ID, req.startOffset)
 		return fmt.Errorf("get from queue %s: %w", q.Dir(), s.reader.OrClosing(logio.Unreadable(err)))
 	}
 	defer entries.Release()
@@ -183,7 +183,7 @@ func (s *Store) readQueue(r *GetResult, req *getRequest) error {
 	}
 
 	// Reading a mapped file has caused a memory fault. Discard the message that was being read.
-	partlyRead := r.next()
+	partlyRead := r.nextSlot()
 	partlyRead.dropBytes()
 	if r.Status == Found {
 		return nil // deliver the earlier messages; the next Get reports the fault
@@ -207,19 +207,19 @@ func (s *Store) readMessages(r *GetResult, req *getRequest, entries *consumequeu
 		return nil
 	}
 	firstLogOffset := entries.At(0).PhysicalOffset
-	mayBeDeleted := firstLogOffset < s.log.Min() || s.log.IsOld(firstLogOffset)
+	mayBeDeleted := firstLogOffset < s.log.MinOffset() || s.log.IsOld(firstLogOffset)
 	if mayBeDeleted {
 		if skipped := s.skipDeleted(r, req.queue.Queue); skipped {
 			return nil
 		}
 	}
 	var source recordSource
-	if s.log.Gathers(firstLogOffset) {
+	if s.log.ShouldGather(firstLogOffset) {
 		// The records are old. Read them from the disk in one batch.
-		source.copies = s.gatherOldRecords(r, req, entries)
+		source.unusedCopies = s.gatherOldRecords(r, req, entries)
 	} else if req.filter == nil {
 		// Without a filter, every record is needed, so prefetch them into the CPU cache.
-		source.prefetcher.Limit = min(req.limit, s.reads.cached.messages, entries.Len())
+		source.prefetcher.EntryCount = min(req.maxMessages, s.readLimits.cached.messages, entries.Len())
 	}
 	return s.addMessages(r, req, entries, &source)
 }
@@ -233,20 +233,20 @@ func (s *Store) addMessages(r *GetResult, req *getRequest, entries *consumequeue
 	q := req.queue.Queue
 	var placeholdersEnd int64 // queue offset before which placeholders have been checked
 	for i := range entries.Len() {
-		offset := req.from + int64(i)
+		offset := req.startOffset + int64(i)
 		r.Next = offset // before the entry is read, which may fault
 		entry := entries.At(i)
-		if !s.fitsReadLimits(r, entry, req.limit, source.hasCopy()) {
+		if !s.fitsReadLimits(r, entry, req.maxMessages, source.hasCopy()) {
 			return nil
 		}
 		source.prefetcher.Advance(s.log, entries, entry)
-		if logio.IsMissing(q, entries, offset, entry) {
+		if logio.IsEntryLost(q, entries, offset, entry) {
 			return s.endAtMissingEntry(r, req.queue)
 		}
 		isPlaceholder := entry.IsPrefill()
 		if isPlaceholder && offset >= placeholdersEnd {
 			// A series of placeholders starts here. Check once that it hides no corruption.
-			end, err := s.reader.Placeholders(req.queue, offset)
+			end, err := s.reader.SkipPlaceholders(req.queue, offset)
 			if err != nil {
 				return s.endAtFailedRead(r, req, end, err)
 			}
@@ -256,7 +256,7 @@ func (s *Store) addMessages(r *GetResult, req *getRequest, entries *consumequeue
 			continue
 		}
 
-		kept, err := source.add(&s.reader, &r.Result, req, offset, entry.PhysicalOffset)
+		kept, err := source.addMessage(&s.reader, &r.Result, req, offset, entry.PhysicalOffset)
 		switch {
 		case kept:
 			r.Status = Found
@@ -270,12 +270,12 @@ func (s *Store) addMessages(r *GetResult, req *getRequest, entries *consumequeue
 			return s.endAtFailedRead(r, req, offset+1, err)
 		}
 	}
-	r.Next = req.from + int64(entries.Len())
+	r.Next = req.startOffset + int64(entries.Len())
 	return nil
 }
 
 // wasDeleted reports whether reading the message of entry failed with err because retention has
-// deleted a file. The caller must have ruled out a lost entry (logio.IsMissing), which is invalid
+// deleted a file. The caller must have ruled out a lost entry (logio.IsEntryLost), which is invalid
 // too.
 func wasDeleted(entry consumequeue.Entry, err error) bool {
 	queueFileDeleted := !entry.Valid() // its entries then read as zeros
@@ -285,7 +285,7 @@ func wasDeleted(entry consumequeue.Entry, err error) bool {
 // endAtMissingEntry ends a Get because the queue entry at r.Next is lost, and asks the dispatcher
 // to rebuild the queue. It returns an error only if r has no messages yet.
 func (s *Store) endAtMissingEntry(r *GetResult, q consumequeue.NamedQueue) error {
-	lostErr := logio.Restore(s.dispatch, q.Topic, q.ID, r.Next) // never nil
+	lostErr := logio.RequestRebuild(s.dispatch, q.Topic, q.ID, r.Next) // never nil
 	if r.Status == Found {
 		return nil // deliver the earlier messages; the next Get reports the error
 	}
@@ -300,7 +300,7 @@ func (s *Store) endAtFailedRead(r *GetResult, req *getRequest, afterCorruption i
 	if s.reader.IsClosing() {
 		// Close may have caused the failure. Undo the whole Get, so that no message is skipped.
 		r.reset()
-		r.Next = req.from
+		r.Next = req.startOffset
 		r.Bytes = 0
 		return fmt.Errorf("get from queue %s: %w", q.Dir(), ErrClosing)
 	}
@@ -314,21 +314,21 @@ func (s *Store) endAtFailedRead(r *GetResult, req *getRequest, afterCorruption i
 	return err
 }
 
-// entriesToExamine returns the queue entries that one Get examines, starting at req.from. r.Min and
+// entriesToExamine returns the queue entries that one Get examines, starting at req.startOffset. r.Min and
 // r.Max must be set. The caller must release the entries.
 func (s *Store) entriesToExamine(r *GetResult, req *getRequest) (consumequeue.Entries, error) {
-	count := max(s.reads.filterEntries, req.limit) // a filter may reject many entries
+	count := max(s.readLimits.entriesToExamine, req.maxMessages) // a filter may reject many entries
 	alwaysUsesMapping := s.opt.ColdRead == ColdFault
-	if alwaysUsesMapping || !s.isProbablyOld(req.from, r.Min, r.Max) {
-		return req.queue.Entries(req.from, count)
+	if alwaysUsesMapping || !s.isProbablyOld(req.startOffset, r.Min, r.Max) {
+		return req.queue.Entries(req.startOffset, count)
 	}
 	// Old entries may have to come from the disk. ColdEntries copies them with a system call to
 	// avoid page faults, so request no more than Get can use.
 	if req.filter == nil {
-		largestResult := s.reads.cached.messages // a Get returns the most if its records are cached
-		count = min(req.limit, largestResult)
+		largestResult := s.readLimits.cached.messages // a Get returns the most if its records are cached
+		count = min(req.maxMessages, largestResult)
 	}
-	return req.queue.ColdEntries(req.from, count)
+	return req.queue.ColdEntries(req.startOffset, count)
 }
 
 // isProbablyOld guesses whether the message at a queue offset has left the page cache, without
@@ -337,7 +337,7 @@ func (s *Store) entriesToExamine(r *GetResult, req *getRequest) (consumequeue.En
 func (s *Store) isProbablyOld(offset, first, next int64) bool {
 	logEnd := s.log.Committed()
 	newerShare := float64(next-offset) / float64(next-first)
-	newerBytes := int64(newerShare * float64(logEnd-s.log.Min()))
+	newerBytes := int64(newerShare * float64(logEnd-s.log.MinOffset()))
 	return s.log.IsOld(logEnd - newerBytes)
 }
 
@@ -349,9 +349,9 @@ func (s *Store) fitsReadLimits(r *GetResult, e consumequeue.Entry, maxMessages i
 	if count == 0 {
 		return true
 	}
-	storeLimit := s.reads.cached
+	storeLimit := s.readLimits.cached
 	if !alreadyRead && s.log.IsOld(e.PhysicalOffset) {
-		storeLimit = s.reads.cold
+		storeLimit = s.readLimits.cold
 	}
 	return count < maxMessages && storeLimit.allows(count+1, r.Bytes+int64(e.Size))
 }

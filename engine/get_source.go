@@ -9,44 +9,46 @@ import (
 
 // A recordSource supplies the records of one Get, in the order of their queue entries.
 type recordSource struct {
-	// copies are the old records that gatherOldRecords has read, and that have not been used yet.
-	copies []blockcache.Item
-	// held is the part of the log that the result's newest view covers. Reading a record in this
+	// unusedCopies are the old records that gatherOldRecords has read, and that have not been used yet.
+	unusedCopies []blockcache.Item
+	// heldSpan is the part of the log that the result's newest view covers. Reading a record in this
 	// span needs no new view.
-	held       logio.Span
+	heldSpan   logio.Span
 	prefetcher logio.Prefetcher
 }
 
 // hasCopy reports whether gatherOldRecords has already copied the next record into memory.
-func (s *recordSource) hasCopy() bool { return len(s.copies) > 0 && s.copies[0].Bytes != nil }
+func (s *recordSource) hasCopy() bool {
+	return len(s.unusedCopies) > 0 && s.unusedCopies[0].Bytes != nil
+}
 
-// add reads one message of a Get, and adds it to r unless the filter rejects it. Calls must be in
-// queue order. The errors are those of logio.Reader.Queued. The caller must guard against memory
+// addMessage reads one message of a Get, and adds it to r unless the filter rejects it. Calls must be in
+// queue order. The errors are those of logio.Reader.ReadQueued. The caller must guard against memory
 // faults.
-func (s *recordSource) add(
+func (s *recordSource) addMessage(
 	reader *logio.Reader, r *Result, req *getRequest, queueOffset, logOffset int64,
 ) (kept bool, err error) {
 	// First look in memory that r already holds: the next copy that gatherOldRecords has made, or
 	// else the view of the log that an earlier call has taken.
-	span := s.held
-	if len(s.copies) > 0 && s.copies[0].Offset == logOffset {
-		span = reader.Span(logOffset, s.copies[0].Bytes)
-		s.copies = s.copies[1:]
+	span := s.heldSpan
+	if len(s.unusedCopies) > 0 && s.unusedCopies[0].Offset == logOffset {
+		span = reader.Span(logOffset, s.unusedCopies[0].Bytes)
+		s.unusedCopies = s.unusedCopies[1:]
 	}
-	m := r.next()
+	m := r.nextSlot()
 	m.bytes = span.Read(&m.Record, logOffset)
-	alreadyHeld := m.bytes != nil && logio.IsAt(&m.Record, req.queue.Topic, req.queue.ID, queueOffset)
+	alreadyHeld := m.bytes != nil && logio.IsMessageAt(&m.Record, req.queue.Topic, req.queue.ID, queueOffset)
 	if alreadyHeld {
 		if req.filter != nil && !req.filter.MatchRecord(&m.Record) {
 			m.dropBytes()
 			return false, nil
 		}
-		r.keepShared()
+		r.keepSlot()
 		return true, nil
 	}
 
 	// Otherwise take a new view of the log.
-	view, err := reader.Queued(&m.Record, req.queue, queueOffset, logOffset)
+	view, err := reader.ReadQueued(&m.Record, req.queue, queueOffset, logOffset)
 	if err != nil {
 		m.dropBytes()
 		return false, err
@@ -56,46 +58,46 @@ func (s *recordSource) add(
 		discard(m, view)
 		return false, nil
 	}
-	r.keep(view)
-	s.held = reader.Span(logOffset, view.Bytes()) // may contain the next messages too
+	r.keepSlotAndView(view)
+	s.heldSpan = reader.Span(logOffset, view.Bytes()) // may contain the next messages too
 	return true, nil
 }
 
 // A coldGet is the state of a Get that reads old records. It implements blockcache.Consumer.
 type coldGet struct {
-	log       *commitlog.Log
-	request   getRequest
-	lookAhead int // number of queue entries that one call of Upcoming examines
+	log              *commitlog.Log
+	request          getRequest
+	lookAheadEntries int // number of queue entries that one call of Upcoming examines
 
 	// These buffers are reused by later calls of Get.
 	gathered, upcoming []blockcache.Item
-	copies             []byte // of the gathered records
+	copyBuffer         []byte // of the gathered records
 }
 
 // gatherOldRecords reads the old records of one Get in a batch, so that the waits for the disk
 // overlap. It returns copies of them, in a buffer that r owns. If the block cache supplies only
-// some of the records, it lowers req.limit so that the Get ends after them.
+// some of the records, it lowers req.maxMessages so that the Get ends after them.
 //
 // A record whose Bytes is nil was not copied, and the caller must read it from the log.
 func (s *Store) gatherOldRecords(r *GetResult, req *getRequest, entries *consumequeue.Entries) []blockcache.Item {
 	// The buffers are part of r's pooled holder, so they stay valid until r is released.
-	r.acquire()
+	r.ensureLease()
 	cold := &r.lease.holder.cold
 	cold.log = s.log
 	cold.request = *req
-	cold.lookAhead = s.reads.filterEntries
+	cold.lookAheadEntries = s.readLimits.entriesToExamine
 
 	// List as many records as Get could return if all of them were cached.
-	batch := s.reads.cached
-	batch.messages = min(batch.messages, req.limit)
-	cold.gathered, _ = cold.appendOld(cold.gathered[:0], entries, req.from, batch)
+	batch := s.readLimits.cached
+	batch.messages = min(batch.messages, req.maxMessages)
+	cold.gathered, _ = cold.appendOldRecords(cold.gathered[:0], entries, req.startOffset, batch)
 
 	// Copy them. Records that must come from the disk have a stricter limit.
-	maxFromDisk := countWithin(cold.gathered, s.reads.cold)
+	maxFromDisk := countWithin(cold.gathered, s.readLimits.cold)
 	var supplied int
-	cold.copies, supplied = s.log.Gather(req.queue.Queue, cold, cold.gathered, maxFromDisk, cold.copies[:0])
+	cold.copyBuffer, supplied = s.log.Gather(req.queue.Queue, cold, cold.gathered, maxFromDisk, cold.copyBuffer[:0])
 	if supplied < len(cold.gathered) {
-		req.limit = supplied
+		req.maxMessages = supplied
 	}
 
 	// The holder is pooled, and must not keep the store alive.
@@ -120,28 +122,28 @@ func countWithin(records []blockcache.Item, limit batchLimit) int {
 // maxBytes of the old records that the consumer will read, starting at the queue offset from. next
 // is the queue offset after them. The next call overwrites the list.
 func (g *coldGet) Upcoming(from, maxBytes int64) (records []blockcache.Item, next int64) {
-	from = max(from, g.request.from) // the consumer has passed the earlier messages
-	entries, err := g.request.queue.ColdEntries(from, g.lookAhead)
+	from = max(from, g.request.startOffset) // the consumer has passed the earlier messages
+	entries, err := g.request.queue.ColdEntries(from, g.lookAheadEntries)
 	if err != nil { // the queue ends here, or the Get that reaches these entries reports the error
 		return nil, from
 	}
 	defer entries.Release()
 	limit := batchLimit{messages: entries.Len(), bytes: maxBytes}
-	g.upcoming, next = g.appendOld(g.upcoming[:0], &entries, from, limit)
+	g.upcoming, next = g.appendOldRecords(g.upcoming[:0], &entries, from, limit)
 	return g.upcoming, next
 }
 
-// appendOld lists the old records that the consumer needs, by appending their log offsets and sizes
+// appendOldRecords lists the old records that the consumer needs, by appending their log offsets and sizes
 // to items. It scans entries until it reaches the limit or a recent record. from is the queue
 // offset of the first entry, and next is the queue offset at which the scan stopped.
-func (g *coldGet) appendOld(
+func (g *coldGet) appendOldRecords(
 	items []blockcache.Item, entries *consumequeue.Entries, from int64, limit batchLimit,
 ) (_ []blockcache.Item, next int64) {
 	var bytes int64
 	i := 0
 	for ; i < entries.Len() && len(items) < limit.messages; i++ {
 		entry := entries.At(i)
-		if !g.wants(entry) {
+		if !g.needsRecord(entry) {
 			continue
 		}
 		bytes += int64(entry.Size)
@@ -154,14 +156,14 @@ func (g *coldGet) appendOld(
 	return items, from + int64(i)
 }
 
-// wants reports whether the record of a queue entry is worth reading from the disk. The record must
+// needsRecord reports whether the record of a queue entry is worth reading from the disk. The record must
 // exist, must lie outside the corrupt ranges that recovery has skipped, and must not be rejected by
 // the filter.
-func (g *coldGet) wants(e consumequeue.Entry) bool {
+func (g *coldGet) needsRecord(e consumequeue.Entry) bool {
 	if !e.Valid() || e.IsPrefill() { // a lost entry or a placeholder has no record
 		return false
 	}
-	inSkippedRange := g.log.Skipped().Overlap(e.PhysicalOffset, e.PhysicalOffset+1)
+	inSkippedRange := g.log.SkippedRanges().Overlaps(e.PhysicalOffset, e.PhysicalOffset+1)
 	if inSkippedRange {
 		return false
 	}

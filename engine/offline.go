@@ -56,7 +56,7 @@ func (f Offline) DeleteTopic(ctx context.Context, topic string) (queues int, err
 		return 0, fmt.Errorf("%w: %s is a system topic", ErrTopic, topic)
 	}
 	check := func(s *Store, inspection *offline.Inspection) error {
-		queues = inspection.QueuesOf(topic)
+		queues = inspection.CountQueues(topic)
 		if queues == 0 && !inspection.AwaitsDelayed(topic) {
 			return fmt.Errorf("%w: topic %s has no queues", ErrTopic, topic)
 		}
@@ -69,7 +69,7 @@ func (f Offline) DeleteTopic(ctx context.Context, topic string) (queues int, err
 		s.loadBroker().WarnDeletedTopic(topic)
 		return s.DeleteTopic(topic)
 	}
-	err = f.run(func(j *offlineJob) error { return j.apply(ctx, check, change) })
+	err = f.runLocked(func(j *offlineJob) error { return j.checkAndChange(ctx, check, change) })
 	return queues, err
 }
 
@@ -82,14 +82,14 @@ func (f Offline) DeleteExpired(ctx context.Context) (total Deleted, err error) {
 	// A dry run calls only check, which predicts what change would delete.
 	check := func(s *Store, inspection *offline.Inspection) error {
 		if f.DryRun {
-			total.Files, total.Bytes = inspection.Expired(s.cleaner.Policy, s.delivery)
-			s.loadBroker().WarnUnreadBefore(s.log.Min() + total.Bytes) // the log's new start
+			total.Files, total.Bytes = inspection.CountExpired(s.cleaner.Policy, s.delivery)
+			s.loadBroker().WarnUnreadBefore(s.log.MinOffset() + total.Bytes) // the log's new start
 		}
 		return nil
 	}
 	change := func(s *Store) error {
 		broker := s.loadBroker()
-		defer func() { broker.WarnUnreadBefore(s.log.Min()) }()
+		defer func() { broker.WarnUnreadBefore(s.log.MinOffset()) }()
 		for ctx.Err() == nil { // one call deletes only a limited number of files
 			deleted, err := s.DeleteExpired()
 			total.Files += deleted.Files
@@ -100,14 +100,14 @@ func (f Offline) DeleteExpired(ctx context.Context) (total Deleted, err error) {
 		}
 		return ctx.Err()
 	}
-	err = f.run(func(j *offlineJob) error { return j.apply(ctx, check, change) })
+	err = f.runLocked(func(j *offlineJob) error { return j.checkAndChange(ctx, check, change) })
 	return total, err
 }
 
 // loadBroker reads the consumer offsets that a RocketMQ broker may have left in the directory. The
 // result warns about deletions that affect that broker. Call it before deleting anything.
 func (s *Store) loadBroker() *offline.Broker {
-	return offline.LoadBroker(s.dir, s.queues, s.log.Min(), s.opt.Logger)
+	return offline.LoadBroker(s.dir, s.queues, s.log.MinOffset(), s.opt.Logger)
 }
 
 // An offlineJob is an Offline operation in progress. It holds the directory lock.
@@ -117,9 +117,9 @@ type offlineJob struct {
 	delays offline.Delays
 }
 
-// run locks the store directory, prepares a job, and calls operation while it holds the lock. If
+// runLocked locks the store directory, prepares a job, and calls operation while it holds the lock. If
 // the end of the log is corrupt, it adds advice to the error.
-func (f Offline) run(operation func(*offlineJob) error) (err error) {
+func (f Offline) runLocked(operation func(*offlineJob) error) (err error) {
 	if err := audit.CheckStore(f.Dir); err != nil {
 		return err
 	}
@@ -137,7 +137,7 @@ func (f Offline) run(operation func(*offlineJob) error) (err error) {
 	corrupt, isCorrupt := errors.AsType[*CorruptionError](err)
 	if isCorrupt && corrupt.NextValid < 0 { // no valid record follows the corruption
 		return fmt.Errorf("%w; if the directory is a copy of a running store, or the loss of the last messages is acceptable, remove %s and try again",
-			err, lock.Dir.Checkpoint())
+			err, lock.Dir.CheckpointPath())
 	}
 	return err
 }
@@ -162,7 +162,7 @@ func (j *offlineJob) prepare() (err error) {
 		return err
 	}
 	j.delays.LevelsGiven = j.Options.DelayLevels != ""
-	j.delays.Offsets, err = dir.LoadDelayOffsets()
+	j.delays.FirstUndelivered, err = dir.LoadDelayOffsets()
 	if err != nil {
 		return err
 	}
@@ -172,12 +172,12 @@ func (j *offlineJob) prepare() (err error) {
 
 // forOffline returns the options with which an offline operation opens the store in dir.
 func (o Options) forOffline(dir storedir.Layout) Options {
-	o.manual = true // no automatic deletion or delivery
+	o.manualMaintenance = true // no automatic deletion or delivery
 	o.disablePreallocate = true
 	o.DisableDispatch = false
 	o.Populate = PopulateNone
 	o.Destroy = DestroyBlocking
-	extendedTopics, _ := fsutil.List(dir.ConsumeQueueExt()) // opening the queues reports any error
+	extendedTopics, _ := fsutil.List(dir.ConsumeQueueExtDir()) // opening the queues reports any error
 	if len(extendedTopics) > 0 {
 		o.ConsumeQueueExt = true
 	}
@@ -188,11 +188,11 @@ func (o Options) forOffline(dir storedir.Layout) Options {
 // the store is not opened and nothing is written.
 type offlineCheck func(s *Store, found *offline.Inspection) error
 
-// apply loads the store and calls check. Unless this is a dry run, it then recovers the store,
+// checkAndChange loads the store and calls check. Unless this is a dry run, it then recovers the store,
 // calls change and closes the store.
-func (j *offlineJob) apply(ctx context.Context, check offlineCheck, change func(*Store) error) error {
+func (j *offlineJob) checkAndChange(ctx context.Context, check offlineCheck, change func(*Store) error) error {
 	if j.DryRun {
-		return j.examine(ctx, j.Options, check)
+		return j.checkOnly(ctx, j.Options, check)
 	}
 	s, err := j.open(ctx, j.lock.Dir, j.Options, check)
 	if err != nil {
@@ -202,19 +202,19 @@ func (j *offlineJob) apply(ctx context.Context, check offlineCheck, change func(
 	return errors.Join(err, s.Close())
 }
 
-// errExamined stops an Open that was meant only to inspect the store, before its first write.
-var errExamined = errors.New("the store was inspected but not opened")
+// errCheckedOnly stops an Open that was meant only to inspect the store, before its first write.
+var errCheckedOnly = errors.New("the store was inspected but not opened")
 
-// examine loads the store and calls check, but stops before recovery writes anything.
-func (j *offlineJob) examine(ctx context.Context, o Options, check offlineCheck) error {
+// checkOnly loads the store and calls check, but stops before recovery writes anything.
+func (j *offlineJob) checkOnly(ctx context.Context, o Options, check offlineCheck) error {
 	checkAndStop := func(s *Store, inspection *offline.Inspection) error {
 		if err := check(s, inspection); err != nil {
 			return err
 		}
-		return errExamined
+		return errCheckedOnly
 	}
 	_, err := j.open(ctx, j.lock.Dir, o, checkAndStop)
-	if errors.Is(err, errExamined) {
+	if errors.Is(err, errCheckedOnly) {
 		return nil
 	}
 	return err

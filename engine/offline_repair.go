@@ -33,7 +33,7 @@ type Repaired struct {
 // Finally Repair opens and closes the store, which truncates a partly written last record as every
 // Open does. An error from this last phase states that the files have already been replaced.
 func (f Offline) Repair(ctx context.Context) (r Repaired, err error) {
-	err = f.run(func(j *offlineJob) (err error) {
+	err = f.runLocked(func(j *offlineJob) (err error) {
 		r, err = j.planRepair(ctx)
 		if err != nil || f.DryRun {
 			return err
@@ -53,9 +53,9 @@ func (j *offlineJob) planRepair(ctx context.Context) (result Repaired, err error
 	logOnly := j.Options
 	logOnly.DisableDispatch = true
 	logOnly.IndexSlots, logOnly.IndexItems = 0, 0 // 0 takes them from the existing files
-	err = j.examine(ctx, logOnly, func(s *Store, inspection *offline.Inspection) error {
+	err = j.checkOnly(ctx, logOnly, func(s *Store, inspection *offline.Inspection) error {
 		j.inheritOptions(ctx, s.opt) // s.opt has the sizes of the existing files
-		result = Repaired{Records: inspection.Records(), IndexTags: j.Options.IndexTags}
+		result = Repaired{Records: inspection.RecordsScanned(), IndexTags: j.Options.IndexTags}
 		return ctx.Err()
 	})
 	if err != nil {
@@ -83,7 +83,7 @@ func (j *offlineJob) inheritOptions(ctx context.Context, old Options) {
 
 // repair replaces the queues and the index, and then opens and closes the store.
 func (j *offlineJob) repair(ctx context.Context) error {
-	repair := offline.Repair{Lock: j.lock, SyncDir: j.Options.disk.SyncDir, Build: j.build}
+	repair := offline.Repair{Lock: j.lock, SyncDir: j.Options.disk.SyncDir, Build: j.buildInStaging}
 	if err := repair.Run(ctx); err != nil {
 		return err
 	}
@@ -103,10 +103,10 @@ func (j *offlineJob) openAndClose(ctx context.Context) error {
 	return s.Close()
 }
 
-// build rebuilds the queues and the index in the repair's staging directory, by opening it as a
+// buildInStaging rebuilds the queues and the index in the repair's staging directory, by opening it as a
 // store and recovering from the first log file. It then closes that store and returns an audit
 // report for it.
-func (j *offlineJob) build(ctx context.Context, staging storedir.Layout) (*audit.Report, error) {
+func (j *offlineJob) buildInStaging(ctx context.Context, staging storedir.Layout) (*audit.Report, error) {
 	o := j.Options
 	o.RecoverFrom = RecoverFirst
 	s, err := j.open(ctx, staging, o, nil)
@@ -115,7 +115,7 @@ func (j *offlineJob) build(ctx context.Context, staging storedir.Layout) (*audit
 	}
 	// The log has no trace of a queue whose messages have all expired. Take the next offsets of
 	// such queues from the original directory.
-	offsetsErr := offline.KeepNextOffsets(j.lock.Dir, s.log.Min(), s.dispatch)
+	offsetsErr := offline.KeepNextOffsets(j.lock.Dir, s.log.MinOffset(), s.dispatch)
 	indexErr := s.dispatch.IndexErr()
 	closeErr := s.Close() // even after an error
 	if err := errors.Join(offsetsErr, indexErr, closeErr); err != nil {

@@ -104,23 +104,23 @@ func (s *Store) searchByTime(times *storeTimes, timeMs int64, bound Bound) (int6
 
 // storeTimes reads the store times of a queue's messages for one search.
 type storeTimes struct {
-	reader  *logio.Reader
-	queue   consumequeue.NamedQueue
-	corrupt map[int64]error // the corrupt messages that the search has met, by queue offset
+	reader       *logio.Reader
+	queue        consumequeue.NamedQueue
+	corruptionAt map[int64]error // the corrupt messages that the search has met, by queue offset
 }
 
 // readStoreTime returns the store time of the message with the given queue offset and entry. For a
 // deleted or corrupt message it returns consumequeue.ErrNotFound, which makes the search skip the
-// message. Corruption is also recorded in t.corrupt.
+// message. Corruption is also recorded in t.corruptionAt.
 func (t *storeTimes) readStoreTime(offset int64, entry consumequeue.Entry) (ms int64, err error) {
 	var rec message.Record
-	view, err := t.reader.Queued(&rec, t.queue, offset, entry.PhysicalOffset)
+	view, err := t.reader.ReadQueued(&rec, t.queue, offset, entry.PhysicalOffset)
 	switch {
 	case isCorruption(err):
-		if t.corrupt == nil {
-			t.corrupt = make(map[int64]error)
+		if t.corruptionAt == nil {
+			t.corruptionAt = make(map[int64]error)
 		}
-		t.corrupt[offset] = err
+		t.corruptionAt[offset] = err
 		return 0, consumequeue.ErrNotFound
 	case errors.Is(err, ErrNotFound):
 		return 0, consumequeue.ErrNotFound
@@ -139,9 +139,9 @@ func (t *storeTimes) checkIntact(found, neighbor int64) error {
 	entry, _ := t.queue.Read(neighbor) // outside the queue, a zero entry, which is no placeholder
 	if isPlaceholder := entry.IsPrefill(); isPlaceholder {
 		// This call fails if the message is missing because of corruption.
-		if _, err := t.reader.Placeholders(t.queue, neighbor); err != nil {
+		if _, err := t.reader.SkipPlaceholders(t.queue, neighbor); err != nil {
 			return err
 		}
 	}
-	return cmp.Or(t.corrupt[found], t.corrupt[neighbor]) // recorded during the search
+	return cmp.Or(t.corruptionAt[found], t.corruptionAt[neighbor]) // recorded during the search
 }

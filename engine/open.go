@@ -74,13 +74,13 @@ func makeAndLock(path string, o Options) (*storedir.Locked, error) {
 // openLocked opens a store like Open, for a caller that already holds the directory lock.
 // Store.Close releases the lock, except in an offline operation. For Open, offline is nil.
 func openLocked(dir storedir.Layout, o Options, lock *storedir.Locked, offline *offlineOpen) (*Store, error) {
-	opt, err := o.resolveFor(dir)
+	opt, err := o.resolveForDir(dir)
 	if err != nil {
 		return nil, fmt.Errorf("open store %s: %w", dir, err)
 	}
 	s := newStore(dir, opt, lock, offline)
 	if err := s.loadAndRecover(); err != nil {
-		releaseErr := s.release()
+		releaseErr := s.closeFiles()
 		lock.UnpinSubdirectories()
 		return nil, errors.Join(fmt.Errorf("open store %s: %w", dir, err), releaseErr)
 	}
@@ -96,22 +96,22 @@ func newStore(dir storedir.Layout, opt Options, lock *storedir.Locked, offline *
 		panic("engine: resolved options have invalid delayLevels: " + opt.DelayLevels)
 	}
 	s := &Store{
-		dir:      dir,
-		opt:      opt,
-		delays:   delays,
-		reads:    rocketMQReads,
-		logger:   opt.Logger,
-		warnings: logging.NewWarningLimiter(opt.Logger.Handler()),
-		lock:     lock,
-		share:    budget.NewShare(),
-		offline:  offline,
-		waiters:  new(dispatch.Waiters),
-		wakers:   newWakers(),
-		closing:  make(chan struct{}),
+		dir:            dir,
+		opt:            opt,
+		delayLevels:    delays,
+		readLimits:     defaultReadLimits,
+		userLogger:     opt.Logger,
+		warningLimiter: logging.NewWarningLimiter(opt.Logger.Handler()),
+		lock:           lock,
+		budgetShare:    budget.NewShare(),
+		offline:        offline,
+		waiters:        new(dispatch.Waiters),
+		wakers:         newWakers(),
+		closing:        make(chan struct{}),
 	}
-	s.opt.Logger = slog.New(s.warnings)
+	s.opt.Logger = slog.New(s.warningLimiter)
 	s.opt.modTimes = lock.ModTimes
-	s.optional = segment.NewOptionalCalls(s.opt.Logger)
+	s.optionalCalls = segment.NewOptionalCalls(s.opt.Logger)
 	s.reaper = s.newReaper()
 	return s
 }
@@ -160,7 +160,7 @@ func (s *Store) load(opener *recovery.Opener) error {
 		return err
 	}
 	s.opt.Replicated = opener.Replicated()
-	s.disk = s.newDiskWatch()
+	s.diskWatch = s.newDiskWatch()
 	s.cleaner = s.newCleaner()
 	s.reader = logio.NewReader(s.log, s.closing)
 	s.writer = s.newWriter()
@@ -173,8 +173,8 @@ func (s *Store) start() {
 		s.connectQueueFlusher()
 		// Recovery could not delete log files whose queue entries were unsynced. The flusher can
 		// now sync the entries, so try again if the disk is still full.
-		if !s.opt.manual && s.cleaner.DiskFull() {
-			s.cleaner.MakeRoom(time.Now(), s.cleaner.Limit())
+		if !s.opt.manualMaintenance && s.cleaner.DiskFull() {
+			s.cleaner.MakeRoom(time.Now(), s.cleaner.DeletableBelow())
 		}
 	}
 	s.cleaner.Start(time.Now())
@@ -184,10 +184,10 @@ func (s *Store) start() {
 	s.services.start()
 }
 
-// warnMappings estimates how many memory mappings the store needs, and adds them to the total of
+// expectMappings estimates how many memory mappings the store needs, and adds them to the total of
 // the process. It logs a warning if the total is near the system's limit. It does nothing if the
 // limit is unknown.
-func (s *Store) warnMappings(queues *consumequeue.Table) {
+func (s *Store) expectMappings(queues *consumequeue.Table) {
 	readLimit := s.opt.mapCountLimit // nil except in tests
 	if readLimit == nil {
 		readLimit = fsutil.MapCountLimit
@@ -197,7 +197,7 @@ func (s *Store) warnMappings(queues *consumequeue.Table) {
 		return
 	}
 	need := s.mappingNeed(queues)
-	s.share.ExpectMappings(need)
+	s.budgetShare.ExpectMappings(need)
 	need.WarnIfNear(limit, s.dir, s.opt.Logger)
 }
 
@@ -224,7 +224,7 @@ func (s *Store) warnDelayed() {
 	if levelsKnown {
 		queues.WarnChangedLevels(s.delivery, s.opt.DelayLevels)
 	}
-	if !s.isStaged() { // a repair warns only once, when it opens the real directory
+	if !s.isRepairStaging() { // a repair warns only once, when it opens the real directory
 		queues.WarnTimers()
 	}
 }
@@ -233,7 +233,7 @@ func (s *Store) warnDelayed() {
 // large for them. An offline operation adds no messages, so it gets no warning.
 func (s *Store) logSettings() {
 	o := &s.opt
-	if err := o.checkFileSize(retention.VolumeOf(s.dir)); err != nil && s.offline == nil {
+	if err := o.checkLogFilesFit(retention.VolumeOf(s.dir)); err != nil && s.offline == nil {
 		o.Logger.Warn("the existing commit log files are too large; the log may exceed its limit or fill the disk",
 			"store", string(s.dir), "reason", err)
 	}

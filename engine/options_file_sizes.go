@@ -23,7 +23,7 @@ const (
 	maxQueueDivisor = 32
 	maxIndexDivisor = 1024
 	// A new store expects at least its volume divided by this, however full the volume is today.
-	leastVolumeShare = 64
+	leastRoomDivisor = 64
 	// The current and the next log file each reserve 2 MiB at a time. On a volume below
 	// tinyVolumeBytes, that could take the last blocks from the queues. Such a volume is therefore
 	// divided into at least tinyVolumeFiles files.
@@ -31,13 +31,13 @@ const (
 	tinyVolumeFiles = 32
 )
 
-// fitFileSizes gives a default to each file size that is zero. The retention options must be
+// defaultFileSizes gives a default to each file size that is zero. The retention options must be
 // resolved.
 //
 // If MaxLogBytes or the volume is small, the log files are smaller than the standard 1 GiB. The
 // queue and index files shrink by the same factor, up to a limit, because retention frees only
 // whole files. For example, default log files of 128 MiB make the others 8 times smaller.
-func (o *Options) fitFileSizes(volume retention.Disk) {
+func (o *Options) defaultFileSizes(volume retention.Disk) {
 	defaultLogBytes := o.defaultLogFileBytes(volume)
 	o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, defaultLogBytes)
 	// A small log file that the user has chosen does not shrink the other files.
@@ -62,17 +62,17 @@ func (o *Options) fitFileSizes(volume retention.Disk) {
 // files.
 func (o *Options) defaultLogFileBytes(volume retention.Disk) int64 {
 	room := cmp.Or(o.MaxLogBytes, math.MaxInt64) // 0 means no limit
-	volumeKnown := volume.Capacity > 0
+	volumeKnown := volume.CapacityBytes > 0
 	if volumeKnown {
 		// However full the volume is today, expect to get a small share of it.
-		leastRoom := volume.BytesAt(o.DiskWarningPercent) / leastVolumeShare
+		leastRoom := volume.BytesAt(o.DiskWarningPercent) / leastRoomDivisor
 		volumeRoom := max(volume.RoomBelow(o.DiskWarningPercent), leastRoom)
 		room = min(room, volumeRoom)
 	}
 	recordBytes := cmp.Or(o.MaxBodyBytes, message.DefaultMaxBodyBytes) + recordOverheadBytes
 	fileBytes := retention.DefaultFileBytes(room, recordBytes)
-	if volumeKnown && volume.Capacity < tinyVolumeBytes {
-		largest := max(volume.Capacity/tinyVolumeFiles, storedir.LeastLogBytes)
+	if volumeKnown && volume.CapacityBytes < tinyVolumeBytes {
+		largest := max(volume.CapacityBytes/tinyVolumeFiles, storedir.MinLogFileBytes)
 		for fileBytes > largest {
 			fileBytes /= 2
 		}
@@ -80,15 +80,15 @@ func (o *Options) defaultLogFileBytes(volume retention.Disk) int64 {
 	return fileBytes
 }
 
-// checkFileSize returns an ErrOption if the commit log files are too large for MaxLogBytes or for
+// checkLogFilesFit returns an ErrOption if the commit log files are too large for MaxLogBytes or for
 // the volume. A MaxLogBytes of 0 (no limit) and a volume of 0 bytes (unknown) are not checked. The
 // options must be resolved.
-func (o Options) checkFileSize(volume retention.Disk) error {
+func (o Options) checkLogFilesFit(volume retention.Disk) error {
 	r := &resolver{}
-	needed := retention.LeastFiles * o.CommitLogFileBytes
+	needed := retention.MinLogFiles * o.CommitLogFileBytes
 	if o.MaxLogBytes > 0 && o.MaxLogBytes < needed {
 		expected := fmt.Sprintf("0, or at least two commit log files (%d)", needed)
-		if largest := o.MaxLogBytes / retention.LeastFiles; largest >= storedir.LeastLogBytes {
+		if largest := o.MaxLogBytes / retention.MinLogFiles; largest >= storedir.MinLogFileBytes {
 			expected += fmt.Sprintf("; for this limit, commitLogFileBytes must be 0 or at most %d", largest)
 		}
 		r.reject("maxLogBytes", o.MaxLogBytes, expected)
@@ -96,7 +96,7 @@ func (o Options) checkFileSize(volume retention.Disk) error {
 	if usable := volume.BytesAt(o.DiskWarningPercent); usable > 0 && usable < needed {
 		r.reject("commitLogFileBytes", o.CommitLogFileBytes, fmt.Sprintf(
 			"0, or at most %d, so that two files fit below diskWarningPercent (%d) on the volume of %d bytes",
-			usable/retention.LeastFiles, o.DiskWarningPercent, volume.Capacity))
+			usable/retention.MinLogFiles, o.DiskWarningPercent, volume.CapacityBytes))
 	}
 	return errors.Join(r.errs...)
 }
@@ -122,8 +122,8 @@ func (o *Options) adoptFileSizes(dir storedir.Layout) (storedir.Sizes, error) {
 	return existing, nil
 }
 
-// matchFileSizes returns an ErrOption for each size that contradicts the existing files.
-func (o Options) matchFileSizes(sizes storedir.Sizes) error {
+// checkSizesMatch returns an ErrOption for each size that contradicts the existing files.
+func (o Options) checkSizesMatch(sizes storedir.Sizes) error {
 	r := &resolver{}
 	check := func(name string, configured int64, existing storedir.Size) {
 		hasFiles := existing.Value != 0

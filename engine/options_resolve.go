@@ -32,7 +32,7 @@ func (o Options) Resolve() (Options, error) { return o.resolveNew(retention.Disk
 // resolveNew is Resolve for a new store on a volume, which is zero if it is unknown.
 func (o Options) resolveNew(volume retention.Disk) (Options, error) {
 	o, err := o.resolve(volume)
-	return o, errors.Join(err, o.checkFileSize(volume)) // report all invalid options at once
+	return o, errors.Join(err, o.checkLogFilesFit(volume)) // report all invalid options at once
 }
 
 // resolve fills in all defaults and validates the options. Unlike resolveNew, it accepts log files
@@ -40,13 +40,13 @@ func (o Options) resolveNew(volume retention.Disk) (Options, error) {
 func (o Options) resolve(volume retention.Disk) (Options, error) {
 	r := &resolver{}
 	o.resolveRetention(r)
-	o.fitFileSizes(volume)
+	o.defaultFileSizes(volume)
 	o.resolveLog(r)
 	o.resolveFiles(r)
 	o.resolveQueues(r)
 	o.resolveIndex(r)
-	oneOf(r, "onCorruption", &o.OnCorruption, CorruptionReject, CorruptionSkip, CorruptionTruncate)
-	oneOf(r, "recoverFrom", &o.RecoverFrom, RecoverDurable, RecoverFirst)
+	oneOfOrFirst(r, "onCorruption", &o.OnCorruption, CorruptionReject, CorruptionSkip, CorruptionTruncate)
+	oneOfOrFirst(r, "recoverFrom", &o.RecoverFrom, RecoverDurable, RecoverFirst)
 	o.recoveryWorkers = cmp.Or(o.recoveryWorkers, runtime.GOMAXPROCS(0))
 	o.Logger = cmp.Or(o.Logger, logging.Default())
 	if o.mapper == nil {
@@ -63,49 +63,49 @@ const recordOverheadBytes = 64 << 10
 
 // resolveLog fills in and validates the options for writing and flushing the commit log.
 func (o *Options) resolveLog(r *resolver) {
-	inRange(r, "commitLogFileBytes", &o.CommitLogFileBytes, retention.StandardFileBytes, 4096, math.MaxInt32)
-	inRange(r, "maxBodyBytes", &o.MaxBodyBytes, message.DefaultMaxBodyBytes, 1, 1<<30)
-	r.duration("appendStallTimeout", &o.AppendStallTimeout, time.Second)
+	defaultMinMax(r, "commitLogFileBytes", &o.CommitLogFileBytes, retention.StandardFileBytes, 4096, math.MaxInt32)
+	defaultMinMax(r, "maxBodyBytes", &o.MaxBodyBytes, message.DefaultMaxBodyBytes, 1, 1<<30)
+	r.defaultDuration("appendStallTimeout", &o.AppendStallTimeout, time.Second)
 
-	oneOf(r, "flush", &o.Flush, FlushAsync, FlushSync)
+	oneOfOrFirst(r, "flush", &o.Flush, FlushAsync, FlushSync)
 	if o.Flush == FlushSync { // syncPath then defaults to SyncPwrite instead of SyncMsync
 		o.SyncPath = cmp.Or(o.SyncPath, SyncPwrite)
 	}
-	oneOf(r, "syncPath", &o.SyncPath, SyncMsync, SyncPwrite)
-	r.duration("flushInterval", &o.FlushInterval, 500*time.Millisecond)
-	inRange(r, "flushLeastPages", &o.FlushLeastPages, 4, 1, 1<<20)
-	r.duration("flushThoroughInterval", &o.FlushThoroughInterval, 10*time.Second)
-	r.duration("putTimeout", &o.PutTimeout, 5*time.Second)
+	oneOfOrFirst(r, "syncPath", &o.SyncPath, SyncMsync, SyncPwrite)
+	r.defaultDuration("flushInterval", &o.FlushInterval, 500*time.Millisecond)
+	defaultMinMax(r, "flushLeastPages", &o.FlushLeastPages, 4, 1, 1<<20)
+	r.defaultDuration("flushThoroughInterval", &o.FlushThoroughInterval, 10*time.Second)
+	r.defaultDuration("putTimeout", &o.PutTimeout, 5*time.Second)
 
 	maxRecordBytes := min(o.MaxBodyBytes+recordOverheadBytes, o.CommitLogFileBytes)
-	inRange(r, "transientBuffers", &o.TransientBuffers, 4, 2, 1<<10)
+	defaultMinMax(r, "transientBuffers", &o.TransientBuffers, 4, 2, 1<<10)
 	defaultBufferBytes := max(8<<20, maxRecordBytes)
-	inRange(r, "transientBufferBytes", &o.TransientBufferBytes, defaultBufferBytes, maxRecordBytes, 1<<31)
-	r.duration("commitInterval", &o.CommitInterval, 200*time.Millisecond)
+	defaultMinMax(r, "transientBufferBytes", &o.TransientBufferBytes, defaultBufferBytes, maxRecordBytes, 1<<31)
+	r.defaultDuration("commitInterval", &o.CommitInterval, 200*time.Millisecond)
 }
 
 // resolveFiles fills in and validates the options for allocating, mapping and caching log files. It
 // must run after resolveLog, because its defaults depend on Flush and SyncPath.
 func (o *Options) resolveFiles(r *resolver) {
-	// oneOf defaults to the first value listed, so set any other default before calling it.
+	// oneOfOrFirst defaults to the first value listed, so set any other default before calling it.
 	if o.Flush == FlushSync || o.SyncPath == SyncPwrite {
 		o.Advise = cmp.Or(o.Advise, AdviseNormal)
 	}
 	if o.SyncPath == SyncPwrite {
 		o.Populate = cmp.Or(o.Populate, PopulateNone)
 	}
-	oneOf(r, "allocate", &o.Allocate, AllocateFallocate, AllocateSparse)
-	oneOf(r, "populate", &o.Populate, PopulateWindow, PopulateNone)
-	oneOf(r, "advise", &o.Advise, AdviseHugePage, AdviseNormal, AdviseRandom, AdviseWillNeed)
-	oneOf(r, "coldRead", &o.ColdRead, ColdDirect, ColdFault)
+	oneOfOrFirst(r, "allocate", &o.Allocate, AllocateFallocate, AllocateSparse)
+	oneOfOrFirst(r, "populate", &o.Populate, PopulateWindow, PopulateNone)
+	oneOfOrFirst(r, "advise", &o.Advise, AdviseHugePage, AdviseNormal, AdviseRandom, AdviseWillNeed)
+	oneOfOrFirst(r, "coldRead", &o.ColdRead, ColdDirect, ColdFault)
 
 	const assumedMemoryBytes = 4 << 30 // if the system does not report its memory
 	memory, _ := mmap.Memory()
-	inRange(r, "memoryBytes", &o.MemoryBytes, cmp.Or(memory, assumedMemoryBytes), 1<<20, 1<<50)
+	defaultMinMax(r, "memoryBytes", &o.MemoryBytes, cmp.Or(memory, assumedMemoryBytes), 1<<20, 1<<50)
 	window := defaultPopulateWindow(o.CommitLogFileBytes, o.MemoryBytes)
-	inRange(r, "populateWindowBytes", &o.PopulateWindowBytes, window, segment.StrideBytes, 1<<31)
-	cached := budget.CachedLogBytes(o.MemoryBytes, o.readsDirectly())
-	inRange(r, "coldAfterBytes", &o.ColdAfterBytes, cached, 1, 1<<50)
+	defaultMinMax(r, "populateWindowBytes", &o.PopulateWindowBytes, window, segment.StrideBytes, 1<<31)
+	cached := budget.CachedLogBytes(o.MemoryBytes, o.usesDirectIO())
+	defaultMinMax(r, "coldAfterBytes", &o.ColdAfterBytes, cached, 1, 1<<50)
 }
 
 // defaultPopulateWindow returns the default of PopulateWindowBytes, which limits how far ahead of
@@ -121,15 +121,15 @@ func defaultPopulateWindow(fileBytes, memoryBytes int64) int64 {
 // resolveQueues fills in and validates the options of the consume queues and the delay levels.
 func (o *Options) resolveQueues(r *resolver) {
 	const entryBytes = consumequeue.EntryBytes
-	inRange(r, "consumeQueueFileBytes", &o.ConsumeQueueFileBytes, standardQueueEntries*entryBytes,
+	defaultMinMax(r, "consumeQueueFileBytes", &o.ConsumeQueueFileBytes, standardQueueEntries*entryBytes,
 		entryBytes, 1<<31-entryBytes)
 	// Round up to a whole number of entries.
 	o.ConsumeQueueFileBytes = (o.ConsumeQueueFileBytes + entryBytes - 1) / entryBytes * entryBytes
-	inRange(r, "consumeQueueExtFileBytes", &o.ConsumeQueueExtFileBytes, standardExtFileBytes,
+	defaultMinMax(r, "consumeQueueExtFileBytes", &o.ConsumeQueueExtFileBytes, standardExtFileBytes,
 		consumequeue.MinExtFileBytes, math.MaxInt32)
-	r.duration("flushIntervalConsumeQueue", &o.FlushIntervalConsumeQueue, time.Second)
-	r.duration("flushConsumeQueueThoroughInterval", &o.FlushConsumeQueueThoroughInterval, time.Minute)
-	inRange(r, "maxMappedQueues", &o.MaxMappedQueues, 256, 1, AllQueues)
+	r.defaultDuration("flushIntervalConsumeQueue", &o.FlushIntervalConsumeQueue, time.Second)
+	r.defaultDuration("flushConsumeQueueThoroughInterval", &o.FlushConsumeQueueThoroughInterval, time.Minute)
+	defaultMinMax(r, "maxMappedQueues", &o.MaxMappedQueues, 256, 1, AllQueues)
 	o.DelayLevels = cmp.Or(o.DelayLevels, message.DefaultDelayLevels)
 	if _, err := message.ParseDelayLevels(o.DelayLevels); err != nil {
 		const expected = "delays separated by single spaces, such as 1s 5m 2h 3d; "
@@ -143,32 +143,32 @@ func (o *Options) resolveIndex(r *resolver) {
 	const roomBytes = math.MaxInt32 - index.HeaderBytes
 	const leastItems = 2
 	const mostSlots = (roomBytes - leastItems*index.ItemBytes) / index.SlotBytes
-	inRange(r, "indexSlots", &o.IndexSlots, index.DefaultSlots, 1, mostSlots)
+	defaultMinMax(r, "indexSlots", &o.IndexSlots, index.DefaultSlots, 1, mostSlots)
 	mostItems := (roomBytes - o.IndexSlots*index.SlotBytes) / index.ItemBytes
-	inRange(r, "indexItems", &o.IndexItems, index.DefaultItems, leastItems, mostItems)
+	defaultMinMax(r, "indexItems", &o.IndexItems, index.DefaultItems, leastItems, mostItems)
 }
 
 // resolveRetention fills in and validates the options for deleting old files.
 func (o *Options) resolveRetention(r *resolver) {
-	r.duration("fileReserved", &o.FileReserved, 72*time.Hour)
+	r.defaultDuration("fileReserved", &o.FileReserved, 72*time.Hour)
 	o.DeleteWhen = cmp.Or(o.DeleteWhen, "04") // the hour from 4 a.m.
 	if _, err := retention.ParseHours(o.DeleteWhen); err != nil {
 		r.reject("deleteWhen", o.DeleteWhen, err.Error())
 	}
-	inRange(r, "maxLogBytes", &o.MaxLogBytes, 0, 0, math.MaxInt64) // 0 means no limit
-	inRange(r, "diskMaxUsedPercent", &o.DiskMaxUsedPercent, 75, 1, 100)
-	inRange(r, "diskCleanForciblyPercent", &o.DiskCleanForciblyPercent, 85, 1, 100)
-	inRange(r, "diskWarningPercent", &o.DiskWarningPercent, 90, 1, 100)
-	r.duration("cleanInterval", &o.CleanInterval, 10*time.Second)
-	r.duration("deleteFileInterval", &o.DeleteFileInterval, 100*time.Millisecond)
-	r.duration("destroyForceAfter", &o.DestroyForceAfter, 2*time.Minute)
-	oneOf(r, "destroy", &o.Destroy, DestroyBackground, DestroyBlocking)
+	defaultMinMax(r, "maxLogBytes", &o.MaxLogBytes, 0, 0, math.MaxInt64) // 0 means no limit
+	defaultMinMax(r, "diskMaxUsedPercent", &o.DiskMaxUsedPercent, 75, 1, 100)
+	defaultMinMax(r, "diskCleanForciblyPercent", &o.DiskCleanForciblyPercent, 85, 1, 100)
+	defaultMinMax(r, "diskWarningPercent", &o.DiskWarningPercent, 90, 1, 100)
+	r.defaultDuration("cleanInterval", &o.CleanInterval, 10*time.Second)
+	r.defaultDuration("deleteFileInterval", &o.DeleteFileInterval, 100*time.Millisecond)
+	r.defaultDuration("destroyForceAfter", &o.DestroyForceAfter, 2*time.Minute)
+	oneOfOrFirst(r, "destroy", &o.Destroy, DestroyBackground, DestroyBlocking)
 }
 
-// resolveFor is like Resolve for the store in dir, which it reads but does not change. File sizes
+// resolveForDir is like Resolve for the store in dir, which it reads but does not change. File sizes
 // that are zero in o are taken from the existing files, and a size that contradicts them is an
 // error. If the directory uses an unsupported RocketMQ feature, the error is an *UnsupportedError.
-func (o Options) resolveFor(dir storedir.Layout) (Options, error) {
+func (o Options) resolveForDir(dir storedir.Layout) (Options, error) {
 	if err := o.checkSupported(dir); err != nil {
 		return o, err
 	}
@@ -184,7 +184,7 @@ func (o Options) resolveFor(dir storedir.Layout) (Options, error) {
 	if err != nil {
 		return o, err
 	}
-	return o, o.matchFileSizes(existing)
+	return o, o.checkSizesMatch(existing)
 }
 
 // checkSupported returns an *UnsupportedError if dir uses an unsupported RocketMQ feature.
@@ -217,9 +217,9 @@ func (r *resolver) reject(name string, got any, expected string) {
 // maxDurationHours limits duration options to about 34 years, so that sums of them cannot overflow.
 const maxDurationHours = 300_000
 
-// duration sets a zero duration option to its default. It reports an error if a non-zero value is
+// defaultDuration sets a zero duration option to its default. It reports an error if a non-zero value is
 // out of range.
-func (r *resolver) duration(name string, v *time.Duration, byDefault time.Duration) {
+func (r *resolver) defaultDuration(name string, v *time.Duration, byDefault time.Duration) {
 	if *v == 0 {
 		*v = byDefault
 	} else if *v < time.Millisecond || *v > maxDurationHours*time.Hour {
@@ -227,17 +227,17 @@ func (r *resolver) duration(name string, v *time.Duration, byDefault time.Durati
 	}
 }
 
-// inRange replaces a zero number with its default and checks that the result is in [least, most].
-func inRange[T int | int64](r *resolver, name string, v *T, byDefault, least, most T) {
+// defaultMinMax replaces a zero number with its default and checks that the result is in [least, most].
+func defaultMinMax[T int | int64](r *resolver, name string, v *T, byDefault, least, most T) {
 	*v = cmp.Or(*v, byDefault)
 	if *v < least || *v > most {
 		r.reject(name, *v, fmt.Sprintf("%d to %d", least, most))
 	}
 }
 
-// oneOf sets an empty option to its default, which is the first allowed value. It reports an error
+// oneOfOrFirst sets an empty option to its default, which is the first allowed value. It reports an error
 // if the option is not one of the allowed values.
-func oneOf[T ~string](r *resolver, name string, v *T, allowed ...T) {
+func oneOfOrFirst[T ~string](r *resolver, name string, v *T, allowed ...T) {
 	*v = cmp.Or(*v, allowed[0])
 	if !slices.Contains(allowed, *v) {
 		names := make([]string, len(allowed))

@@ -78,7 +78,7 @@ func (s *Store) PutContext(ctx context.Context, m *message.Message) (PutResult, 
 // put implements Put and PutContext.
 func (s *Store) put(ctx context.Context, m *message.Message) (PutResult, error) {
 	var plan message.Plan
-	m, err := s.prepare(m, &plan)
+	m, err := s.planRecord(m, &plan)
 	if s.reader.IsClosing() { // takes precedence over an invalid message
 		return PutResult{}, fmt.Errorf("put: %w", ErrClosing)
 	}
@@ -89,17 +89,17 @@ func (s *Store) put(ctx context.Context, m *message.Message) (PutResult, error) 
 	return PutResult(pos), err // pos is also set if only the flush has failed
 }
 
-// prepare validates m and fills plan with the layout of its record. It returns the message to
+// planRecord validates m and fills plan with the layout of its record. It returns the message to
 // append, which is normally m. For a delayed message it is a copy, addressed to the system queue in
 // which the message waits until it is due.
-func (s *Store) prepare(m *message.Message, plan *message.Plan) (*message.Message, error) {
+func (s *Store) planRecord(m *message.Message, plan *message.Plan) (*message.Message, error) {
 	if err := plan.Prepare(m, &s.writer.Limits); err != nil {
 		return nil, err
 	}
 	if !plan.Delayed && !plan.Timed { // neither a delay level nor an exact delivery time
 		return m, nil
 	}
-	delayed, err := delayqueue.Redirect(m, s.delays, plan.Timed)
+	delayed, err := delayqueue.Redirect(m, s.delayLevels, plan.Timed)
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +139,7 @@ func (s *Store) putBatch(ctx context.Context, batch []message.Message) ([]PutRes
 	plans := make([]message.Plan, len(batch))
 	wantsFlush := false
 	for i := range batch {
-		if err := s.prepareInBatch(batch, i, &plans[i]); err != nil {
+		if err := s.planBatchRecord(batch, i, &plans[i]); err != nil {
 			return nil, fmt.Errorf("put batch: %w", err)
 		}
 		wantsFlush = wantsFlush || !plans[i].NoWait
@@ -157,14 +157,14 @@ func (s *Store) putBatch(ctx context.Context, batch []message.Message) ([]PutRes
 	for i, pos := range positions {
 		results[i] = PutResult(pos)
 	}
-	if s.writer.Durable && wantsFlush {
+	if s.writer.SyncFlush && wantsFlush {
 		return results, s.writer.AwaitDurable(ctx, positions[len(positions)-1])
 	}
 	return results, nil
 }
 
-// prepareInBatch validates message i of a batch and plans its record.
-func (s *Store) prepareInBatch(batch []message.Message, i int, plan *message.Plan) error {
+// planBatchRecord validates message i of a batch and plans its record.
+func (s *Store) planBatchRecord(batch []message.Message, i int, plan *message.Plan) error {
 	unsupported := func(what string) error {
 		return fmt.Errorf("%w: message %d %s, which a batch does not support", ErrIllegalMessage, i, what)
 	}

@@ -36,8 +36,8 @@ type QueryResult struct {
 	IndexLastUpdateMs, IndexLastUpdateOffset int64
 }
 
-// queriesAtOnce is the number of queries that are interleaved so that their cache misses overlap.
-const queriesAtOnce = 16
+// queryGroupSize is the number of queries that are interleaved so that their cache misses overlap.
+const queryGroupSize = 16
 
 // Query finds messages by key and stores them in r. It first releases the previous contents of r.
 // The caller must release r after the last use; see [Result] for how long the messages' bytes are
@@ -78,7 +78,7 @@ func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 	// that the checks below run during that wait.
 	var cursor index.Cursor
 	if len(queries) == 1 && s.index != nil {
-		cursor = s.search(&queries[0])
+		cursor = s.indexCursor(&queries[0])
 		cursor.PrefetchSlot()
 	}
 	r.reset()
@@ -91,7 +91,7 @@ func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 
 	var firstCorruption error // does not end the search
 	if len(queries) == 1 {    // a single query gains nothing from interleaving
-		r.acquire()
+		r.ensureLease()
 		cursor.PrefetchItem()
 		err = s.addMatches(&r.Result, &cursor, &queries[0], 0, &firstCorruption)
 		cursor.Release()
@@ -100,9 +100,9 @@ func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 	}
 	// A query that found nothing may have missed a corrupt record whose keys are unknown. Search
 	// for such records, unless an earlier call found none in this version of the index.
-	mayHaveLostKeys := err == nil && indexVersion != s.losslessIndex.Load()
+	mayHaveLostKeys := err == nil && indexVersion != s.versionWithoutLostKeys.Load()
 	if mayHaveLostKeys && countAnsweredQueries(r.Messages) < len(queries) {
-		err = s.findLostKeys(&r.Result, indexVersion, &firstCorruption)
+		err = s.checkLostKeys(&r.Result, indexVersion, &firstCorruption)
 	}
 
 	// Check that the index was complete throughout the search. If not, its files may have been
@@ -126,17 +126,17 @@ func checkQueryLimits(queries []Query) error {
 	return nil
 }
 
-// findLostKeys checks whether the log has a record so corrupt that its keys are unknown. Such
+// checkLostKeys checks whether the log has a record so corrupt that its keys are unknown. Such
 // records are indexed under the special key dispatch.LostKey. Reading such a record fails, and the
 // error is stored in *firstCorruption if that is still nil.
-func (s *Store) findLostKeys(r *Result, indexVersion int64, firstCorruption *error) error {
+func (s *Store) checkLostKeys(r *Result, indexVersion int64, firstCorruption *error) error {
 	query := Query{Key: dispatch.LostKey, Limit: 1}
-	cursor := s.search(&query)
+	cursor := s.indexCursor(&query)
 	const queryIndex = 0
 	err := s.addMatches(r, &cursor, &query, queryIndex, firstCorruption)
 	cursor.Release()
 	if err == nil && *firstCorruption == nil {
-		s.losslessIndex.Store(indexVersion) // later queries of this version skip the check
+		s.versionWithoutLostKeys.Store(indexVersion) // later queries of this version skip the check
 	}
 	return err
 }
@@ -152,25 +152,25 @@ func countAnsweredQueries(messages []StoredMessage) (n int) {
 	return n
 }
 
-// queryInGroups runs any number of queries, queriesAtOnce at a time, and adds their matches to r.
+// queryInGroups runs any number of queries, queryGroupSize at a time, and adds their matches to r.
 // The first corruption that they find is stored in *firstCorruption.
 func (s *Store) queryInGroups(r *Result, queries []Query, firstCorruption *error) error {
-	for first := 0; first < len(queries); first += queriesAtOnce {
-		end := min(first+queriesAtOnce, len(queries))
-		if err := s.queryAtOnce(r, queries[first:end], first, firstCorruption); err != nil {
+	for first := 0; first < len(queries); first += queryGroupSize {
+		end := min(first+queryGroupSize, len(queries))
+		if err := s.queryInterleaved(r, queries[first:end], first, firstCorruption); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// queryAtOnce runs several key queries together, so that their CPU cache misses overlap. It
+// queryInterleaved runs several key queries together, so that their CPU cache misses overlap. It
 // prefetches the index slots of all queries, then their index items, then their records. firstIndex
 // is the QueryIndex of queries[0]. Corruption is stored in *firstCorruption if that is still nil.
-func (s *Store) queryAtOnce(r *Result, queries []Query, firstIndex int, firstCorruption *error) (err error) {
-	var cursors [queriesAtOnce]index.Cursor
+func (s *Store) queryInterleaved(r *Result, queries []Query, firstIndex int, firstCorruption *error) (err error) {
+	var cursors [queryGroupSize]index.Cursor
 	for i := range queries {
-		cursors[i] = s.search(&queries[i])
+		cursors[i] = s.indexCursor(&queries[i])
 		cursors[i].PrefetchSlot()
 	}
 	for i := range queries {
@@ -178,7 +178,7 @@ func (s *Store) queryAtOnce(r *Result, queries []Query, firstIndex int, firstCor
 	}
 	for i := range queries {
 		if c := &cursors[i]; c.Peek() {
-			logOffset, sizeHint := c.Physical(), c.Reach()
+			logOffset, sizeHint := c.Physical(), c.SizeHint()
 			s.log.Prefetch(logOffset, sizeHint)
 		}
 	}
@@ -191,8 +191,8 @@ func (s *Store) queryAtOnce(r *Result, queries []Query, firstIndex int, firstCor
 	return err
 }
 
-// search returns a cursor over the index items that may match q.
-func (s *Store) search(q *Query) index.Cursor {
+// indexCursor returns a cursor over the index items that may match q.
+func (s *Store) indexCursor(q *Query) index.Cursor {
 	// In a Query, a time of 0 means no bound.
 	beginMs, endMs := cmp.Or(q.BeginMs, math.MinInt64), cmp.Or(q.EndMs, math.MaxInt64)
 	return s.index.Search(message.KeyHash(q.Topic, q.Key), beginMs, endMs)
@@ -208,8 +208,8 @@ func (s *Store) addMatches(r *Result, cursor *index.Cursor, q *Query, queryIndex
 	firstMatch := len(r.Messages)
 	lowestOffset := int64(math.MaxInt64) // lowest log offset among the matches
 	for len(r.Messages)-firstMatch < q.Limit && cursor.Next() {
-		m := r.next()
-		view, err := s.reader.At(&m.Record, cursor.Physical(), cursor.Reach())
+		m := r.nextSlot()
+		view, err := s.reader.ReadRecord(&m.Record, cursor.Physical(), cursor.SizeHint())
 		if err != nil {
 			if errors.Is(err, ErrUnreadable) {
 				return q.wrapErr(err)
@@ -222,7 +222,7 @@ func (s *Store) addMatches(r *Result, cursor *index.Cursor, q *Query, queryIndex
 			// deleted and now reads as zeros (revoked). Otherwise the index item is wrong.
 			hasHash := index.HasHash(&m.Record, message.KeyHash(q.Topic, q.Key))
 			if !hasHash && !view.Revoked() {
-				cursor.Reject("but that record has no such key")
+				cursor.ReportCorruptItem("but that record has no such key")
 			}
 			discard(m, view)
 			continue
@@ -237,7 +237,7 @@ func (s *Store) addMatches(r *Result, cursor *index.Cursor, q *Query, queryIndex
 		lowestOffset = min(lowestOffset, m.PhysicalOffset)
 		m.QueryIndex = queryIndex
 		m.setBytes(&view)
-		r.keep(view)
+		r.keepSlotAndView(view)
 	}
 	return s.checkSearch(cursor, q, firstCorruption)
 }
@@ -250,7 +250,7 @@ func (s *Store) reportIfCorrupt(cursor *index.Cursor, q *Query, readErr error, f
 	case isCorruption(readErr):
 		*firstCorruption = cmp.Or(*firstCorruption, q.wrapErr(readErr))
 	case errors.Is(readErr, ErrNotFound) && !s.isDeletedOrSkipped(cursor.Physical()):
-		cursor.Reject("where no record starts")
+		cursor.ReportCorruptItem("where no record starts")
 	}
 }
 
@@ -275,14 +275,14 @@ func (s *Store) checkSearch(cursor *index.Cursor, q *Query, firstCorruption *err
 // isDeletedOrSkipped reports whether a log offset lies in a deleted file, or in a corrupt range
 // that recovery has skipped.
 func (s *Store) isDeletedOrSkipped(logOffset int64) bool {
-	return logOffset < s.log.Min() || s.reader.IsSkipped(logOffset)
+	return logOffset < s.log.MinOffset() || s.reader.IsSkipped(logOffset)
 }
 
 func containsRecord(messages []StoredMessage, logOffset int64) bool {
 	return slices.ContainsFunc(messages, func(m StoredMessage) bool { return m.PhysicalOffset == logOffset })
 }
 
-// wrapErr adds the query's topic to err. The query of findLostKeys has no topic.
+// wrapErr adds the query's topic to err. The query of checkLostKeys has no topic.
 func (q *Query) wrapErr(err error) error {
 	return fmt.Errorf("query %s by key: %w", cmp.Or(q.Topic, "the records of unknown topic"), err)
 }

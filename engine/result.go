@@ -50,17 +50,17 @@ type Result struct {
 	Messages []StoredMessage
 
 	lease lease
-	// reusableBy points to the one Result that may reuse the backing array of Messages. This keeps
+	// arrayOwner points to the one Result that may reuse the backing array of Messages. This keeps
 	// two copies of a Result from reading into the same array. It is nil while the result holds
 	// messages, and is set by whichever copy releases them.
-	reusableBy *Result
+	arrayOwner *Result
 }
 
 // Release invalidates the messages' bytes and lets the store unmap their files. It empties Messages
 // and sets the byte slices of its former elements to nil. Later calls do nothing, whether on r or
 // on a copy of it, even if r has been reused since the copy was made.
 func (r *Result) Release() {
-	if h := r.lease.end(); h != nil {
+	if h := r.lease.takeHolder(); h != nil {
 		r.free(h)
 	}
 }
@@ -75,12 +75,12 @@ func (r *Result) CopyAndRelease() ([]StoredMessage, error) {
 	if r.lease.holder == nil { // no message has been read into r
 		return nil, nil
 	}
-	h := r.lease.end()
+	h := r.lease.takeHolder()
 	if h == nil {
 		return nil, errReleased
 	}
 	defer r.free(h)
-	return h.copy(h.messages)
+	return h.copyMessages(h.messages)
 }
 
 // Revoked reports whether the store has reclaimed a file that holds one of the messages. That
@@ -93,7 +93,7 @@ func (r *Result) Revoked() bool { return r.lease.revoked() }
 // from r.lease.takeHolder.
 func (r *Result) free(h *holder) {
 	r.Messages = h.messages[:0]
-	r.reusableBy = r // r may reuse the array for its next read, but copies of r may not
+	r.arrayOwner = r // r may reuse the array for its next read, but copies of r may not
 	h.free()
 }
 
@@ -102,18 +102,18 @@ func (r *Result) free(h *holder) {
 func (r *Result) reset() {
 	r.Release()
 	// Copies of a Result share the array. Only the copy that released the messages may reuse it.
-	if r.reusableBy != r {
+	if r.arrayOwner != r {
 		r.Messages = nil
 	}
 	r.Messages = r.Messages[:0]
 	r.lease = lease{}
-	r.reusableBy = r
+	r.arrayOwner = r
 }
 
-// next returns a zeroed slot for the next message, just past the end of r.Messages. The caller
+// nextSlot returns a zeroed slot for the next message, just past the end of r.Messages. The caller
 // decodes a record directly into the slot, which avoids copying the large struct. The message
 // becomes part of r only if the caller then calls keepSlot or keepSlotAndView.
-func (r *Result) next() *StoredMessage {
+func (r *Result) nextSlot() *StoredMessage {
 	n := len(r.Messages)
 	grown := append(r.Messages, StoredMessage{})
 	reallocated := n == cap(r.Messages)
@@ -130,9 +130,9 @@ func (r *Result) next() *StoredMessage {
 }
 
 // ensureLease gives r a lease if it has none. It keeps the messages' bytes valid until the release.
-func (r *Result) acquire() {
+func (r *Result) ensureLease() {
 	if r.lease.holder == nil {
-		r.reusableBy = nil // no copy of r may reuse r.Messages until the release
+		r.arrayOwner = nil // no copy of r may reuse r.Messages until the release
 		r.lease = newLease()
 		r.lease.holder.messages = r.Messages // Release finds the array through the holder
 	}
@@ -140,15 +140,15 @@ func (r *Result) acquire() {
 
 // keepSlotAndView adds to r.Messages the message that the caller has just read into r.nextSlot. It
 // takes ownership of the view of that message's bytes.
-func (r *Result) keep(view segment.View) {
-	r.acquire()
+func (r *Result) keepSlotAndView(view segment.View) {
+	r.ensureLease()
 	r.lease.holder.views = append(r.lease.holder.views, view)
-	r.keepShared()
+	r.keepSlot()
 }
 
 // keepSlot adds to r.Messages the message that the caller has just read into r.nextSlot. The
 // message's bytes must lie in a view or buffer that r already holds.
-func (r *Result) keepShared() {
+func (r *Result) keepSlot() {
 	r.Messages = r.Messages[:len(r.Messages)+1]
 	r.lease.holder.messages = r.Messages
 }
@@ -177,18 +177,18 @@ type holder struct {
 	cold       coldGet
 }
 
-var holders = sync.Pool{New: func() any {
-	return &holder{views: make([]segment.View, 0, rocketMQReads.cached.messages)}
+var holderPool = sync.Pool{New: func() any {
+	return &holder{views: make([]segment.View, 0, defaultReadLimits.cached.messages)}
 }}
 
 func newLease() lease {
-	h := holders.Get().(*holder)
+	h := holderPool.Get().(*holder)
 	return lease{h, h.generation.Load()}
 }
 
 // takeHolder ends the lease and all copies of it. The first caller receives the holder of the file
 // references and must free it. Later callers receive nil.
-func (l lease) end() *holder {
+func (l lease) takeHolder() *holder {
 	// A lease is active while its generation equals that of the holder. Checking that first saves
 	// an atomic write if the lease has already ended, which is common.
 	if l.active() && l.holder.generation.CompareAndSwap(l.generation, l.generation+1) {
@@ -212,7 +212,7 @@ func (h *holder) free() {
 	}
 	h.views = h.views[:0]
 	h.messages = nil
-	holders.Put(h)
+	holderPool.Put(h)
 }
 
 // checkRevoked returns ErrRevoked if some bytes that h holds may have been replaced by zeros,
@@ -226,8 +226,8 @@ func (h *holder) checkRevoked() error {
 	return nil
 }
 
-// copy returns deep copies of messages, whose bytes h must still hold.
-func (h *holder) copy(messages []StoredMessage) ([]StoredMessage, error) {
+// copyMessages returns deep copies of messages, whose bytes h must still hold.
+func (h *holder) copyMessages(messages []StoredMessage) ([]StoredMessage, error) {
 	copies, err := cloneMessages(messages)
 	// A file is marked as revoked before its bytes are replaced by zeros, so this check must come
 	// after the copy. It takes precedence over err, which the zeros may have caused.

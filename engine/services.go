@@ -28,15 +28,15 @@ type job struct {
 	disabled bool // by the options
 
 	// These say when and how the loop runs; see service.Options.
-	interval time.Duration
-	nap      time.Duration
-	idle     func() time.Duration
-	waker    *service.Waker
-	nice     int
-	before   func()
+	interval   time.Duration
+	nap        time.Duration
+	idle       func() time.Duration
+	waker      *service.Waker
+	nice       int
+	beforeStep func()
 
-	halt   func() error // may be nil
-	finish func() error // may be nil
+	beforeStop func() error // may be nil
+	afterStop  func() error // may be nil
 
 	loop *service.Loop // set by newServices
 }
@@ -57,42 +57,42 @@ func (s *Store) jobs() []job {
 			nice:     reaperNice,
 		},
 		{ // saves the checkpoint
-			service: s.checkpoint,
-			waker:   s.wakers.checkpoint,
-			finish:  s.checkpoint.Update,
+			service:   s.checkpoint,
+			waker:     s.wakers.checkpoint,
+			afterStop: s.checkpoint.Update,
 		},
 		{ // maintains and syncs the index files
-			service:  s.index,
-			disabled: s.index == nil,
-			waker:    s.wakers.index,
-			finish:   s.finishIndex,
+			service:   s.index,
+			disabled:  s.index == nil,
+			waker:     s.wakers.index,
+			afterStop: s.finishIndex,
 		},
 		{ // syncs the consume queues
-			service:  queueSyncer,
-			disabled: noDispatch,
-			interval: min(checkpoint.GrowthInterval, s.opt.FlushIntervalConsumeQueue),
-			idle:     queueSyncer.Idle,
-			waker:    s.wakers.queues,
-			finish:   s.finishQueues,
+			service:   queueSyncer,
+			disabled:  noDispatch,
+			interval:  min(checkpoint.GrowthInterval, s.opt.FlushIntervalConsumeQueue),
+			idle:      queueSyncer.Idle,
+			waker:     s.wakers.queues,
+			afterStop: s.finishQueues,
 		},
 		{ // adds new records to the queues and the index
-			service:  s.dispatch,
-			disabled: noDispatch,
-			interval: dispatch.Interval,
-			nap:      dispatchNap(s.opt.Flush),
-			idle:     s.dispatch.Idle,
-			waker:    s.wakers.dispatch,
-			finish:   s.dispatch.Finish,
+			service:   s.dispatch,
+			disabled:  noDispatch,
+			interval:  dispatch.Interval,
+			nap:       dispatchNap(s.opt.Flush),
+			idle:      s.dispatch.Idle,
+			waker:     s.wakers.dispatch,
+			afterStop: s.dispatch.Finish,
 		},
 		{ // warns if dispatch lags
 			service:  dispatch.NewLagWatch(s.dispatch, s.opt.Logger),
 			disabled: noDispatch,
 		},
 		{ // creates the next log file
-			service: log.Prealloc.Service,
-			waker:   log.Prealloc.Waker,
-			halt:    s.log.StopPrealloc,
-			finish:  s.log.Finish,
+			service:    log.Prealloc.Service,
+			waker:      log.Prealloc.Waker,
+			beforeStop: s.log.StopPrealloc,
+			afterStop:  s.log.Finish,
 		},
 		{ // faults pages in ahead of the writer
 			service:  log.Window.Service,
@@ -113,38 +113,38 @@ func (s *Store) jobs() []job {
 			waker:    log.Flush.Waker,
 		},
 		{ // detects a stalled append
-			service:  log.Pulse.Service,
-			interval: commitlog.PulseInterval,
-			idle:     log.Pulse.Idle,
-			waker:    log.Pulse.Waker,
-			halt:     s.rejectAppends,
+			service:    log.Pulse.Service,
+			interval:   commitlog.PulseInterval,
+			idle:       log.Pulse.Idle,
+			waker:      log.Pulse.Waker,
+			beforeStop: s.rejectAppends,
 		},
 		{ // writes new data back, and drops old data from the page cache
-			service:  s.log.PageCache(s.neededFrom, mmap.FreeMemory(), s.lentCacheBytes),
-			disabled: !s.opt.readsDirectly(),
+			service:  s.log.PageCache(s.keepCachedFrom, mmap.FreeMemory(), s.lentCacheBytes),
+			disabled: !s.opt.usesDirectIO(),
 			interval: commitlog.PageCacheInterval,
-			idle:     s.untilGrowth,
+			idle:     s.idleUntilGrowth,
 			waker:    s.wakers.pageCache,
 		},
 		{ // delivers delayed messages
-			service:  s.delivery,
-			disabled: noDispatch || s.opt.manual,
-			interval: deliveryInterval,
-			idle:     s.untilDelivery,
-			waker:    s.wakers.delivery,
-			before:   s.beforeDelivery,
-			finish:   s.delivery.Finish,
+			service:    s.delivery,
+			disabled:   noDispatch || s.opt.manualMaintenance,
+			interval:   deliveryInterval,
+			idle:       s.idleUntilDelivery,
+			waker:      s.wakers.delivery,
+			beforeStep: s.waitWhileOverloaded,
+			afterStop:  s.delivery.Finish,
 		},
 		{ // measures disk usage
-			service:  s.disk,
+			service:  s.diskWatch,
 			interval: s.opt.CleanInterval,
 		},
 		{ // deletes old files
-			service:  s.cleaner,
-			interval: s.cleaner.Tick(),
-			idle:     s.cleaner.Idle,
-			waker:    s.wakers.cleaner,
-			finish:   s.cleaner.End,
+			service:   s.cleaner,
+			interval:  s.cleaner.Tick(),
+			idle:      s.cleaner.Idle,
+			waker:     s.wakers.cleaner,
+			afterStop: s.cleaner.End,
 		},
 	}
 }
@@ -160,13 +160,13 @@ func newServices(jobs []job, logger *slog.Logger) (enabled services) {
 			continue
 		}
 		j.loop = service.New(j.service, service.Options{
-			Interval: j.interval,
-			Nap:      j.nap,
-			Idle:     j.idle,
-			Waker:    j.waker,
-			Nice:     j.nice,
-			Before:   j.before,
-			OnError:  onError,
+			Interval:   j.interval,
+			Nap:        j.nap,
+			Idle:       j.idle,
+			Waker:      j.waker,
+			Nice:       j.nice,
+			BeforeStep: j.beforeStep,
+			OnError:    onError,
 		})
 		enabled = append(enabled, j)
 	}
@@ -183,12 +183,12 @@ func (jobs services) start() {
 func (jobs services) stop() error {
 	var errs []error
 	for _, j := range slices.Backward(jobs) {
-		if j.halt != nil {
-			errs = append(errs, j.halt())
+		if j.beforeStop != nil {
+			errs = append(errs, j.beforeStop())
 		}
 		j.loop.Stop()
-		if j.finish != nil {
-			errs = append(errs, j.finish())
+		if j.afterStop != nil {
+			errs = append(errs, j.afterStop())
 		}
 	}
 	return errors.Join(errs...)
@@ -231,31 +231,31 @@ func dispatchNap(flush FlushMode) time.Duration {
 	return dispatch.Nap
 }
 
-// untilGrowth returns the sleep time (service.Options.Idle) of a job whose only work comes from new
+// idleUntilGrowth returns the sleep time (service.Options.Idle) of a job whose only work comes from new
 // records. The time is 0 while records are being appended or dispatched. Otherwise it is
 // service.Forever, and the log wakes the job when it grows again.
-func (s *Store) untilGrowth() time.Duration {
+func (s *Store) idleUntilGrowth() time.Duration {
 	if s.log.Growing() || s.dispatchPending() {
 		return 0
 	}
 	return service.Forever
 }
 
-// untilDelivery returns how long the job that delivers delayed messages may sleep; see
+// idleUntilDelivery returns how long the job that delivers delayed messages may sleep; see
 // service.Options.Idle.
-func (s *Store) untilDelivery() time.Duration {
+func (s *Store) idleUntilDelivery() time.Duration {
 	if s.dispatchPending() {
 		return 0 // the undispatched records may include delayed messages
 	}
 	// Puts do not wake the job, so it must wake before a message that is put now can be due.
-	shortestDelay := time.Duration(slices.Min(s.delays)) * time.Millisecond
+	shortestDelay := time.Duration(slices.Min(s.delayLevels)) * time.Millisecond
 	return min(s.delivery.Idle(), shortestDelay)
 }
 
-// beforeDelivery makes the job that delivers delayed messages wait while the store is overloaded.
+// waitWhileOverloaded makes the job that delivers delayed messages wait while the store is overloaded.
 // It runs before each step of that job. Waiting inside the job's puts would block retention,
 // because the job then holds locks that the cleaner needs.
-func (s *Store) beforeDelivery() {
+func (s *Store) waitWhileOverloaded() {
 	// Without a deadline (nil), the wait fails only during Close or after dispatch has stopped.
 	_ = s.writer.Gate.Wait(nil)
 }
@@ -263,17 +263,17 @@ func (s *Store) beforeDelivery() {
 // dispatchPending reports whether the dispatcher has yet to reach the end of the log. It ignores
 // the missing entries of quarantined queues, because a quarantine may last indefinitely.
 func (s *Store) dispatchPending() bool {
-	return s.dispatch != nil && s.dispatch.Next() < s.log.Appended()
+	return s.dispatch != nil && s.dispatch.NextOffset() < s.log.Appended()
 }
 
-// neededFrom returns the log offset from which records should stay in the page cache, because the
+// keepCachedFrom returns the log offset from which records should stay in the page cache, because the
 // dispatcher has yet to read them. The repair of a queue may read older records, but it loads and
 // drops them by itself.
-func (s *Store) neededFrom() int64 {
+func (s *Store) keepCachedFrom() int64 {
 	if s.dispatch == nil {
 		return math.MaxInt64 // no part of the log is needed
 	}
-	return s.dispatch.Next()
+	return s.dispatch.NextOffset()
 }
 
 // lentCacheBytes returns how many bytes of the log's page cache budget are used by the consume

@@ -55,18 +55,18 @@ func (s *Store) Dispatched() int64 {
 	if s.dispatch == nil {
 		return 0
 	}
-	return s.dispatch.Offset()
+	return s.dispatch.CompleteBelow()
 }
 
 // Snapshot returns the current counters and state of the store. The caller owns the result.
 func (s *Store) Snapshot() Snapshot {
 	snap := Snapshot{
 		Recovery:           s.recovery,
-		SystemCalls:        s.optional.Outcomes(),
-		SystemCallFailures: s.optional.Failures(),
+		SystemCalls:        s.optionalCalls.Outcomes(),
+		SystemCallFailures: s.optionalCalls.Failures(),
 	}
 	if s.dispatch != nil { // read first, so that the dispatch offset is never past the log's
-		snap.DispatchedOffset = s.dispatch.Offset()
+		snap.DispatchedOffset = s.dispatch.CompleteBelow()
 		snap.Dispatched = s.dispatch.Records()
 		snap.Lag = Lag(s.dispatch.Lag(time.Now()))
 		snap.Quarantined = s.dispatch.Quarantined(maxListedQuarantined)
@@ -88,7 +88,7 @@ func (s *Store) Snapshot() Snapshot {
 // is nil if the index is disabled.
 func (s *Store) failures(index *IndexSnapshot) map[string]string {
 	failures := make(map[string]string)
-	if err := s.log.Failure(); err != nil {
+	if err := s.log.SyncFailure(); err != nil {
 		failures["commitlog"] = err.Error()
 	}
 	if err := s.dispatch.Failure(); err != nil {
@@ -189,8 +189,8 @@ func (s *Store) retentionSnapshot() RetentionSnapshot {
 		LostDelayed:   stats.LostDelayed,
 		KeptFiles:     stats.KeptFiles,
 		HeldFiles:     stats.HeldFiles,
-		Stalled:       stats.Stalled,
-		DiskPercent:   s.disk.Percent(),
+		Stalled:       stats.StallReason,
+		DiskPercent:   s.diskWatch.UsedPercent(),
 		FreedBytes:    s.reaper.FreedBytes(),
 		ReaperBacklog: s.reaper.Backlog(),
 	}

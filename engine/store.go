@@ -26,39 +26,39 @@ import (
 // by queue, by key and by time. Create one with [Open] and end its use with [Store.Close]. All
 // methods are safe for concurrent use.
 type Store struct {
-	dir      storedir.Layout
-	opt      Options // with defaults filled in
-	delays   message.DelayLevels
-	reads    readLimits              // not modified once the store is in use
-	logger   *slog.Logger            // as it was passed to Open
-	warnings *logging.WarningLimiter // the handler of opt.Logger
-	optional *segment.OptionalCalls
+	dir            storedir.Layout
+	opt            Options // with defaults filled in
+	delayLevels    message.DelayLevels
+	readLimits     readLimits              // not modified once the store is in use
+	userLogger     *slog.Logger            // as it was passed to Open
+	warningLimiter *logging.WarningLimiter // the handler of opt.Logger
+	optionalCalls  *segment.OptionalCalls
 
-	lock    *storedir.Locked
-	share   *budget.Share
-	offline *offlineOpen // nil unless an Offline operation opened the store
-	reaper  *segment.Reaper
-	disk    *retention.DiskWatch
-	cleaner *retention.Cleaner
-	log     *commitlog.Log
-	queues  *consumequeue.Table // nil if dispatch is disabled
-	index   *index.Set          // nil if dispatch or the index is disabled
-	waiters *dispatch.Waiters
-	reader  logio.Reader
-	writer  logio.Writer
+	lock        *storedir.Locked
+	budgetShare *budget.Share
+	offline     *offlineOpen // nil unless an Offline operation opened the store
+	reaper      *segment.Reaper
+	diskWatch   *retention.DiskWatch
+	cleaner     *retention.Cleaner
+	log         *commitlog.Log
+	queues      *consumequeue.Table // nil if dispatch is disabled
+	index       *index.Set          // nil if dispatch or the index is disabled
+	waiters     *dispatch.Waiters
+	reader      logio.Reader
+	writer      logio.Writer
 
-	dispatch   *dispatch.Dispatcher  // nil if dispatch is disabled
-	queueFlush *consumequeue.Flusher // nil if dispatch is disabled
-	delivery   *schedule.Service     // nil if dispatch is disabled
-	checkpoint *checkpoint.Writer
-	wakers     wakers
-	services   services
-	recovery   Recovery // not modified after Open
+	dispatch     *dispatch.Dispatcher  // nil if dispatch is disabled
+	queueFlusher *consumequeue.Flusher // nil if dispatch is disabled
+	delivery     *schedule.Service     // nil if dispatch is disabled
+	checkpoint   *checkpoint.Writer
+	wakers       wakers
+	services     services
+	recovery     Recovery // not modified after Open
 
 	// indexIncomplete is set if the index is missing keys at Close. The next Open adds them.
 	indexIncomplete bool
-	// losslessIndex is the last version of the index in which Query found no dispatch.LostKey.
-	losslessIndex atomic.Int64
+	// versionWithoutLostKeys is the last version of the index in which Query found no dispatch.LostKey.
+	versionWithoutLostKeys atomic.Int64
 
 	closing   chan struct{} // closed when Close begins
 	closeOnce sync.Once
@@ -69,7 +69,7 @@ type Store struct {
 func (s *Store) Options() Options {
 	o := s.opt
 	// Undo what newStore has set up for this store alone, so that o can be passed to Open again.
-	o.Logger = s.logger
+	o.Logger = s.userLogger
 	o.modTimes = nil
 	return o
 }
@@ -108,13 +108,13 @@ func (s *Store) Close() error {
 func (s *Store) close() error {
 	close(s.closing)
 	// Let file deletion and the syncs of the queues run at full speed from now on.
-	s.reaper.Hurry()
+	s.reaper.StopPacing()
 	if s.queues != nil {
-		s.queues.Hurry()
+		s.queues.StopPacing()
 	}
 	// An error does not end the shutdown: the files and the lock must be released in any case.
 	stopErr := s.services.stop()
-	err := errors.Join(stopErr, s.release())
+	err := errors.Join(stopErr, s.closeFiles())
 	s.advanceModTimes()
 	if clean := err == nil && !s.indexIncomplete; clean {
 		// Without the abort marker, the next Open knows that there was no crash.
@@ -133,24 +133,24 @@ func (s *Store) close() error {
 
 // finishQueues syncs the consume queues during Close.
 func (s *Store) finishQueues() error {
-	if err := s.queueFlush.SyncAll(); err != nil {
+	if err := s.queueFlusher.SyncAll(); err != nil {
 		return err
 	}
 	// Retention saves the next offsets of unsynced queues in a separate file. Remove the saved
 	// offsets that the sync has made unnecessary.
-	return s.cleaner.Ends.Prune()
+	return s.cleaner.QueueEnds.Prune()
 }
 
 // finishIndex flushes the index during Close. A failure is only logged, because the next Open can
 // complete the index from the log.
 func (s *Store) finishIndex() error {
-	s.warnIndexIncomplete(errors.Join(s.dispatch.IndexErr(), s.index.Sync()))
+	s.markIndexIncomplete(errors.Join(s.dispatch.IndexErr(), s.index.Sync()))
 	return nil
 }
 
-// warnIndexIncomplete records that the index is missing keys and logs the first such error. It does
+// markIndexIncomplete records that the index is missing keys and logs the first such error. It does
 // nothing if err is nil.
-func (s *Store) warnIndexIncomplete(err error) {
+func (s *Store) markIndexIncomplete(err error) {
 	if err == nil || s.indexIncomplete {
 		return
 	}
@@ -158,13 +158,13 @@ func (s *Store) warnIndexIncomplete(err error) {
 	s.opt.Logger.Warn("the index is missing keys at shutdown; the next Open adds them", "err", err)
 }
 
-// release closes all files and components of the store that are open, without flushing them.
-func (s *Store) release() error {
-	defer s.warnings.Flush()
-	s.share.Release()
+// closeFiles closes all files and components of the store that are open, without flushing them.
+func (s *Store) closeFiles() error {
+	defer s.warningLimiter.Flush()
+	s.budgetShare.Release()
 	var errs []error
 	if s.index != nil {
-		s.warnIndexIncomplete(s.index.Close()) // not an error: the next Open completes the index
+		s.markIndexIncomplete(s.index.Close()) // not an error: the next Open completes the index
 	}
 	if s.queues != nil {
 		s.queues.Close()
@@ -183,21 +183,21 @@ func (s *Store) release() error {
 // notice the last changes. A failure is recorded, but does not fail Close.
 func (s *Store) advanceModTimes() {
 	// The log, the queues and the index update the times of the files that they have changed.
-	dirs := []string{s.dir.Config()}
-	if !s.recovery.Clean && !s.isStaged() {
+	dirs := []string{s.dir.ConfigDir()}
+	if !s.recovery.Clean && !s.isRepairStaging() {
 		// The previous process crashed, and may have changed any file without updating its time.
 		dirs = s.dir.Subdirectories()
 	}
 	for _, dir := range dirs {
-		s.optional.RecordModTime(s.opt.modTimes.AdvanceAll(dir))
+		s.optionalCalls.RecordModTime(s.opt.modTimes.AdvanceAll(dir))
 	}
 	// The marker is the checkpoint file. Its modification time tells the next Open the latest time
 	// given to any file. It belongs to the real store, so a repair leaves it alone.
-	if !s.isStaged() {
-		s.optional.RecordModTime(s.opt.modTimes.AdvanceMarker())
+	if !s.isRepairStaging() {
+		s.optionalCalls.RecordModTime(s.opt.modTimes.AdvanceMarker())
 	}
 }
 
-// isStaged reports whether s is the temporary store in which [Offline.Repair] builds the new queues
+// isRepairStaging reports whether s is the temporary store in which [Offline.Repair] builds the new queues
 // and index.
-func (s *Store) isStaged() bool { return s.lock.IsStaging(s.dir) }
+func (s *Store) isRepairStaging() bool { return s.lock.IsStaging(s.dir) }

@@ -44,12 +44,12 @@ type Technique struct {
 //
 // Techniques is safe for concurrent use.
 func (s *Store) Techniques() (all []Technique) {
-	effects := s.optional.Effects()
+	effects := s.optionalCalls.Effects()
 	for _, name := range slices.Sorted(maps.Keys(effects)) {
 		effect := effects[name]
 		t := Technique{Name: name, InEffect: isInEffect(name, effect), Worked: effect.Worked, Failed: effect.Failed}
 		if effect.Failed > 0 {
-			t.Reason, t.Remedy = explain(name, effect)
+			t.Reason, t.Remedy = explainFailure(name, effect)
 		}
 		all = append(all, t)
 	}
@@ -64,8 +64,8 @@ func isInEffect(name string, e segment.Effect) bool {
 	return e.Failed == 0 || e.Worked > e.Failed
 }
 
-// explain says why checks of a technique have failed, and what would change that.
-func explain(name string, e segment.Effect) (reason, remedy string) {
+// explainFailure says why checks of a technique have failed, and what would change that.
+func explainFailure(name string, e segment.Effect) (reason, remedy string) {
 	const otherFileSystem = "use default ext4 or XFS"
 	unsupported := errors.Is(e.Err, errors.ErrUnsupported)
 	switch name {

@@ -17,7 +17,7 @@ func init() {
 			Disk:               &o.disk,
 			DiskUsage:          &o.diskUsage,
 			MapCountLimit:      &o.mapCountLimit,
-			Manual:             &o.manual,
+			Manual:             &o.manualMaintenance,
 			DisablePreallocate: &o.disablePreallocate,
 			RecoveryWorkers:    &o.recoveryWorkers,
 		}
@@ -28,19 +28,19 @@ func init() {
 			Dir:           s.dir,
 			Log:           s.log,
 			Queues:        s.queues,
-			QueueFlusher:  s.queueFlush,
+			QueueFlusher:  s.queueFlusher,
 			Index:         s.index,
 			Dispatcher:    s.dispatch,
 			Waiters:       s.waiters,
 			Delivery:      s.delivery,
 			Checkpointer:  s.checkpoint,
 			Cleaner:       s.cleaner,
-			DiskWatch:     s.disk,
+			DiskWatch:     s.diskWatch,
 			Reaper:        s.reaper,
-			NeededFrom:    s.neededFrom,
-			UntilGrowth:   s.untilGrowth,
-			UntilDelivery: s.untilDelivery,
-			LogOptions:    func() commitlog.Options { return s.opt.commitLog(s.optional, s.reaper) },
+			NeededFrom:    s.keepCachedFrom,
+			UntilGrowth:   s.idleUntilGrowth,
+			UntilDelivery: s.idleUntilDelivery,
+			LogOptions:    func() commitlog.Options { return s.opt.logOptions(s.optionalCalls, s.reaper) },
 			Loop: func(name string) *service.Loop {
 				for _, j := range s.services {
 					if j.loop.Name() == name {
@@ -54,9 +54,9 @@ func init() {
 				s.writer.FlushTimeout = timeout
 			},
 			SetReadLimits: func(l testhook.ReadLimits) {
-				s.reads.filterEntries = l.FilterEntries
-				s.reads.cached = batchLimit{l.CachedMessages, l.CachedBytes}
-				s.reads.cold = batchLimit{l.ColdMessages, l.ColdBytes}
+				s.readLimits.entriesToExamine = l.FilterEntries
+				s.readLimits.cached = batchLimit{l.CachedMessages, l.CachedBytes}
+				s.readLimits.cold = batchLimit{l.ColdMessages, l.ColdBytes}
 			},
 		}
 	}

@@ -27,7 +27,7 @@ func (s *Store) recoveryConfig() recovery.Config {
 		Dir:             s.dir,
 		Lock:            s.lock,
 		Logger:          s.opt.Logger,
-		Log:             s.opt.commitLog(s.optional, s.reaper),
+		Log:             s.opt.logOptions(s.optionalCalls, s.reaper),
 		Queues:          s.queueOptions(),
 		Index:           s.indexOptions(),
 		Dispatch:        s.dispatchConfig(),
@@ -35,36 +35,36 @@ func (s *Store) recoveryConfig() recovery.Config {
 		DisableIndex:    s.opt.DisableIndex,
 		Replicated:      s.opt.Replicated,
 		SearchQueueEnds: s.opt.MaxMappedQueues != AllQueues,
-		Rule:            string(s.opt.RecoverFrom),
+		StartRule:       string(s.opt.RecoverFrom),
 		OnCorruption:    string(s.opt.OnCorruption),
 		DisableCRC:      s.opt.DisableRecoverCRC,
 		Workers:         s.opt.recoveryWorkers,
-		Manual:          s.opt.manual,
-		BeforeMapping:   s.warnMappings,
+		Manual:          s.opt.manualMaintenance,
+		BeforeMapping:   s.expectMappings,
 	}
 	// The log wakes these jobs when it has new records.
-	cfg.Log.Reader = s.wakers.dispatch
-	cfg.Log.Growth = []*service.Waker{s.wakers.pageCache, s.wakers.queues}
+	cfg.Log.DispatchWaker = s.wakers.dispatch
+	cfg.Log.GrowthWakers = []*service.Waker{s.wakers.pageCache, s.wakers.queues}
 	if s.offline != nil {
 		cfg.LogOnly = s.opt.DisableDispatch
 		cfg.Visit = s.offline.inspection.Visit
 		cfg.Dispatch.DeliveryTimes = s.offline.delays.DeliveryTimes
 	}
-	if s.isStaged() { // a repair is building temporary files, which is safe to interrupt
+	if s.isRepairStaging() { // a repair is building temporary files, which is safe to interrupt
 		cfg.Canceled = s.offline.ctx.Err
 	}
 	return cfg
 }
 
 func (o Options) memoryBudget() budget.Memory {
-	return budget.DivideMemory(o.ColdAfterBytes, o.readsDirectly())
+	return budget.DivideMemory(o.ColdAfterBytes, o.usesDirectIO())
 }
 
-// readsDirectly reports whether old records bypass the page cache.
-func (o Options) readsDirectly() bool { return o.ColdRead != ColdFault }
+// usesDirectIO reports whether old records bypass the page cache.
+func (o Options) usesDirectIO() bool { return o.ColdRead != ColdFault }
 
-// commitLog builds the configuration of the commit log from o, whose defaults must be filled in.
-func (o Options) commitLog(optional *segment.OptionalCalls, reaper *segment.Reaper) commitlog.Options {
+// logOptions builds the configuration of the commit log from o, whose defaults must be filled in.
+func (o Options) logOptions(optional *segment.OptionalCalls, reaper *segment.Reaper) commitlog.Options {
 	files := segment.Options{
 		FileBytes:           o.CommitLogFileBytes,
 		Allocate:            segment.Allocation(o.Allocate),
@@ -75,10 +75,10 @@ func (o Options) commitLog(optional *segment.OptionalCalls, reaper *segment.Reap
 		Advise:              segment.Advice(o.Advise),
 		Prefetch:            true,
 		CloseFullFiles:      true,
-		CallerFrees:         true,
+		FreeInDestroy:       true,
 		Mapper:              o.mapper,
 		Disk:                o.disk,
-		Optional:            optional,
+		OptionalCalls:       optional,
 		Reaper:              reaper,
 		ModTimes:            o.modTimes,
 	}
@@ -98,48 +98,48 @@ func (o Options) commitLog(optional *segment.OptionalCalls, reaper *segment.Reap
 		FlushInterval:         o.FlushInterval,
 		FlushLeastPages:       o.FlushLeastPages,
 		FlushThoroughInterval: o.FlushThoroughInterval,
-		UnflushedFiles:        budget.UnflushedFiles(),
+		MaxUnflushedFiles:     budget.UnflushedFileLimit(),
 
 		TransientBuffers:     o.TransientBuffers,
 		TransientBufferBytes: o.TransientBufferBytes,
 
 		ColdRead:       segment.ColdRead(o.ColdRead),
 		ColdAfterBytes: o.memoryBudget().Log,
-		ColdCacheBytes: o.memoryBudget().Blocks,
+		ColdCacheBytes: o.memoryBudget().BlockCache,
 		Logger:         o.Logger,
 	}
 }
 
-// derivedFiles returns the options for the files that are derived from the log: those of the
+// derivedFileOptions returns the options for the files that are derived from the log: those of the
 // consume queues and the index.
 //
 // Incremental allocation reserves disk blocks shortly before they are written. That wastes little
 // space, and a full disk causes an error instead of SIGBUS. AdviseRandom turns read-ahead off while
 // a file is being written, so the writer never waits for it.
-func (o Options) derivedFiles(optional *segment.OptionalCalls, reaper *segment.Reaper) segment.Options {
+func (o Options) derivedFileOptions(optional *segment.OptionalCalls, reaper *segment.Reaper) segment.Options {
 	return segment.Options{
-		Allocate:    segment.Incremental,
-		Populate:    segment.PopulateNone,
-		Advise:      segment.AdviseNormal,
-		WriteAdvice: segment.AdviseRandom,
-		SyncLater:   true,
-		Mapper:      o.mapper,
-		Disk:        o.disk,
-		Optional:    optional,
-		Reaper:      reaper,
-		ModTimes:    o.modTimes,
+		Allocate:          segment.Incremental,
+		Populate:          segment.PopulateNone,
+		Advise:            segment.AdviseNormal,
+		WriteAdvice:       segment.AdviseRandom,
+		DeferMetadataSync: true,
+		Mapper:            o.mapper,
+		Disk:              o.disk,
+		OptionalCalls:     optional,
+		Reaper:            reaper,
+		ModTimes:          o.modTimes,
 	}
 }
 
 func (s *Store) queueOptions() consumequeue.Options {
 	options := consumequeue.Options{
-		Files:              s.opt.derivedFiles(s.optional, s.reaper),
+		Files:              s.opt.derivedFileOptions(s.optionalCalls, s.reaper),
 		Logger:             s.opt.Logger,
 		CachedLogBytes:     s.opt.memoryBudget().QueuedLog,
-		MaxMappedInProcess: budget.MostMappedQueues(),
+		MaxMappedInProcess: budget.MaxMappedQueues(),
 		// The entries of delayed messages hold delivery times, which should survive a kill.
 		// A mapping keeps them in the page cache, whereas a buffer is lost with the process.
-		AlwaysMapped: message.ScheduleTopic,
+		AlwaysMappedTopic: message.ScheduleTopic,
 	}
 	options.Files.FileBytes = s.opt.ConsumeQueueFileBytes
 	options.Files.CloseFullFiles = true
@@ -147,14 +147,14 @@ func (s *Store) queueOptions() consumequeue.Options {
 		options.MaxMapped = s.opt.MaxMappedQueues
 	}
 	if s.opt.ConsumeQueueExt {
-		options.ExtRoot = s.dir.ConsumeQueueExt()
+		options.ExtRoot = s.dir.ConsumeQueueExtDir()
 		options.ExtFileBytes = s.opt.ConsumeQueueExtFileBytes
 	}
 	return options
 }
 
 func (s *Store) indexOptions() index.Options {
-	files := s.opt.derivedFiles(s.optional, s.reaper)
+	files := s.opt.derivedFileOptions(s.optionalCalls, s.reaper)
 	files.WriteAdvice = "" // use the madvise hint files.Advise even while a file is being written
 	memory := s.opt.memoryBudget()
 	return index.Options{
@@ -162,7 +162,7 @@ func (s *Store) indexOptions() index.Options {
 		Items:            s.opt.IndexItems,
 		Files:            files,
 		CachedBytes:      memory.Index,
-		MaxBorrowedBytes: memory.IndexLoan,
+		MaxBorrowedBytes: memory.MaxIndexExtra,
 		Wake:             s.wakers.index.Wake,
 		Logger:           s.opt.Logger,
 	}
@@ -178,13 +178,13 @@ func (s *Store) dispatchConfig() dispatch.Config {
 		Extended:       s.opt.ConsumeQueueExt,
 		EntriesPerFile: s.opt.ConsumeQueueFileBytes / consumequeue.EntryBytes,
 		DurableOnly:    s.opt.Flush == FlushSync,
-		Delays:         s.delays,
+		Delays:         s.delayLevels,
 		OnArrived:      s.opt.OnArrived,
 	}
 }
 
-// deleteFileBatch is the maximum number of commit log files that one retention pass deletes.
-const deleteFileBatch = 10
+// maxFilesPerPass is the maximum number of commit log files that one retention pass deletes.
+const maxFilesPerPass = 10
 
 // retentionPolicy extracts the rules of retention from resolved options.
 func (o Options) retentionPolicy() retention.Policy {
@@ -194,7 +194,7 @@ func (o Options) retentionPolicy() retention.Policy {
 	}
 	return retention.Policy{
 		FileReserved:             o.FileReserved,
-		Hours:                    hours,
+		DeleteHours:              hours,
 		FileBytes:                o.CommitLogFileBytes,
 		MaxLogBytes:              o.MaxLogBytes,
 		DiskMaxUsedPercent:       o.DiskMaxUsedPercent,
@@ -202,7 +202,7 @@ func (o Options) retentionPolicy() retention.Policy {
 		DiskWarningPercent:       o.DiskWarningPercent,
 		CleanFileForcibly:        !o.DisableCleanFileForcibly,
 		KeepDelayed:              !o.DisableKeepDelayed,
-		Batch:                    deleteFileBatch,
+		FilesPerPass:             maxFilesPerPass,
 	}
 }
 
@@ -223,9 +223,9 @@ func (s *Store) newDiskWatch() *retention.DiskWatch {
 			return retention.UsageWithoutReserve(s.log, s.dir, path)
 		}
 	}
-	paths := []string{s.dir.CommitLog()}
+	paths := []string{s.dir.CommitLogDir()}
 	if !s.opt.DisableDispatch {
-		paths = append(paths, s.dir.ConsumeQueue())
+		paths = append(paths, s.dir.ConsumeQueueDir())
 	}
 	return retention.NewDiskWatch(s.opt.retentionPolicy(), usage, paths...)
 }
@@ -234,28 +234,28 @@ func (s *Store) newDiskWatch() *retention.DiskWatch {
 func (s *Store) newCleaner() *retention.Cleaner {
 	var wholeFilesIn string // the log directory, if each new file takes all its disk blocks at once
 	if s.opt.WarmUp || s.opt.MemoryLock {
-		wholeFilesIn = s.dir.CommitLog()
+		wholeFilesIn = s.dir.CommitLogDir()
 	}
 	return retention.NewCleaner(retention.Config{
-		Log:       s.log,
-		Disk:      s.disk,
-		Reaper:    s.reaper,
-		Ends:      retention.NewQueueEnds(s.dir, s.log, s.queues),
-		Queues:    s.queues,
-		Dispatch:  s.dispatch,
-		Index:     s.index,
-		Logger:    s.opt.Logger,
-		Waker:     s.wakers.cleaner,
-		Closing:   s.closing,
-		OnDestroy: s.opt.destroyObserver(),
-		Policy:    s.opt.retentionPolicy(),
-		Interval:  s.opt.CleanInterval,
-		Pause:     s.opt.DeleteFileInterval,
-		Grace:     s.opt.DestroyForceAfter,
-		Manual:    s.opt.manual,
-		Blocking:  s.opt.Destroy == DestroyBlocking,
+		Log:            s.log,
+		Disk:           s.diskWatch,
+		Reaper:         s.reaper,
+		QueueEnds:      retention.NewQueueEnds(s.dir, s.log, s.queues),
+		Queues:         s.queues,
+		Dispatch:       s.dispatch,
+		Index:          s.index,
+		Logger:         s.opt.Logger,
+		Waker:          s.wakers.cleaner,
+		Closing:        s.closing,
+		OnDestroy:      s.opt.destroyObserver(),
+		Policy:         s.opt.retentionPolicy(),
+		PassInterval:   s.opt.CleanInterval,
+		Pause:          s.opt.DeleteFileInterval,
+		ReaderGrace:    s.opt.DestroyForceAfter,
+		Manual:         s.opt.manualMaintenance,
+		WaitForReaders: s.opt.Destroy == DestroyBlocking,
 
-		WholeFilesIn: wholeFilesIn,
+		PreallocatedDir: wholeFilesIn,
 	})
 }
 
@@ -267,7 +267,7 @@ func (s *Store) newWriter() logio.Writer {
 		Dispatch:      s.dispatch,
 		CheckpointLag: &s.checkpoint.Lag,
 		QueueSyncer:   s.wakers.queues,
-		VolumeBytes:   retention.VolumeOf(s.dir).Capacity,
+		VolumeBytes:   retention.VolumeOf(s.dir).CapacityBytes,
 		Closing:       s.closing,
 	})
 	return logio.Writer{
@@ -275,7 +275,7 @@ func (s *Store) newWriter() logio.Writer {
 		Cleaner:       s.cleaner,
 		Gate:          gate,
 		Waits:         new(waits.Counters),
-		Durable:       s.opt.Flush == FlushSync,
+		SyncFlush:     s.opt.Flush == FlushSync,
 		FlushTimeout:  s.opt.PutTimeout,
 		AppendTimeout: max(s.opt.PutTimeout, s.opt.AppendStallTimeout),
 		Limits: message.Limits{
@@ -308,7 +308,7 @@ func (s *Store) newDelivery(saved storedir.DelayOffsets, delivered map[int][]int
 // due.
 func (s *Store) newDelayQueues() *delayqueue.Queues {
 	writer := s.writer
-	writer.Gate = nil // delivery waits for back-pressure in beforeDelivery, not in each put
+	writer.Gate = nil // delivery waits for back-pressure in waitWhileOverloaded, not in each put
 	return &delayqueue.Queues{
 		Dir:      s.dir,
 		Log:      s.log,
@@ -316,32 +316,32 @@ func (s *Store) newDelayQueues() *delayqueue.Queues {
 		Dispatch: s.dispatch,
 		Reader:   s.reader,
 		Writer:   writer,
-		Delays:   s.delays,
+		Delays:   s.delayLevels,
 		Logger:   s.opt.Logger,
 	}
 }
 
 func (s *Store) connectQueueFlusher() {
-	s.queueFlush = consumequeue.NewFlusher(s.queues, consumequeue.FlusherOptions{
+	s.queueFlusher = consumequeue.NewFlusher(s.queues, consumequeue.FlusherOptions{
 		Interval:     s.opt.FlushConsumeQueueThoroughInterval,
 		LogFileBytes: s.opt.CommitLogFileBytes,
 		Appended:     s.log.Appended,
 		Dispatched:   s.dispatch.Progress,
-		Synced:       s.wakers.queuesSynced,
-		Truncated:    s.dispatch.QuarantineAfterSync,
+		OnSynced:     s.wakers.queuesSynced,
+		OnTruncated:  s.dispatch.QuarantineAfterSync,
 	})
-	s.checkpoint.QueueFlush = s.queueFlush
-	s.cleaner.Ends.Flusher = s.queueFlush
+	s.checkpoint.QueueFlush = s.queueFlusher
+	s.cleaner.QueueEnds.Flusher = s.queueFlusher
 }
 
 func (s *Store) newQueueSyncer() *checkpoint.QueueSyncer {
 	return checkpoint.NewQueueSyncer(checkpoint.SyncerConfig{
 		Queues:      s.queues,
-		Flusher:     s.queueFlush,
+		Flusher:     s.queueFlusher,
 		Dispatch:    s.dispatch,
 		Writer:      s.checkpoint,
 		WriterWaker: s.wakers.checkpoint,
 		Interval:    s.opt.FlushIntervalConsumeQueue,
-		UntilGrowth: s.untilGrowth,
+		UntilGrowth: s.idleUntilGrowth,
 	})
 }

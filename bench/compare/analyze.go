@@ -36,11 +36,11 @@ func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
 		runs = withoutIntervals(runs)
 	}
 	for i, d := range r.Study.Disks {
-		runsOnDisk := filter(runs, func(run *result.Run) bool { return r.Study.DiskOf(run) == i })
-		t := &Table{Dirs: r.Dirs, Study: r.Study.On(d), Disk: d, WithoutLogs: withoutLogs}
+		runsOnDisk := filter(runs, func(run *result.Run) bool { return r.Study.DiskIndex(run) == i })
+		t := &Table{Dirs: r.Dirs, Study: r.Study.ForDisk(d), Disk: d, WithoutLogs: withoutLogs}
 		t.evaluate(configNames, runsOnDisk)
 		// The highest rates on each further disk are compared with those on the first.
-		if i > 0 && t.Searched() {
+		if i > 0 && t.HasRateSearch() {
 			t.compareDisks(tables[0])
 		}
 		tables = append(tables, t)
@@ -100,11 +100,11 @@ func filter[T any](values []T, wanted func(T) bool) (kept []T) {
 // evaluate fills in t from the runs on its disk. It adds a row for each configuration that runs
 // there, compares their highest rates and their latencies, and adds the notes.
 func (t *Table) evaluate(configs []string, runs []*result.Run) {
-	t.DiskLimit = diskLimit(t.Disk, t.Study.Workload)
+	t.DiskRateLimit = diskRateLimit(t.Disk, t.Study.Workload)
 	t.tallyRuns(runs)
 	t.addShortfalls(runs)
 	for _, name := range configs {
-		if t.Disk.Has(name) {
+		if t.Disk.RunsConfig(name) {
 			t.Rows = append(t.Rows, t.newRow(name, runs))
 		}
 	}
@@ -115,7 +115,7 @@ func (t *Table) evaluate(configs []string, runs []*result.Run) {
 		}
 	}
 	t.compareConfigs()
-	t.addTechniques()
+	t.compareTechniques()
 	t.addNotes(runs)
 }
 
@@ -123,14 +123,14 @@ func (t *Table) evaluate(configs []string, runs []*result.Run) {
 // baseline, which is row 0. The study must have searched for the highest rates. A configuration
 // that tests a single technique, such as mlock, is compared only by its latencies.
 func (t *Table) comparesRateOf(row int) bool {
-	return row > 0 && t.Searched() && t.config(t.Rows[row].Config).Technique == nil
+	return row > 0 && t.HasRateSearch() && t.config(t.Rows[row].Config).Technique == nil
 }
 
 // config returns the configuration with a name, which must exist.
 func (t *Table) config(name string) result.Config { return t.Study.Configs[t.Study.ConfigIndex(name)] }
 
 // compareConfigs adds the latency comparisons between the configurations to t.Latencies. It skips
-// the configurations that test a single technique, because addTechniques compares those.
+// the configurations that test a single technique, because compareTechniques compares those.
 //
 // Normally, one comparison holds all configurations. In a condition (a variant of the study with
 // its own workload or pressure), the last configuration is compared with each other one separately.
@@ -148,21 +148,21 @@ func (t *Table) compareConfigs() {
 	var noTechnique *result.Technique
 	inCondition := t.Disk.Condition.Name != ""
 	if len(sides) <= 1 || !inCondition {
-		t.addLatencies(noTechnique, sides)
+		t.addComparison(noTechnique, sides)
 		return
 	}
 	last := len(sides) - 1
 	for _, other := range sides[:last] {
-		t.addLatencies(noTechnique, []Side{other, sides[last]})
+		t.addComparison(noTechnique, []Side{other, sides[last]})
 	}
 }
 
-// addLatencies compares the latencies of the sides under a load that they all reached, and appends
+// addComparison compares the latencies of the sides under a load that they all reached, and appends
 // the comparison to t.Latencies. It adds nothing if there is no such load.
 //
 // technique is the one difference between the sides, or nil. It gives the comparison its subject,
 // and adds the metric that the technique should improve.
-func (t *Table) addLatencies(technique *result.Technique, sides []Side) {
+func (t *Table) addComparison(technique *result.Technique, sides []Side) {
 	load, ok := commonLoad(sides)
 	if !ok {
 		return
@@ -172,20 +172,20 @@ func (t *Table) addLatencies(technique *result.Technique, sides []Side) {
 		runs = append(runs, s.runs...)
 	}
 	c := &Comparison{
-		Technique:   technique,
-		Load:        load,
-		Workload:    t.Study.Workload,
-		Disk:        t.Disk,
-		MemoryBytes: lowestMemoryLimit(runs),
-		Paired:      true,
+		Technique:        technique,
+		Load:             load,
+		Workload:         t.Study.Workload,
+		Disk:             t.Disk,
+		MemoryLimitBytes: lowestMemoryLimit(runs),
+		Paired:           true,
 	}
-	extraMetrics := t.Study.Latencies
+	extraMetrics := t.Study.ExtraMetrics
 	if technique != nil {
 		c.Subject = technique.Name
-		extraMetrics = append([]result.Metric{technique.Helps}, extraMetrics...)
+		extraMetrics = append([]result.Metric{technique.TargetMetric}, extraMetrics...)
 	}
 	c.evaluate(sides, statisticsWith(extraMetrics...), Operations)
-	t.Latencies = append(t.Latencies, c)
+	t.Comparisons = append(t.Comparisons, c)
 }
 
 // lowestMemoryLimit returns the lowest memory limit of one or more runs, or 0 if any had no limit.
@@ -217,7 +217,7 @@ func (t *Table) tallyRuns(runs []*result.Run) {
 		if run.Status != result.Interrupted {
 			finishedPerBlock[run.Block]++
 			if finishedPerBlock[run.Block] == len(t.Study.Configs) {
-				t.Blocks++
+				t.CompleteBlocks++
 			}
 		}
 		for _, note := range run.Notes {

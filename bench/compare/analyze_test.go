@@ -84,7 +84,7 @@ func TestVerdict_FindsOnlyRealDifferences(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	simulate := func(capacity float64) span {
 		capacity *= math.Exp(0.08 * random.NormFloat64())
-		return Rate{capacity / (1 + 0.1*random.Float64()), Exact}.span()
+		return Rate{capacity / (1 + 0.1*random.Float64()), Exact}.possibleRange()
 	}
 	verdicts := func(capacity float64) map[Verdict]int {
 		count := map[Verdict]int{}
@@ -112,10 +112,10 @@ func TestAnalyze_ComparesLatenciesAtASustainedStep(t *testing.T) {
 		[]result.Step{good(100), step(200, 1, 5*ms), bad(400)})
 	r.Runs[1] = newRun("b", 1, good(100), step(200, 1, 10*ms), bad(400))
 	table := analyze(t, r, "")
-	c := table.Latencies[0]
-	if c.Load.Offered != 200 || c.Sides[1].Met != 6 || table.Blocks != 6 || len(table.Notes) > 0 {
+	c := table.Comparisons[0]
+	if c.Load.Offered != 200 || c.Sides[1].RunsMet != 6 || table.CompleteBlocks != 6 || len(table.Notes) > 0 {
 		t.Fatalf("got %v/s, %d runs within the objective, %d blocks, notes %q",
-			c.Load.Offered, c.Sides[1].Met, table.Blocks, table.Notes)
+			c.Load.Offered, c.Sides[1].RunsMet, table.CompleteBlocks, table.Notes)
 	}
 	put := c.Rows[0].Cells[1]
 	wrongValue := put.Value != 5*ms || put.Count != 6000
@@ -127,14 +127,14 @@ func TestAnalyze_ComparesLatenciesAtASustainedStep(t *testing.T) {
 	if destroy := c.Rows[4].Cells[1]; destroy.Count != 6 || destroy.Value != 5*ms || destroy.Verdict != Better {
 		t.Errorf("got the destroy latency %+v, want that of this step alone, and a verdict", destroy)
 	}
-	if s := table.Rows[1].Steps; s[2].Reached != 6 || s[2].Met != 0 || s[3].Reached != 0 {
+	if s := table.Rows[1].Steps; s[2].RunsReached != 6 || s[2].RunsMet != 0 || s[3].RunsReached != 0 {
 		t.Errorf("got the last steps %+v, want one that failed and one that was not reached", s[2:])
 	}
 
-	c = analyze(t, repeated(1, []result.Step{good(200), good(100)}, []result.Step{bad(200), bad(100)}), "").Latencies[0]
-	if c.Load.Offered != 100 || c.Sides[1].Met != 0 {
+	c = analyze(t, repeated(1, []result.Step{good(200), good(100)}, []result.Step{bad(200), bad(100)}), "").Comparisons[0]
+	if c.Load.Offered != 100 || c.Sides[1].RunsMet != 0 {
 		t.Errorf("got %v/s, %d runs within the objective; want the lowest rate, not sustained",
-			c.Load.Offered, c.Sides[1].Met)
+			c.Load.Offered, c.Sides[1].RunsMet)
 	}
 }
 
@@ -142,10 +142,10 @@ func TestAnalyze_KeepsAVerdictAfterOneDisturbedRun(t *testing.T) {
 	r := repeated(9, []result.Step{step(100, 1, 8*ms)}, []result.Step{step(100, 1, 2*ms)})
 	r.Runs[1] = newRun("b", 1, step(100, 1, time.Second))
 	table := analyze(t, r, "")
-	if put := table.Latencies[0].Rows[0].Cells[1]; put.Verdict != Better || put.Value != 2*ms {
+	if put := table.Comparisons[0].Rows[0].Cells[1]; put.Verdict != Better || put.Value != 2*ms {
 		t.Errorf("got %+v with the ratio %+v", put, put.Ratio)
 	}
-	if b := table.Rows[1]; b.Ratio != nil || b.Highest != (Rate{}) || b.Limit.Resource != "" {
+	if b := table.Rows[1]; b.Ratio != nil || b.HighestRate != (Rate{}) || b.Bottleneck.Resource != "" {
 		t.Errorf("a study with one rate has a highest rate: %+v", b)
 	}
 }
@@ -153,14 +153,14 @@ func TestAnalyze_KeepsAVerdictAfterOneDisturbedRun(t *testing.T) {
 func TestAnalyze_ReportsABusyOrStalledMachine(t *testing.T) {
 	late := func(s *result.Step) { s.Latency[result.Lateness] = result.Summary{Count: 1000, P99: 5 * ms} }
 	r := repeated(9, []result.Step{step(100, 1, 8*ms, late)}, []result.Step{step(100, 1, 12*ms, late)})
-	r.Runs[0].Busy = true
+	r.Runs[0].MachineBusy = true
 	table := analyze(t, r, "")
-	put := table.Latencies[0].Rows[0].Cells
+	put := table.Comparisons[0].Rows[0].Cells
 	if put[0].Lateness != 5*ms || put[1].Lateness != 0 || len(table.Notes) > 0 {
 		t.Errorf("got %+v and the notes %q, want lateness only where it is over half, and no note for one run",
 			put, table.Notes)
 	}
-	r.Runs[1].Busy = true
+	r.Runs[1].MachineBusy = true
 	if notes := analyze(t, r, "").Notes; len(notes) != 1 {
 		t.Errorf("got the notes %q, want one", notes)
 	}
@@ -177,16 +177,16 @@ func TestAnalyze_ListsFailedRuns(t *testing.T) {
 	if f := table.Failures; len(f) != 7 || !f[0].Valid || f[1].Valid {
 		t.Errorf("got the failures %+v, want seven, of which the second is not valid", f)
 	}
-	if a, b := table.Rows[0], table.Rows[1]; a.Limit.Resource != Memory || b.Ratio.N != 5 || b.Verdict != TooFewRuns {
-		t.Errorf("got the limit %+v, the ratio %+v and the verdict %q", a.Limit, b.Ratio, b.Verdict)
+	if a, b := table.Rows[0], table.Rows[1]; a.Bottleneck.Resource != Memory || b.Ratio.SampleCount != 5 || b.Verdict != TooFewRuns {
+		t.Errorf("got the limit %+v, the ratio %+v and the verdict %q", a.Bottleneck, b.Ratio, b.Verdict)
 	}
 
 	for i := 0; i < len(r.Runs); i += 2 {
 		r.Runs[i].Status = result.Crashed
 	}
-	if table = analyze(t, r, ""); table.Rows[1].Ratio != nil || table.Latencies[0].Sides[0].Met == 0 {
+	if table = analyze(t, r, ""); table.Rows[1].Ratio != nil || table.Comparisons[0].Sides[0].RunsMet == 0 {
 		t.Errorf("without a baseline, got the ratio %+v and %d runs within the objective",
-			table.Rows[1].Ratio, table.Latencies[0].Sides[0].Met)
+			table.Rows[1].Ratio, table.Comparisons[0].Sides[0].RunsMet)
 	}
 	r.Runs = r.Runs[:2]
 	if _, err := Analyze(r, ""); !errors.Is(err, ErrNothing) {
@@ -206,7 +206,7 @@ func TestAnalyze_KeepsHoldsApartFromTheLadder(t *testing.T) {
 	r := repeated(1, searching(100, 110), searching(100, 110))
 	r.Study.Disks[0].Steps = append(r.Study.Disks[0].Steps, result.Load{Offered: 2000})
 	table := analyze(t, r, "")
-	if at, last := table.Latencies[0].Load.Offered, table.Rows[0].Steps[2]; at != 10 || last.Reached != 0 {
+	if at, last := table.Comparisons[0].Load.Offered, table.Rows[0].Steps[2]; at != 10 || last.RunsReached != 0 {
 		t.Errorf("got latencies at %v/s and the last step %+v; want the step below the failed hold, and no run",
 			at, last)
 	}

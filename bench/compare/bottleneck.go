@@ -20,9 +20,9 @@ const (
 	highIOStall = 0.20
 	busyCPUs    = 0.85
 	// An emulated disk knows for how long it had no capacity left.
-	fullDisk = 0.75
+	saturatedDiskShare = 0.75
 	// With requests of this mean size in bytes, a saturated disk is limited by its throughput.
-	largeRequest = 64 << 10
+	largeRequestBytes = 64 << 10
 )
 
 // A Resource is what was exhausted first.
@@ -45,12 +45,12 @@ type Limit struct {
 	// Evidence gives the reason in a few words, from one of those runs, such as "CPUs 97 % busy
 	// (store 66 %, generator 20 %)". It is empty for NotReached.
 	Evidence string `json:"evidence,omitempty"`
-	// Missed lists the criteria that those runs missed, the most frequent first.
-	Missed []result.Criterion `json:"missed,omitempty"`
+	// MissedCriteria lists the criteria that those runs missed, the most frequent first.
+	MissedCriteria []result.Criterion `json:"missed,omitempty"`
 }
 
-// limitOf returns what limited a failing step of a run. The model is nil for the real disk.
-func limitOf(model *result.DiskModel, run *result.Run, step *result.Step) Limit {
+// bottleneckOf returns what limited a failing step of a run. The model is nil for the real disk.
+func bottleneckOf(model *result.DiskModel, run *result.Run, step *result.Step) Limit {
 	var limit Limit
 	isLastStep := step == &run.Steps[len(run.Steps)-1]
 	switch {
@@ -59,9 +59,9 @@ func limitOf(model *result.DiskModel, run *result.Run, step *result.Step) Limit 
 	case isLastStep && run.Status == result.Hung:
 		limit = limitedBy(CannotTell, "the store stopped replying")
 	default:
-		limit = limitFromCounters(model, run.Store, step)
+		limit = bottleneckFromCounters(model, run.Store, step)
 	}
-	limit.Missed = step.Missed
+	limit.MissedCriteria = step.MissedCriteria
 	return limit
 }
 
@@ -69,20 +69,20 @@ func limitedBy(r Resource, evidence string, args ...any) Limit {
 	return Limit{Resource: r, Evidence: fmt.Sprintf(evidence, args...)}
 }
 
-// limitFromCounters returns the first resource that the counters of a step show as saturated. It
+// bottleneckFromCounters returns the first resource that the counters of a step show as saturated. It
 // checks the emulated disk, memory, the generator, the CPUs and the real disk, in that order. The
 // model is nil for the real disk. The result is CannotTell if no resource is saturated, or if a
 // counter that is needed is unknown.
-func limitFromCounters(model *result.DiskModel, store result.Store, s *result.Step) Limit {
+func bottleneckFromCounters(model *result.DiskModel, store result.Store, s *result.Step) Limit {
 	u := s.Usage
 	cost := costOf(s)
 	generatorBusy := share(u.GeneratorCPU, u.Elapsed)
 	diskOccupied := share(u.Emulated.Occupied, u.Elapsed)
 	switch {
-	case model != nil && diskOccupied >= fullDisk:
+	case model != nil && diskOccupied >= saturatedDiskShare:
 		requestRate := float64(u.Emulated.Requests) / u.Elapsed.Seconds()
 		mibPerSecond := float64(u.Emulated.Bytes) / (1 << 20) / u.Elapsed.Seconds()
-		return limitedBy(diskBottleneck(*model, u.Emulated),
+		return limitedBy(emulatedDiskBottleneck(*model, u.Emulated),
 			"disk %.0f %% occupied at %.0f requests/s and %.0f MiB/s",
 			100*diskOccupied, requestRate, mibPerSecond)
 	case !u.Unknown.Stalls && cost.MemoryStall >= highMemoryStall:
@@ -101,7 +101,7 @@ func limitFromCounters(model *result.DiskModel, store result.Store, s *result.St
 	case model != nil: // neither the CPUs nor the emulated disk were saturated
 		return limitedBy(CannotTell, "CPUs %.0f %% busy, disk %.0f %% occupied", 100*cost.CPUBusy, 100*diskOccupied)
 	}
-	return realDiskLimit(u, cost)
+	return realDiskBottleneck(u, cost)
 }
 
 // describeCPUShares says which share of the CPUs each process used. The model is nil for the real
@@ -115,10 +115,10 @@ func describeCPUShares(model *result.DiskModel, u result.Usage) string {
 	return text
 }
 
-// realDiskLimit decides whether the real disk limited a step in which the CPUs had time to spare. A
+// realDiskBottleneck decides whether the real disk limited a step in which the CPUs had time to spare. A
 // saturated disk is limited by its throughput if the mean request is large, and otherwise by the
 // number of requests.
-func realDiskLimit(u result.Usage, c Cost) Limit {
+func realDiskBottleneck(u result.Usage, c Cost) Limit {
 	requests := float64(u.Reads + u.Writes)
 	bytes := float64(u.ReadBytes + u.WrittenBytes)
 	seconds := u.Elapsed.Seconds()
@@ -128,31 +128,31 @@ func realDiskLimit(u result.Usage, c Cost) Limit {
 		return limitedBy(CannotTell, "CPUs %.0f %% busy, the use of the disk is unknown", 100*c.CPUBusy)
 	case !saturated:
 		return limitedBy(CannotTell, "CPUs %.0f %% busy, disk %.0f %% busy", 100*c.CPUBusy, 100*c.DeviceBusy)
-	case bytes/requests >= largeRequest:
+	case bytes/requests >= largeRequestBytes:
 		return limitedBy(DiskThroughput, "disk %.0f %% busy at %.0f MB/s", 100*c.DeviceBusy, bytes/1e6/seconds)
 	}
 	return limitedBy(DiskRequests, "disk %.0f %% busy at %.0f requests/s", 100*c.DeviceBusy, requests/seconds)
 }
 
-// majorityLimit combines the bottlenecks of several runs into one. If more than half of the runs
+// majorityBottleneck combines the bottlenecks of several runs into one. If more than half of the runs
 // were limited by the same resource, it returns that resource and the criteria that those runs
 // missed. Otherwise it returns CannotTell and the criteria that any run missed. knees holds the
 // bottleneck of each run, and must not be empty.
-func majorityLimit(knees []knee) Limit {
+func majorityBottleneck(knees []knee) Limit {
 	var resources []Resource
 	for _, k := range knees {
-		resources = append(resources, k.limit.Resource)
+		resources = append(resources, k.bottleneck.Resource)
 	}
 	resources = distinctByFrequency(resources)
 	mostFrequent := resources[0]
-	agreeing := filter(knees, func(k knee) bool { return k.limit.Resource == mostFrequent })
+	agreeing := filter(knees, func(k knee) bool { return k.bottleneck.Resource == mostFrequent })
 	if isMajority := 2*len(agreeing) > len(knees); !isMajority {
 		limit := limitedBy(CannotTell, "the runs disagree: %s, %s", mostFrequent, resources[1])
-		limit.Missed = missedByFrequency(knees)
+		limit.MissedCriteria = missedByFrequency(knees)
 		return limit
 	}
-	limit := agreeing[len(agreeing)/2].limit // one run provides the evidence
-	limit.Missed = missedByFrequency(agreeing)
+	limit := agreeing[len(agreeing)/2].bottleneck // one run provides the evidence
+	limit.MissedCriteria = missedByFrequency(agreeing)
 	return limit
 }
 
@@ -160,7 +160,7 @@ func majorityLimit(knees []knee) Limit {
 func missedByFrequency(knees []knee) []result.Criterion {
 	var missed []result.Criterion
 	for _, k := range knees {
-		missed = append(missed, k.limit.Missed...)
+		missed = append(missed, k.bottleneck.MissedCriteria...)
 	}
 	return distinctByFrequency(missed)
 }

@@ -40,7 +40,7 @@ func TestLimit_FollowsTheUsage(t *testing.T) {
 		run := newRun("a", 1, bad(100))
 		run.Steps[0].Usage = c.usage
 		run.Steps[0].Usage.Elapsed = s
-		if got := limitOf(nil, run, &run.Steps[0]); got.Resource != c.want {
+		if got := bottleneckOf(nil, run, &run.Steps[0]); got.Resource != c.want {
 			t.Errorf("%+v: got %+v, want %s", c.usage, got, c.want)
 		}
 	}
@@ -53,9 +53,9 @@ func TestLimit_NeedsAMajority(t *testing.T) {
 	} {
 		var knees []knee
 		for _, r := range resources {
-			knees = append(knees, knee{limit: Limit{Resource: r}})
+			knees = append(knees, knee{bottleneck: Limit{Resource: r}})
 		}
-		if got := majorityLimit(knees).Resource; got != want {
+		if got := majorityBottleneck(knees).Resource; got != want {
 			t.Errorf("%v: got %s, want %s", resources, got, want)
 		}
 	}
@@ -70,7 +70,7 @@ func TestLimit_IsNotNamedOnAnUnknownCounter(t *testing.T) {
 	} {
 		run := newRun("a", 1, bad(100))
 		run.Steps[0].Usage = result.Usage{Elapsed: 100, TotalCPU: 200, Unknown: unknown}
-		if got := limitOf(nil, run, &run.Steps[0]); got.Resource != want {
+		if got := bottleneckOf(nil, run, &run.Steps[0]); got.Resource != want {
 			t.Errorf("%+v: got %+v, want %s", unknown, got, want)
 		}
 	}

@@ -16,12 +16,12 @@ type Comparison struct {
 	Technique *result.Technique
 	// Load is zero for logs that are compared by their tags.
 	Load result.Load
-	// Workload, Disk and MemoryBytes describe the runs of a study. MemoryBytes is their lowest
+	// Workload, Disk and MemoryLimitBytes describe the runs of a study. MemoryLimitBytes is their lowest
 	// memory limit, or 0 if any had none. All three are zero if the sides come from several
 	// sources.
-	Workload    result.Workload
-	Disk        result.Disk
-	MemoryBytes int64
+	Workload         result.Workload
+	Disk             result.Disk
+	MemoryLimitBytes int64
 	// Paired says that the ratios compare runs of the same block. Otherwise they include the drift
 	// of the machine between the sides.
 	Paired bool
@@ -93,7 +93,7 @@ func (c *Comparison) newDistribution(m result.Metric) Distribution {
 	for _, s := range c.Sides {
 		var runDists []*hist.Dist
 		for _, run := range s.runs {
-			runDists = append(runDists, run.Merged(stepIndex(run, c.Load), m))
+			runDists = append(runDists, run.MergedDist(stepIndex(run, c.Load), m))
 		}
 		d.Sides = append(d.Sides, newLatency(runDists))
 	}

@@ -33,7 +33,7 @@ func (c Cost) MarshalJSON() ([]byte, error) {
 	cpuKeys := []string{"cpu_busy"}
 	diskKeys := []string{"reads", "writes", "read_bytes", "written_bytes", "device_busy"}
 	stallKeys := []string{"cpu_stall", "memory_stall", "io_stall"}
-	return c.Unknown.Marshal(fields(c), cpuKeys, diskKeys, stallKeys)
+	return c.Unknown.MarshalWithNulls(fields(c), cpuKeys, diskKeys, stallKeys)
 }
 
 // costOf sums the usage of the steps, and converts it to amounts per message and shares of the

@@ -58,8 +58,8 @@ const (
 
 // These are shares of the CPU time.
 const (
-	muchStolen = 0.05 // matters even if the generator kept to its schedule
-	someStolen = 0.01 // the least that can decide a p99
+	highStolenShare       = 0.05 // matters even if the generator kept to its schedule
+	noticeableStolenShare = 0.01 // the least that can decide a p99
 )
 
 // Disturbance returns what disturbed the side with the given index. Stolen CPU time is the cause if
@@ -72,7 +72,7 @@ func (c *Comparison) Disturbance(side int) Disturbance {
 		stolenShare = *measured
 	}
 	switch {
-	case stolenShare >= muchStolen, generatorLate && stolenShare >= someStolen:
+	case stolenShare >= highStolenShare, generatorLate && stolenShare >= noticeableStolenShare:
 		return StolenTime
 	case generatorLate:
 		return LateGenerator

@@ -11,13 +11,13 @@ import (
 // blockBytes is the unit in which a disk is read.
 const blockBytes = 4 << 10
 
-// diskLimit returns the highest append rate that an emulated disk allows in theory, while the
+// diskRateLimit returns the highest append rate that an emulated disk allows in theory, while the
 // lagging groups read from it at the highest catch-up rate of any step.
 //
 // Appends get the disk time that those reads leave. A lagging group wants only some records of the
 // log. It can skip a gap of unwanted records, which costs a new request, or read through the gap,
 // which costs throughput. The result assumes the best tradeoff.
-func diskLimit(d result.Disk, w result.Workload) (limit float64) {
+func diskRateLimit(d result.Disk, w result.Workload) (limit float64) {
 	if d.Model == nil {
 		return 0 // the limits of the real disk are unknown
 	}
@@ -44,13 +44,13 @@ func catchUpCost(m result.DiskModel, w result.Workload, minSkip float64) (total 
 	recordsPerBodyByte := 1 / w.BodyBytes
 	for _, wantedShare := range w.LaggingShares {
 		costPerRecord := scatteredCost(m, w.RecordBytes, wantedShare, minSkip)
-		total = total.plus(costPerRecord, recordsPerBodyByte)
+		total = total.plusScaled(costPerRecord, recordsPerBodyByte)
 	}
 	return total
 }
 
 // A diskTime is how many seconds some work takes from each of the two budgets of a disk.
-type diskTime struct{ requests, transfer float64 }
+type diskTime struct{ requestSeconds, transferSeconds float64 }
 
 // requestTime returns the seconds of the IOPS budget that one request uses, or 0 if IOPS are
 // unlimited.
@@ -63,8 +63,8 @@ func requestTime(m result.DiskModel) float64 {
 
 // sequentialCost returns the disk time for transferring bytes in requests of the maximum size.
 func sequentialCost(m result.DiskModel, bytes float64) diskTime {
-	requests := bytes / result.RequestBytes
-	return diskTime{requests: requests * requestTime(m), transfer: bytes / m.BytesPerSecond}
+	requests := bytes / result.MaxRequestBytes
+	return diskTime{requestSeconds: requests * requestTime(m), transferSeconds: bytes / m.BytesPerSecond}
 }
 
 // scatteredCost returns the mean disk time per wanted record, for a reader that wants a random
@@ -83,14 +83,14 @@ func scatteredCost(m result.DiskModel, recordBytes, share, minSkip float64) disk
 	// A request seldom starts at a block boundary, so it reads one extra block on average.
 	cost := sequentialCost(m, recordBytes*recordsRead+skipChance*blockBytes)
 	// Either the maximum size of a request or the skips decide how many requests are needed.
-	cost.requests = max(cost.requests, skipChance*requestTime(m))
-	cost.transfer += skipChance * m.Seek.Seconds()
+	cost.requestSeconds = max(cost.requestSeconds, skipChance*requestTime(m))
+	cost.transferSeconds += skipChance * m.Seek.Seconds()
 	return cost
 }
 
-// plus adds n times other to t.
-func (t diskTime) plus(other diskTime, n float64) diskTime {
-	return diskTime{t.requests + n*other.requests, t.transfer + n*other.transfer}
+// plusScaled adds n times other to t.
+func (t diskTime) plusScaled(other diskTime, n float64) diskTime {
+	return diskTime{t.requestSeconds + n*other.requestSeconds, t.transferSeconds + n*other.transferSeconds}
 }
 
 // maxRateAlongside returns how many times per second a disk can do the work t, while it also does
@@ -99,14 +99,14 @@ func (t diskTime) plus(other diskTime, n float64) diskTime {
 func (t diskTime) maxRateAlongside(other diskTime, otherRate float64) float64 {
 	// In each second, the disk has one second for requests (its IOPS limit) and one for transfers
 	// (its throughput limit). The budget that runs out first sets the rate.
-	spareRequestTime := 1 - otherRate*other.requests
-	spareTransferTime := 1 - otherRate*other.transfer
-	return min(spareRequestTime/t.requests, spareTransferTime/t.transfer)
+	spareRequestTime := 1 - otherRate*other.requestSeconds
+	spareTransferTime := 1 - otherRate*other.transferSeconds
+	return min(spareRequestTime/t.requestSeconds, spareTransferTime/t.transferSeconds)
 }
 
-// diskBottleneck returns whether an emulated disk was limited more by requests or by throughput.
+// emulatedDiskBottleneck returns whether an emulated disk was limited more by requests or by throughput.
 // Seeks count as requests.
-func diskBottleneck(m result.DiskModel, u result.DiskUsage) Resource {
+func emulatedDiskBottleneck(m result.DiskModel, u result.DiskUsage) Resource {
 	transferSeconds := float64(u.Bytes) / m.BytesPerSecond
 	requestSeconds := float64(u.Requests) * requestTime(m)
 	mostlySeeking := m.Seek > 0 && transferSeconds < u.Occupied.Seconds()/2
@@ -130,7 +130,7 @@ func (t *Table) noteLateEmulator() {
 		}
 	}
 	if len(affected) > 0 {
-		t.note("The emulator of %s did not keep up in some runs (%s), so the disk was slower than its model.",
+		t.addNote("The emulator of %s did not keep up in some runs (%s), so the disk was slower than its model.",
 			t.Disk, strings.Join(affected, ", "))
 	}
 }
@@ -140,9 +140,9 @@ func (t *Table) noteLateEmulator() {
 // and the next faster one that failed. If none failed at a higher rate, the last step is used.
 func emulatorWasLate(r RunRate) bool {
 	wasLate := func(s *result.Step) bool {
-		return s != nil && float64(s.Usage.Emulated.Late) > maxEmulatorDelay*float64(s.Usage.Emulated.Modelled)
+		return s != nil && float64(s.Usage.Emulated.ExtraDelay) > maxEmulatorDelay*float64(s.Usage.Emulated.ModelledTime)
 	}
-	lowerStep, upperStep := result.Bracket(r.Run.Steps)
+	lowerStep, upperStep := result.BracketHighestRate(r.Run.Steps)
 	if upperStep == nil {
 		upperStep = &r.Run.Steps[len(r.Run.Steps)-1]
 	}

@@ -36,7 +36,7 @@ func TestDiskLimit_TakesTheCheapestWayToCatchUp(t *testing.T) {
 			MessageBytes:  c.bytes,
 			LaggingShares: []float64{c.share},
 		}
-		if got := diskLimit(d, w); !(math.Abs(got-c.want) <= 0.03*c.want) {
+		if got := diskRateLimit(d, w); !(math.Abs(got-c.want) <= 0.03*c.want) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}
@@ -59,7 +59,7 @@ func TestScattered_AgreesWithASimulatedReader(t *testing.T) {
 	}
 	got := scatteredCost(volume, recordBytes, share, gap)
 	want := diskTime{requests / wanted / volume.IOPS, bytes / wanted / volume.BytesPerSecond}
-	if math.Abs(got.requests/want.requests-1) > 0.02 || math.Abs(got.transfer/want.transfer-1) > 0.02 {
+	if math.Abs(got.requestSeconds/want.requestSeconds-1) > 0.02 || math.Abs(got.transferSeconds/want.transferSeconds-1) > 0.02 {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
@@ -79,7 +79,7 @@ func TestLimit_OfAnEmulatedDiskIsItsScarcestBudget(t *testing.T) {
 	} {
 		run := newRun("a", 1, bad(100))
 		run.Steps[0].Usage = result.Usage{Elapsed: s, DeviceBusy: s, IOStall: s, Writes: 9, Emulated: c.usage}
-		if got := limitOf(&c.model, run, &run.Steps[0]); got.Resource != c.want {
+		if got := bottleneckOf(&c.model, run, &run.Steps[0]); got.Resource != c.want {
 			t.Errorf("%+v: got %+v, want %s", c.usage, got, c.want)
 		}
 	}
@@ -103,7 +103,7 @@ func TestAnalyze_ComparesDisksAndNamesALateEmulator(t *testing.T) {
 	if math.Abs(a.DiskRatio.Value-0.5) > 0.01 || a.DiskVerdict != Worse || tables[1].Rows[1].DiskRatio != nil {
 		t.Errorf("got %+v and %q, want 0.5 and worse, and no ratio without runs", a.DiskRatio, a.DiskVerdict)
 	}
-	r.Runs[len(r.Runs)-1].Steps[3].Usage.Emulated = result.DiskUsage{Modelled: ms, Late: ms}
+	r.Runs[len(r.Runs)-1].Steps[3].Usage.Emulated = result.DiskUsage{ModelledTime: ms, ExtraDelay: ms}
 	if late, _ := Analyze(r, ""); len(late[1].Notes) != len(tables[1].Notes)+1 {
 		t.Errorf("the notes are %q, want one about the emulator", late[1].Notes)
 	}

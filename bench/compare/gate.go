@@ -38,20 +38,20 @@ func (Gate) CheckPlan(plan result.Study) error {
 	return nil
 }
 
-// Study checks the latencies and the highest rates of a study.
-func (g Gate) Study(tables []*Table) *Findings {
+// CheckStudy checks the latencies and the highest rates of a study.
+func (g Gate) CheckStudy(tables []*Table) *Findings {
 	f := &Findings{gate: g}
 	for _, t := range tables {
 		f.undecided = append(f.undecided, t.failedRuns()...)
-		for _, c := range t.Latencies {
+		for _, c := range t.Comparisons {
 			f.checkLatencies(c)
 			// If the study searched for the highest rates, checkRate finds a loss of capacity.
-			if !t.Searched() {
+			if !t.HasRateSearch() {
 				f.checkHigherLoads(c)
 			}
 		}
 		for i, row := range t.Rows {
-			name := row.Config + t.Disk.Suffix()
+			name := row.Config + t.Disk.LabelSuffix()
 			switch {
 			case len(row.Runs) == 0:
 				f.addUndecided(name, "no valid run")
@@ -63,9 +63,9 @@ func (g Gate) Study(tables []*Table) *Findings {
 	return f
 }
 
-// Sources checks the latencies of results or logs. It does not check their highest rates. If the
+// CheckSources checks the latencies of results or logs. It does not check their highest rates. If the
 // baseline searched for its highest rate, it adds a caveat about that omission.
-func (g Gate) Sources(s *Sources) *Findings {
+func (g Gate) CheckSources(s *Sources) *Findings {
 	f := &Findings{gate: g, undecided: slices.Clone(s.missingData)}
 	for _, c := range s.Comparisons {
 		f.checkLatencies(c)
@@ -79,7 +79,7 @@ func (g Gate) Sources(s *Sources) *Findings {
 
 // hasHolds reports whether a run searched for its highest rate. Holds are the steps of that search.
 func hasHolds(run *result.Run) bool {
-	return slices.ContainsFunc(run.Steps, func(s result.Step) bool { return s.Hold })
+	return slices.ContainsFunc(run.Steps, func(s result.Step) bool { return s.IsHold })
 }
 
 // failedRuns describes the runs that ended abnormally. The search for the highest rate overloads
@@ -88,7 +88,7 @@ func hasHolds(run *result.Run) bool {
 func (t *Table) failedRuns() (lines []string) {
 	for _, run := range t.Failures {
 		overloaded := run.Status == result.OutOfMemory || run.Status == result.Hung
-		expected := overloaded && run.Valid && t.Searched()
+		expected := overloaded && run.Valid && t.HasRateSearch()
 		if !expected {
 			lines = result.AppendNew(lines, fmt.Sprintf("%s: a run has the status %s", run.Config, run.Status))
 		}
@@ -131,7 +131,7 @@ func (f *Findings) exceedsLimit(factor float64) bool { return factor > 1+f.gate.
 
 // label returns the name of a side together with the subject and the disk of the comparison.
 func (c *Comparison) label(side Side) string {
-	return strings.TrimSpace(side.Name+" "+c.Subject) + c.Disk.Suffix()
+	return strings.TrimSpace(side.Name+" "+c.Subject) + c.Disk.LabelSuffix()
 }
 
 // checkLatencies checks the latencies of each side against those of the baseline. A side with
@@ -195,7 +195,7 @@ func (f *Findings) checkCell(name string, baseline, cell Cell) {
 	case cell.Value == 0 && cell.Verdict == Inconclusive: // a latency of 0 cannot be slower
 		f.Passed++
 	default:
-		f.checkFactor(name, *cell.Ratio, cell.Verdict)
+		f.checkSlowdown(name, *cell.Ratio, cell.Verdict)
 	}
 }
 
@@ -215,19 +215,19 @@ func (f *Findings) checkRate(name string, row Row) {
 		return
 	}
 	// Half the rate is a slowdown of 2. Inverting the ratio swaps the ends of its interval, and
-	// checkFactor needs only the high end.
+	// checkSlowdown needs only the high end.
 	slowdown := Ratio{Value: 1 / ratio.Value, High: 1 / ratio.Low, Bound: ratio.Bound}
 	slowdownMayBeLarger := ratio.Bound == Below // the true ratio is at most ratio.Value
 	if slowdownMayBeLarger && !f.exceedsLimit(slowdown.Value) {
 		f.addUndecided(name, "the ratio is only an upper bound")
 		return
 	}
-	f.checkFactor(name, slowdown, row.Verdict)
+	f.checkSlowdown(name, slowdown, row.Verdict)
 }
 
-// checkFactor records a slowdown factor as undecided, worse or passed. A pass gets a caveat if the
+// checkSlowdown records a slowdown factor as undecided, worse or passed. A pass gets a caveat if the
 // confidence interval reaches beyond the gate's limit.
-func (f *Findings) checkFactor(name string, factor Ratio, verdict Verdict) {
+func (f *Findings) checkSlowdown(name string, factor Ratio, verdict Verdict) {
 	hasVerdict := slices.Contains([]Verdict{Better, Worse, Same, Inconclusive}, verdict)
 	switch {
 	case !hasVerdict:

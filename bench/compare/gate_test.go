@@ -11,11 +11,11 @@ import (
 func TestGate_PassesOnlyWithVerdicts(t *testing.T) {
 	steps := func(p99 time.Duration, count int64) []result.Step {
 		latency := map[result.Metric]result.Summary{result.Append: {Count: count, P99: p99}}
-		return []result.Step{{Load: result.Load{Offered: 100}, Met: true, Latency: latency}}
+		return []result.Step{{Load: result.Load{Offered: 100}, MetObjective: true, Latency: latency}}
 	}
 	fixed := func(blocks int, a, b []result.Step) *result.Result {
 		r := repeated(blocks, a, b)
-		r.Study.Hold = 0
+		r.Study.HoldDuration = 0
 		return r
 	}
 	base := steps(100, 1000)
@@ -23,7 +23,7 @@ func TestGate_PassesOnlyWithVerdicts(t *testing.T) {
 	crashed.Runs[1].Status = result.Crashed
 	rejecting := steps(100, 1000)
 	rejecting[0].FailedPuts = 1
-	ladder := append(steps(100, 1000), result.Step{Load: result.Load{Offered: 300}, Met: true})
+	ladder := append(steps(100, 1000), result.Step{Load: result.Load{Offered: 300}, MetObjective: true})
 	for name, c := range map[string]struct {
 		result *result.Result
 		want   error
@@ -41,7 +41,7 @@ func TestGate_PassesOnlyWithVerdicts(t *testing.T) {
 		"gives way earlier": {fixed(6, ladder, base), ErrUndecided},
 		"lower rate":        {repeated(6, searching(100, 110), searching(50, 55)), ErrWorse},
 	} {
-		err := Gate{50}.Study([]*Table{analyze(t, c.result, "")}).Err()
+		err := Gate{50}.CheckStudy([]*Table{analyze(t, c.result, "")}).Err()
 		if !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}

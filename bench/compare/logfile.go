@@ -23,16 +23,16 @@ const Untagged = "untagged"
 type log struct {
 	result.LogHeader
 	path             string
-	prefix           string                // of its tags, such as "tuned/" in the directory of that configuration
-	tags             map[string]*hist.Dist // none is empty
+	tagPrefix        string                // of its tags, such as "tuned/" in the directory of that configuration
+	valuesByTag      map[string]*hist.Dist // none is empty
 	resolution       hist.Resolution
-	missingTechnique bool // see Table.ranWithout; set in the first log of a source
+	missingTechnique bool // see Table.missedRequiredFeature; set in the first log of a source
 }
 
 // hasOnlyTags reports whether l is the log of another tool or of a benchmark, and so has no steps.
 func (l log) hasOnlyTags() bool {
-	fromOtherTool := !l.Own
-	fromBenchmark := l.prefix != ""
+	fromOtherTool := !l.WrittenByLab
+	fromBenchmark := l.tagPrefix != ""
 	return fromOtherTool || fromBenchmark
 }
 
@@ -57,16 +57,16 @@ func (s *Sources) readLogs(source Source) (logs []log, err error) {
 			return nil, err
 		}
 		if fromBenchmarks {
-			l.prefix = filepath.Base(filepath.Dir(path)) + "/"
+			l.tagPrefix = filepath.Base(filepath.Dir(path)) + "/"
 		}
 		switch {
 		case l.Partial && len(files) == 1:
 			return nil, fmt.Errorf("%w: the run of %s has not finished", ErrNothing, path)
 		case l.Partial:
-			s.note("%s is left out, because its run has not finished.", path)
+			s.addNote("%s is left out, because its run has not finished.", path)
 			s.missingData = append(s.missingData, path+": partial")
-		case len(l.tags) == 0:
-			s.note("%s has no values to compare.", path)
+		case len(l.valuesByTag) == 0:
+			s.addNote("%s has no values to compare.", path)
 			s.missingData = append(s.missingData, path+": no values")
 		default:
 			logs = append(logs, l)
@@ -85,7 +85,7 @@ func noLogsError(source Source, files []string) error {
 			"and without --tag, --from and --to; or choose a configuration in %s",
 			source.Path, filepath.Join(source.Path, "runs"))
 	}
-	if wrongKind := textfile.Mistaken(source.Path, textfile.IntervalLog); wrongKind != nil {
+	if wrongKind := textfile.WrongKindError(source.Path, textfile.IntervalLog); wrongKind != nil {
 		return wrongKind // says what the path is instead
 	}
 	timeSuffix := ""
@@ -145,8 +145,8 @@ func (s *Sources) readLog(path string, source Source) (log, error) {
 	if err != nil {
 		return log{}, err
 	}
-	l := log{LogHeader: result.ReadLogHeader(text), path: path, tags: map[string]*hist.Dist{}}
-	if l.Nanoseconds { // the unit that the log declares overrides the user's
+	l := log{LogHeader: result.ReadLogHeader(text), path: path, valuesByTag: map[string]*hist.Dist{}}
+	if l.InNanoseconds { // the unit that the log declares overrides the user's
 		source.Unit = time.Nanosecond
 	}
 	var firstStart *time.Duration // nil until an interval has been read
@@ -161,16 +161,16 @@ func (s *Sources) readLog(path string, source Source) (log, error) {
 		return l.add(line)
 	})
 	if errors.Is(err, result.ErrTornLog) && firstStart != nil {
-		s.note("The last line of %s is incomplete, so that interval is missing.", path)
+		s.addNote("The last line of %s is incomplete, so that interval is missing.", path)
 		s.missingData = append(s.missingData, path+": incomplete")
 	} else if err != nil {
-		if wrongKind := textfile.Mistaken(path, textfile.IntervalLog); wrongKind != nil {
+		if wrongKind := textfile.WrongKindError(path, textfile.IntervalLog); wrongKind != nil {
 			return l, wrongKind // says what the file is instead
 		}
 		return l, fmt.Errorf("read %s as an HdrHistogram interval log: %w", path, err)
 	}
-	for tag, sum := range l.tags {
-		l.tags[tag] = sum.Clone() // a clone uses less memory
+	for tag, sum := range l.valuesByTag {
+		l.valuesByTag[tag] = sum.Clone() // a clone uses less memory
 	}
 	return l, nil
 }
@@ -179,11 +179,11 @@ func (s *Sources) readLog(path string, source Source) (log, error) {
 // values. The log keeps the coarsest resolution of its lines.
 func (l *log) add(line result.LogLine) error {
 	tag := cmp.Or(line.Tag, Untagged)
-	if l.tags[tag] == nil {
-		l.tags[tag] = new(hist.Dist)
+	if l.valuesByTag[tag] == nil {
+		l.valuesByTag[tag] = new(hist.Dist)
 	}
-	l.tags[tag].Add(line.Values)
-	if l.tags[tag].Count() > hist.MaxCount {
+	l.valuesByTag[tag].Add(line.Values)
+	if l.valuesByTag[tag].Count() > hist.MaxCount {
 		return fmt.Errorf("got more than %d values", hist.MaxCount)
 	}
 	l.resolution = l.resolution.Coarser(line.Resolution)

@@ -58,12 +58,12 @@ func (s *Sources) compareTags(sources []Source, logsBySource [][]log) error {
 		}
 		groups = append(groups, tags)
 	}
-	return s.compareMatching(groups, byTag, s.addTag)
+	return s.compareMatching(groups, byTag, s.addTagComparison)
 }
 
-// addTag adds the comparison of one tag, given its group in each source. Only the p99 keeps its
+// addTagComparison adds the comparison of one tag, given its group in each source. Only the p99 keeps its
 // verdict. The error is always nil; compareMatching requires this signature.
-func (s *Sources) addTag(subject string, matched []group) error {
+func (s *Sources) addTagComparison(subject string, matched []group) error {
 	c := &Comparison{Subject: subject}
 	c.evaluate(sidesOf(matched), tagStatistics, []result.Metric{tagMetric})
 	for _, row := range c.Rows {
@@ -94,7 +94,7 @@ func (s *Sources) compareSteps(logsBySource [][]log) error {
 		}
 		groups = append(groups, g)
 	}
-	s.note("Logs do not record the workload, disk or machine. Compare the result directories to check those.")
+	s.addNote("Logs do not record the workload, disk or machine. Compare the result directories to check those.")
 	return s.addAtCommonLoad(&Comparison{}, groups, Statistics)
 }
 
@@ -104,10 +104,10 @@ func (l log) asRun() (*result.Run, error) {
 		return nil, fmt.Errorf("%w: %s is from an earlier version and does not record its loads, "+
 			"which may differ from those of the other logs; "+
 			"compare the result directories, or choose a step with --tag, such as %s",
-			ErrNothing, l.path, sortedKeys(l.tags)[0])
+			ErrNothing, l.path, sortedKeys(l.valuesByTag)[0])
 	}
 	run := &result.Run{Steps: l.Steps}
-	for tag, values := range l.tags {
+	for tag, values := range l.valuesByTag {
 		step, metric, err := result.ParseTag(tag)
 		if err != nil || step >= len(run.Steps) {
 			return nil, fmt.Errorf("read %s: got the tag %q, "+
@@ -140,13 +140,13 @@ func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error
 	prefixByTag := map[string]string{}
 	logsPerPrefix := map[string]int{}
 	for _, l := range logs {
-		logsPerPrefix[l.prefix]++
+		logsPerPrefix[l.tagPrefix]++
 		s.noteAssumptions(source, l)
-		for tag, values := range l.tags {
-			run := &result.Run{Steps: []result.Step{{Met: true}}}
+		for tag, values := range l.valuesByTag {
+			run := &result.Run{Steps: []result.Step{{MetObjective: true}}}
 			addValues(run, 0, tagMetric, values)
-			tag = l.prefix + tag
-			prefixByTag[tag] = l.prefix
+			tag = l.tagPrefix + tag
+			prefixByTag[tag] = l.tagPrefix
 			g := groups[tag]
 			g.runs = append(g.runs, run)
 			g.resolution = g.resolution.Coarser(l.resolution)
@@ -172,22 +172,22 @@ func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error
 // noteAssumptions adds a note if the unit of a log had to be assumed, or if the log records loads,
 // which a comparison by tag ignores.
 func (s *Sources) noteAssumptions(source Source, l log) {
-	unitUnknown := source.Unit == 0 && !l.Nanoseconds
+	unitUnknown := source.Unit == 0 && !l.InNanoseconds
 	if unitUnknown {
-		s.note("Logs do not record their unit, so nanoseconds are assumed; --unit sets it.")
-	} else if l.Own {
-		s.note("The loads of the steps are not checked when tags are compared.")
+		s.addNote("Logs do not record their unit, so nanoseconds are assumed; --unit sets it.")
+	} else if l.WrittenByLab {
+		s.addNote("The loads of the steps are not checked when tags are compared.")
 	}
 }
 
 // noteTagProblems says if a tag is missing from some logs, or has values that are out of range.
 func (s *Sources) noteTagProblems(source Source, tag string, runs []*result.Run, logCount int) {
 	if len(runs) < logCount {
-		s.note("Only %d of the %d logs in %s have values for %s.", len(runs), logCount, source.Path, tag)
+		s.addNote("Only %d of the %d logs in %s have values for %s.", len(runs), logCount, source.Path, tag)
 	}
 	outOfRange := func(run *result.Run) bool { return run.Steps[0].Latency[tagMetric].Max > hist.HighestNs }
 	if slices.ContainsFunc(runs, outOfRange) {
-		s.note("%s has values above %v for %s; check the unit. A percentile above that limit is shown as the maximum.",
+		s.addNote("%s has values above %v for %s; check the unit. A percentile above that limit is shown as the maximum.",
 			source.Path, time.Duration(hist.HighestNs), tag)
 	}
 }

@@ -15,14 +15,14 @@ const (
 	stallFactor = 4
 )
 
-// stallLimit returns the length above which an operation has stalled, given its usual values.
-func stallLimit(usual []sample) time.Duration { return max(minStall, stallFactor*median(usual)) }
+// stallThreshold returns the length above which an operation has stalled, given its usual values.
+func stallThreshold(usual []sample) time.Duration { return max(minStall, stallFactor*median(usual)) }
 
 // A Stall is the longest operation of one kind in all runs of a side.
 type Stall struct {
-	Metric result.Metric
-	Length time.Duration
-	Run    int // from 1; in a study, the block
+	Metric    result.Metric
+	Length    time.Duration
+	RunNumber int // from 1; in a study, the block
 	// At is the middle of the interval in which the operation ended, counted from the start of the
 	// run's first step. It is 0 if the intervals are not known.
 	At time.Duration
@@ -36,7 +36,7 @@ func (s Side) longestAt(load result.Load, m result.Metric) (longest Stall) {
 		length := run.Steps[step].Latency[m].Max
 		if length > longest.Length {
 			runNumber := cmp.Or(run.Block, i+1) // a run from a bare log has no block
-			longest = Stall{Metric: m, Length: length, Run: runNumber, At: TimeOfMax(run, step, m)}
+			longest = Stall{Metric: m, Length: length, RunNumber: runNumber, At: TimeOfMax(run, step, m)}
 		}
 	}
 	return longest
@@ -60,7 +60,7 @@ func TimeOfMax(run *result.Run, step int, m result.Metric) (at time.Duration) {
 
 // hiddenStalls finds single slow operations that the percentiles would not show. For each of
 // append, dispatch, lookup and destroy, it returns the longest operation under the load, if that
-// took far longer than the reported percentile (see stallLimit).
+// took far longer than the reported percentile (see stallThreshold).
 func (s Side) hiddenStalls(load result.Load) (stalls []Stall) {
 	for _, statistic := range Statistics {
 		if !slices.Contains(Operations, statistic.Metric) {
@@ -68,7 +68,7 @@ func (s Side) hiddenStalls(load result.Load) (stalls []Stall) {
 		}
 		samples, _ := s.samples(load, statistic)
 		longest := s.longestAt(load, statistic.Metric)
-		if longest.Length > stallLimit(samples) {
+		if longest.Length > stallThreshold(samples) {
 			stalls = append(stalls, longest)
 		}
 	}

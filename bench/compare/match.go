@@ -47,7 +47,7 @@ func (s *Sources) compareMatching(
 	for i, unmatched := range groupsBySource {
 		if len(unmatched) > 0 {
 			names := strings.Join(sortedKeys(unmatched), ", ")
-			s.note("Not compared, because not all have the %s: %s in %s.", by.noun, names, s.Names[i])
+			s.addNote("Not compared, because not all have the %s: %s in %s.", by.noun, names, s.Names[i])
 		}
 	}
 	return nil

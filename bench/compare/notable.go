@@ -13,13 +13,13 @@ import (
 func (r *Row) MedianRun() *result.Run {
 	p99 := func(run RunRate) time.Duration { return run.Run.Steps[0].Latency[result.Append].P99 }
 	runs := slices.SortedStableFunc(slices.Values(r.Runs), func(a, b RunRate) int {
-		return cmp.Or(cmp.Compare(a.Highest.Value, b.Highest.Value), cmp.Compare(p99(a), p99(b)))
+		return cmp.Or(cmp.Compare(a.HighestRate.Value, b.HighestRate.Value), cmp.Compare(p99(a), p99(b)))
 	})
 	return runs[(len(runs)-1)/2].Run
 }
 
 // WorstRun returns the run with the longest single operation. Deletions may be slow on purpose, so
-// a deletion is considered only if it exceeds the stallLimit. The row must have runs.
+// a deletion is considered only if it exceeds the stallThreshold. The row must have runs.
 func (r *Row) WorstRun() *result.Run {
 	var destroyMedians []sample
 	for _, run := range r.Runs {
@@ -29,7 +29,7 @@ func (r *Row) WorstRun() *result.Run {
 			}
 		}
 	}
-	destroyLimit := stallLimit(destroyMedians) // relative to the usual length of a deletion
+	destroyLimit := stallThreshold(destroyMedians) // relative to the usual length of a deletion
 	worst := slices.MaxFunc(r.Runs, func(a, b RunRate) int {
 		return cmp.Compare(longestOperation(a.Run, destroyLimit), longestOperation(b.Run, destroyLimit))
 	})
@@ -50,11 +50,11 @@ func longestOperation(run *result.Run, destroyLimit time.Duration) (longest time
 	return longest
 }
 
-// Stalled reports whether any comparison in t lists a stall (a single, very slow operation) that
+// HasStallIn reports whether any comparison in t lists a stall (a single, very slow operation) that
 // occurred in the given run.
-func (t *Table) Stalled(run *result.Run) bool {
-	inRun := func(s Stall) bool { return s.Run == run.Block } // a study numbers its runs by block
-	for _, c := range t.Latencies {
+func (t *Table) HasStallIn(run *result.Run) bool {
+	inRun := func(s Stall) bool { return s.RunNumber == run.Block } // a study numbers its runs by block
+	for _, c := range t.Comparisons {
 		for _, side := range c.Sides {
 			if slices.Contains(side.runs, run) && slices.ContainsFunc(side.Stalls, inRun) {
 				return true

@@ -11,34 +11,34 @@ import (
 // addNotes sets t.Notes to the notes of the study, followed by caveats about its runs.
 func (t *Table) addNotes(runs []*result.Run) {
 	t.Notes = slices.Clone(t.Study.Notes)
-	if t.Blocks < t.Study.Blocks {
-		t.note("Only %d of the study's %d blocks are complete.", t.Blocks, t.Study.Blocks)
+	if t.CompleteBlocks < t.Study.Blocks {
+		t.addNote("Only %d of the study's %d blocks are complete.", t.CompleteBlocks, t.Study.Blocks)
 	}
 	if offered := t.Disk.Steps[0].Offered; offered < t.Study.TryRate {
-		t.note("The load was lowered to %.0f appends/s. In a trial at %.0f, a configuration "+
+		t.addNote("The load was lowered to %.0f appends/s. In a trial at %.0f, a configuration "+
 			"fell behind or missed the objective (append p99 of %v, end-to-end p99 of %v).",
-			offered, t.Study.TryRate, t.Study.Objective.Put, t.Study.Objective.EndToEnd)
+			offered, t.Study.TryRate, t.Study.Objective.PutP99, t.Study.Objective.EndToEndP99)
 	}
 	if note := busyNote(runs); note != "" {
-		t.note("%s", note)
+		t.addNote("%s", note)
 	}
-	if t.Searched() {
+	if t.HasRateSearch() {
 		t.noteUnknownBacklogs()
 	}
 	if t.WithoutLogs {
-		t.note("Distributions are not shown, because latency.hlog is missing in some runs.")
+		t.addNote("Distributions are not shown, because latency.hlog is missing in some runs.")
 	}
 	t.noteLateEmulator()
 }
 
-func (t *Table) note(format string, args ...any) {
+func (t *Table) addNote(format string, args ...any) {
 	t.Notes = append(t.Notes, fmt.Sprintf(format, args...))
 }
 
 // busyNote says how many runs were disturbed by other work. It returns "" if none was, or only one
 // of many.
 func busyNote(runs []*result.Run) string {
-	busyRuns := len(filter(runs, func(run *result.Run) bool { return run.Busy }))
+	busyRuns := len(filter(runs, func(run *result.Run) bool { return run.MachineBusy }))
 	oneOfMany := busyRuns == 1 && len(runs) >= stat.MinRuns
 	if busyRuns == 0 || oneOfMany {
 		return ""
@@ -56,9 +56,9 @@ func (t *Table) noteUnknownBacklogs() {
 		}
 		name := row.Config
 		if row.Store.Remote {
-			t.note("The backlog of %s cannot be observed, so it may have grown while the rate was held.", name)
+			t.addNote("The backlog of %s cannot be observed, so it may have grown while the rate was held.", name)
 		} else {
-			t.note("%s does not report its unflushed bytes, so they may have grown while the rate was held.", name)
+			t.addNote("%s does not report its unflushed bytes, so they may have grown while the rate was held.", name)
 		}
 	}
 }

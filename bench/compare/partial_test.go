@@ -36,7 +36,7 @@ func copiedLogs(t *testing.T, finished int) string {
 		run := &result.Run{Config: "a", Block: 1}
 		err = recording.Add(run, result.Period{End: time.Second, Intervals: intervals})
 		if i < finished {
-			run.Steps = []result.Step{{Load: load, Achieved: load.Offered, Met: true}}
+			run.Steps = []result.Step{{Load: load, Achieved: load.Offered, MetObjective: true}}
 			err = errors.Join(err, recording.Finish(run))
 		}
 		path := filepath.Join(dir.RunDir("a", "", 1), result.LogFile)
@@ -56,10 +56,10 @@ func TestCompare_LeavesOutTheLogOfAPartialRun(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := s.Comparisons[0].Sides[0].Runs; got != MinRuns {
+		if got := s.Comparisons[0].Sides[0].RunCount; got != MinRuns {
 			t.Errorf("tag %q: compared %d runs, want the %d finished ones", tag, got, MinRuns)
 		}
-		err = Gate{Percent: 50}.Sources(s).Err()
+		err = Gate{Percent: 50}.CheckSources(s).Err()
 		if !errors.Is(err, ErrUndecided) {
 			t.Errorf("tag %q: the gate returned %v, want %v", tag, err, ErrUndecided)
 		}

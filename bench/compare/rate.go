@@ -23,8 +23,8 @@ type Rate struct {
 	Bound Bound   `json:"bound"`
 }
 
-// span returns the range in which the true rate lies.
-func (r Rate) span() span {
+// possibleRange returns the range in which the true rate lies.
+func (r Rate) possibleRange() span {
 	switch r.Bound {
 	case AtLeast:
 		return span{r.Value, math.Inf(1)}
@@ -36,26 +36,26 @@ func (r Rate) span() span {
 
 // A knee is the place in a run at which the store stops meeting the objective.
 type knee struct {
-	rate  Rate
-	span  span // in which the true rate lies
-	limit Limit
+	rate       Rate
+	rateRange  span // in which the true rate lies
+	bottleneck Limit
 }
 
-// widestGap is the largest ratio of the lowest failed rate to the highest held one at which the
+// maxConvergedRatio is the largest ratio of the lowest failed rate to the highest held one at which the
 // latter counts as exact. A search that runs out of time can leave more.
-const widestGap = 1.25
+const maxConvergedRatio = 1.25
 
 // findKnee returns the highest rate at which a run met the objective, how precisely that rate is
 // known, and the resource that limited it. The model is nil for the real disk.
 func findKnee(model *result.DiskModel, run *result.Run) knee {
-	held, failed := result.Bracket(run.Steps) // either may be nil
+	held, failed := result.BracketHighestRate(run.Steps) // either may be nil
 	heldRate := 0.0
 	if held != nil {
 		heldRate = held.Offered
 	}
 	limit := Limit{Resource: NotReached}
 	if failed != nil {
-		limit = limitOf(model, run, failed)
+		limit = bottleneckOf(model, run, failed)
 	}
 	var rate Rate
 	switch {
@@ -63,12 +63,12 @@ func findKnee(model *result.DiskModel, run *result.Run) knee {
 		rate = Rate{heldRate, AtLeast}
 	case held == nil: // even the lowest rate failed
 		rate = Rate{failed.Offered, Below}
-	case failed.Offered <= widestGap*heldRate:
+	case failed.Offered <= maxConvergedRatio*heldRate:
 		rate = Rate{heldRate, Exact}
 	default: // the search ended early, with the true rate between the two steps
-		return knee{rate: Rate{heldRate, AtLeast}, span: span{heldRate, failed.Offered}, limit: limit}
+		return knee{rate: Rate{heldRate, AtLeast}, rateRange: span{heldRate, failed.Offered}, bottleneck: limit}
 	}
-	return knee{rate: rate, span: rate.span(), limit: limit}
+	return knee{rate: rate, rateRange: rate.possibleRange(), bottleneck: limit}
 }
 
 // medianRate returns the median of one or more rates, some of which may be only bounds.
@@ -80,8 +80,8 @@ func medianRate(rates []Rate) Rate {
 	var values, lows, highs []float64
 	for _, r := range rates {
 		values = append(values, r.Value)
-		lows = append(lows, r.span().low)
-		highs = append(highs, r.span().high)
+		lows = append(lows, r.possibleRange().low)
+		highs = append(highs, r.possibleRange().high)
 	}
 	nominal := stat.Median(values) // as if all rates were exact
 	low, high := stat.Median(lows), stat.Median(highs)

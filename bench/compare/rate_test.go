@@ -23,12 +23,12 @@ func step(offered, share float64, p99 time.Duration, changes ...func(*result.Ste
 	for _, change := range changes {
 		change(&s)
 	}
-	s.Missed = result.DefaultObjective.Missed(&s)
-	s.Met = len(s.Missed) == 0
+	s.MissedCriteria = result.DefaultObjective.Missed(&s)
+	s.MetObjective = len(s.MissedCriteria) == 0
 	return s
 }
 
-func hold(s *result.Step) { s.Hold = true }
+func hold(s *result.Step) { s.IsHold = true }
 
 // searching returns a ladder that is followed by one hold that passes and one that fails. A rate of
 // 0 leaves its hold out.
@@ -69,8 +69,8 @@ func studyOf(steps []result.Step) result.Study {
 		Objective: result.DefaultObjective,
 	}
 	for _, step := range steps {
-		if step.Hold {
-			s.Hold = time.Second
+		if step.IsHold {
+			s.HoldDuration = time.Second
 		} else {
 			s.Disks[0].Steps = append(s.Disks[0].Steps, step.Load)
 		}
@@ -98,9 +98,9 @@ func TestHighestRate_WasHeldAndIsLimitedByTheLowestFailure(t *testing.T) {
 		"no holds":     {[]result.Step{good(100), bad(110)}, Rate{}, ""},
 	} {
 		got := analyze(t, repeated(1, c.steps, c.steps), "").Rows[0]
-		if got.Highest != c.want || got.Limit.Resource != c.limit {
+		if got.HighestRate != c.want || got.Bottleneck.Resource != c.limit {
 			t.Errorf("%s: got %v, limited by %q; want %v and %q",
-				name, got.Highest, got.Limit.Resource, c.want, c.limit)
+				name, got.HighestRate, got.Bottleneck.Resource, c.want, c.limit)
 		}
 	}
 }

@@ -25,8 +25,8 @@ type Ratio struct {
 	// Low and High are the ends of the confidence interval. Low is 0 and High is +Inf where the
 	// interval is open, as both are with fewer than stat.MinRuns pairs of runs.
 	Low, High float64
-	// N is the number of blocks, or for unpaired runs the number on the side that has fewer.
-	N int
+	// SampleCount is the number of blocks, or for unpaired runs the number on the side that has fewer.
+	SampleCount int
 }
 
 // MarshalJSON writes null for the numbers that are not known, since JSON has no infinity.
@@ -38,7 +38,7 @@ func (r Ratio) MarshalJSON() ([]byte, error) {
 		High  *float64 `json:"high"`
 		N     int      `json:"n"`
 	}
-	known := knownRatio{Bound: r.Bound, N: r.N}
+	known := knownRatio{Bound: r.Bound, N: r.SampleCount}
 	if r.Bound != Unknown {
 		known.Value = &r.Value
 	}
@@ -93,7 +93,7 @@ func pairedRatio(a, b []span) *Ratio {
 // Unknown if neither is finite.
 func newRatio(lower, upper stat.Estimate, n int) *Ratio {
 	// The Value of an Unknown ratio is only a placeholder.
-	r := &Ratio{Value: 1, Bound: Unknown, Low: math.Exp(lower.Low), High: math.Exp(upper.High), N: n}
+	r := &Ratio{Value: 1, Bound: Unknown, Low: math.Exp(lower.Low), High: math.Exp(upper.High), SampleCount: n}
 	hasLower := !math.IsInf(lower.Center, 0)
 	hasUpper := !math.IsInf(upper.Center, 0)
 	// A ratio that is probably above 1 is best described by its lower bound. The centers are
@@ -110,9 +110,9 @@ func newRatio(lower, upper stat.Estimate, n int) *Ratio {
 	return r
 }
 
-// pairByBlock estimates the ratio b/a from the samples that share a block. It returns nil if none
+// ratioByBlock estimates the ratio b/a from the samples that share a block. It returns nil if none
 // do.
-func pairByBlock(a, b []sample) *Ratio {
+func ratioByBlock(a, b []sample) *Ratio {
 	var divisors, dividends []span
 	for _, s := range b {
 		i := slices.IndexFunc(a, func(other sample) bool { return other.block == s.block })
@@ -134,10 +134,10 @@ func unpairedRatio(a, b []sample, resolution hist.Resolution) *Ratio {
 	for side, samples := range [][]sample{a, b} {
 		for _, s := range samples {
 			if s.ns == 0 || s.ns > hist.HighestNs {
-				return &Ratio{Value: 1, Bound: Unknown, High: math.Inf(1), N: n}
+				return &Ratio{Value: 1, Bound: Unknown, High: math.Inf(1), SampleCount: n}
 			}
 			logarithms[side] = append(logarithms[side], math.Log(s.ns))
-			roundingFactor = max(roundingFactor, 1+resolution.At(s.ns))
+			roundingFactor = max(roundingFactor, 1+resolution.RelativeErrorAt(s.ns))
 		}
 	}
 	estimate := stat.RankSum(logarithms[0], logarithms[1], Confidence)

@@ -16,14 +16,14 @@ type Row struct {
 	// Steps, and Table.Failures says why.
 	Runs []RunRate `json:"runs"`
 
-	// Highest is the highest rate that was held: the median of the runs.
-	Highest Rate `json:"highest_rate,omitzero"`
+	// HighestRate is the highest rate that was held: the median of the runs.
+	HighestRate Rate `json:"highest_rate,omitzero"`
 	// Ratio is the highest rate divided by that of the baseline, and Verdict its meaning. They are
 	// nil and empty for the baseline, for a configuration that declares a technique, and
 	// if no block has a valid run of both. Ratio is also nil if either held no rate.
-	Ratio   *Ratio  `json:"ratio,omitempty"`
-	Verdict Verdict `json:"verdict,omitempty"`
-	Limit   Limit   `json:"limit,omitzero"`
+	Ratio      *Ratio  `json:"ratio,omitempty"`
+	Verdict    Verdict `json:"verdict,omitempty"`
+	Bottleneck Limit   `json:"limit,omitzero"`
 	// DiskRatio and DiskVerdict compare the highest rate with that of the same configuration on the
 	// study's first disk.
 	DiskRatio   *Ratio  `json:"disk_ratio,omitempty"`
@@ -33,7 +33,7 @@ type Row struct {
 	Steps []Step `json:"steps"`
 
 	objective        result.Objective
-	missingTechnique bool // see Table.ranWithout
+	missingTechnique bool // see Table.missedRequiredFeature
 }
 
 // side returns the valid runs of r, for comparing latencies.
@@ -47,27 +47,27 @@ func (r *Row) side() Side {
 
 // A RunRate is one valid run together with its highest rate.
 type RunRate struct {
-	Block   int         `json:"block"`
-	Highest Rate        `json:"highest_rate,omitzero"`
-	Run     *result.Run `json:"-"` // its Intervals give latency over time
+	Block       int         `json:"block"`
+	HighestRate Rate        `json:"highest_rate,omitzero"`
+	Run         *result.Run `json:"-"` // its Intervals give latency over time
 
-	span span // in which the true rate lies
+	rateRange span // in which the true rate lies
 }
 
 // reached reports whether the run began the planned step Disk.Steps[step]. The index alone does not
 // show that: a run can leave the plan early and continue with holds, the long steps that search for
 // its highest rate.
-func (r RunRate) reached(step int) bool { return step < len(r.Run.Steps) && !r.Run.Steps[step].Hold }
+func (r RunRate) reached(step int) bool { return step < len(r.Run.Steps) && !r.Run.Steps[step].IsHold }
 
 // A Step holds the results of all valid runs of one configuration under one load.
 type Step struct {
 	result.Load
-	// Reached counts the runs that began the step, and RunsMet those in which it met the
+	// RunsReached counts the runs that began the step, and RunsMet those in which it met the
 	// objective. If RunsReached is 0, the following fields are empty.
-	Reached int `json:"reached"`
-	Met     int `json:"met"`
-	// Missed lists the criteria that any run missed, the most frequent first.
-	Missed []result.Criterion `json:"missed,omitempty"`
+	RunsReached int `json:"reached"`
+	RunsMet     int `json:"met"`
+	// MissedCriteria lists the criteria that any run missed, the most frequent first.
+	MissedCriteria []result.Criterion `json:"missed,omitempty"`
 	// These rates are medians of the runs, in the units of result.Step.
 	Achieved        float64           `json:"achieved"`
 	CatchUpAchieved float64           `json:"catch_up_achieved"`
@@ -89,15 +89,15 @@ type Latency struct {
 	Values     *hist.Dist    `json:"-"`
 }
 
-// TooFew reports whether there are too few values to estimate a percentile (0 to 100), which must
+// TooFewValuesFor reports whether there are too few values to estimate a percentile (0 to 100), which must
 // then be marked.
-func (l Latency) TooFew(percent float64) bool {
+func (l Latency) TooFewValuesFor(percent float64) bool {
 	return l.Count < Statistic{Percentile: percent}.MinValues()
 }
 
 // newRow evaluates the valid runs of one configuration, without comparing them with others.
 func (t *Table) newRow(config string, allRuns []*result.Run) Row {
-	row := Row{Config: config, objective: t.Study.Objective, missingTechnique: t.ranWithout(config)}
+	row := Row{Config: config, objective: t.Study.Objective, missingTechnique: t.missedRequiredFeature(config)}
 	var rates []Rate
 	var knees []knee
 	for _, run := range allRuns {
@@ -108,19 +108,19 @@ func (t *Table) newRow(config string, allRuns []*result.Run) Row {
 		// The knee is the run's highest rate and its bottleneck. It stays zero if the study did not
 		// search for that rate.
 		var k knee
-		if t.Searched() {
+		if t.HasRateSearch() {
 			k = findKnee(t.Disk.Model, run)
 		}
-		row.Runs = append(row.Runs, RunRate{Block: run.Block, Highest: k.rate, Run: run, span: k.span})
+		row.Runs = append(row.Runs, RunRate{Block: run.Block, HighestRate: k.rate, Run: run, rateRange: k.rateRange})
 		rates = append(rates, k.rate)
 		knees = append(knees, k)
 	}
 	for i, load := range t.Disk.Steps {
 		row.Steps = append(row.Steps, row.mergeStep(i, load))
 	}
-	if len(row.Runs) > 0 && t.Searched() {
-		row.Highest = medianRate(rates)
-		row.Limit = majorityLimit(knees)
+	if len(row.Runs) > 0 && t.HasRateSearch() {
+		row.HighestRate = medianRate(rates)
+		row.Bottleneck = majorityBottleneck(knees)
 	}
 	return row
 }
@@ -133,7 +133,7 @@ func (r *Row) mergeLatencies(step int) map[result.Metric]Latency {
 		var runDists []*hist.Dist
 		for _, run := range r.Runs {
 			if run.reached(step) {
-				runDists = append(runDists, run.Run.Merged(step, m))
+				runDists = append(runDists, run.Run.MergedDist(step, m))
 			}
 		}
 		if l := newLatency(runDists); l.Count > 0 {
@@ -178,18 +178,18 @@ func (r *Row) mergeStep(index int, load result.Load) Step {
 		steps = append(steps, s)
 		achieved = append(achieved, s.Achieved)
 		catchUp = append(catchUp, s.CatchUpAchieved)
-		merged.Missed = append(merged.Missed, s.Missed...)
+		merged.MissedCriteria = append(merged.MissedCriteria, s.MissedCriteria...)
 		merged.FailedPuts += s.FailedPuts
 		merged.Rejections.Merge(s.Rejections)
-		if s.Met {
-			merged.Met++
+		if s.MetObjective {
+			merged.RunsMet++
 		}
 	}
-	merged.Reached = len(steps)
-	if merged.Reached == 0 {
+	merged.RunsReached = len(steps)
+	if merged.RunsReached == 0 {
 		return merged
 	}
-	merged.Missed = distinctByFrequency(merged.Missed)
+	merged.MissedCriteria = distinctByFrequency(merged.MissedCriteria)
 	merged.Achieved = stat.Median(achieved)
 	merged.CatchUpAchieved = stat.Median(catchUp)
 	merged.Latency = r.mergeLatencies(index)

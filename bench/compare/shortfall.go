@@ -9,7 +9,7 @@ import (
 // addShortfall records in t.NotInEffect that a requested feature, such as mlock, was not in effect.
 // Each feature has one entry, which lists all affected configurations.
 func (t *Table) addShortfall(s result.Shortfall) {
-	i := slices.IndexFunc(t.NotInEffect, func(other result.Shortfall) bool { return other.What == s.What })
+	i := slices.IndexFunc(t.NotInEffect, func(other result.Shortfall) bool { return other.Feature == s.Feature })
 	if i < 0 {
 		t.NotInEffect = append(t.NotInEffect, s)
 		return
@@ -42,13 +42,13 @@ func (t *Table) addShortfalls(runs []*result.Run) {
 	}
 }
 
-// ranWithout reports whether a technique that a configuration needs, such as mlock, was not in
+// missedRequiredFeature reports whether a technique that a configuration needs, such as mlock, was not in
 // effect. It checks the configuration's RequiredFeatures and extraNeeds. addShortfalls must have
 // filled t.NotInEffect.
-func (t *Table) ranWithout(config string, extraNeeds ...string) bool {
-	needs := slices.Concat(t.config(config).Needs, extraNeeds)
+func (t *Table) missedRequiredFeature(config string, extraNeeds ...string) bool {
+	needs := slices.Concat(t.config(config).RequiredFeatures, extraNeeds)
 	for _, shortfall := range t.NotInEffect {
-		if slices.Contains(shortfall.Configs, config) && slices.Contains(needs, shortfall.What) {
+		if slices.Contains(shortfall.Configs, config) && slices.Contains(needs, shortfall.Feature) {
 			return true
 		}
 	}

@@ -14,10 +14,10 @@ import (
 type Side struct {
 	Name string
 	// These count the valid runs that reached the load, and those that met the objective there.
-	Runs, Met int
-	Missed    []result.Criterion // by any run, the most frequent first
-	Achieved  float64            // median of the runs, in messages per second
-	Objective result.Objective   // zero for logs
+	RunCount, RunsMet int
+	MissedCriteria    []result.Criterion // by any run, the most frequent first
+	Achieved          float64            // median of the runs, in messages per second
+	Objective         result.Objective   // zero for logs
 
 	LongestAppend time.Duration // of all runs
 	Stalls        []Stall       // those that the percentiles hide, at most one for each operation
@@ -25,7 +25,7 @@ type Side struct {
 
 	runs             []*result.Run // valid ones
 	resolution       hist.Resolution
-	missingTechnique bool // see Table.ranWithout
+	missingTechnique bool // see Table.missedRequiredFeature
 }
 
 // Supports reports whether the store has all operations that a metric needs.
@@ -53,7 +53,7 @@ func (s Side) unmeasured(m result.Metric) bool {
 // their rates differ from run to run.
 func stepIndex(run *result.Run, load result.Load) int {
 	return slices.IndexFunc(run.Steps, func(s result.Step) bool {
-		return !s.Hold && s.Offered == load.Offered && s.CatchUpOffered == load.CatchUpOffered
+		return !s.IsHold && s.Offered == load.Offered && s.CatchUpOffered == load.CatchUpOffered
 	})
 }
 
@@ -104,10 +104,10 @@ func (s Side) reached(load result.Load) bool { return len(s.runsAt(load)) > 0 }
 // can be too short to reveal an overload. A run is therefore not counted if it failed a hold (a
 // long step) at the same or a lower rate.
 func (s Side) sustained(load result.Load) bool {
-	isFailedHold := func(step result.Step) bool { return step.Hold && !step.Met && step.Offered <= load.Offered }
+	isFailedHold := func(step result.Step) bool { return step.IsHold && !step.MetObjective && step.Offered <= load.Offered }
 	sustainingRuns := 0
 	for _, run := range s.runsAt(load) {
-		met := run.Steps[stepIndex(run, load)].Met
+		met := run.Steps[stepIndex(run, load)].MetObjective
 		if met && !slices.ContainsFunc(run.Steps, isFailedHold) {
 			sustainingRuns++
 		}
@@ -119,18 +119,18 @@ func (s Side) sustained(load result.Load) bool {
 // exported results, such as RunsMet and Stalls, from their steps with that load.
 func (s Side) summarizeAt(load result.Load) Side {
 	s.runs = s.runsAt(load)
-	s.Runs = len(s.runs)
+	s.RunCount = len(s.runs)
 	var achievedRates []float64
 	for _, run := range s.runs {
 		step := &run.Steps[stepIndex(run, load)]
-		if step.Met {
-			s.Met++
+		if step.MetObjective {
+			s.RunsMet++
 		}
-		s.Missed = append(s.Missed, step.Missed...)
+		s.MissedCriteria = append(s.MissedCriteria, step.MissedCriteria...)
 		achievedRates = append(achievedRates, step.Achieved)
 	}
-	if s.Runs > 0 {
-		s.Missed = distinctByFrequency(s.Missed)
+	if s.RunCount > 0 {
+		s.MissedCriteria = distinctByFrequency(s.MissedCriteria)
 		s.Achieved = stat.Median(achievedRates)
 	}
 	s.LongestAppend = s.longestAt(load, result.Append).Length
@@ -151,7 +151,7 @@ func (s Side) samples(load result.Load, statistic Statistic) (samples []sample, 
 	for _, run := range s.runs {
 		summary := run.Steps[stepIndex(run, load)].Latency[statistic.Metric]
 		if summary.Count > 0 {
-			samples = append(samples, sample{run.Block, float64(summary.At(statistic.Percentile))})
+			samples = append(samples, sample{run.Block, float64(summary.Percentile(statistic.Percentile))})
 			operations += summary.Count
 		}
 	}

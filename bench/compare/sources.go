@@ -50,7 +50,7 @@ type Sources struct {
 	missingData []string // failed runs and missing measurements, with which no Gate passes
 }
 
-func (s *Sources) note(format string, args ...any) {
+func (s *Sources) addNote(format string, args ...any) {
 	s.Notes = result.AppendNew(s.Notes, fmt.Sprintf(format, args...))
 }
 
@@ -136,7 +136,7 @@ func (s *Sources) readResult(i int) (map[string]group, error) {
 			s.missingData = append(s.missingData, s.Names[i]+", "+line)
 		}
 		for _, missing := range t.NotInEffect {
-			s.note("%s: %s", s.Names[i], missing.Line())
+			s.addNote("%s: %s", s.Names[i], missing.Line())
 		}
 		for _, row := range t.Rows {
 			if len(row.Runs) == 0 {
@@ -144,13 +144,13 @@ func (s *Sources) readResult(i int) (map[string]group, error) {
 			}
 			name := row.Config
 			if len(tables) > 1 {
-				name += t.Disk.Suffix()
+				name += t.Disk.LabelSuffix()
 			}
 			groupsByName[name] = group{row.side(), t}
 		}
 	}
 	if note := busyNote(r.Runs); note != "" {
-		s.note("%s: %s", s.Names[i], note)
+		s.addNote("%s: %s", s.Names[i], note)
 	}
 	return groupsByName, nil
 }
@@ -165,12 +165,12 @@ func (s *Sources) compareResults() error {
 		}
 		groups = append(groups, groupsByName)
 	}
-	return s.compareMatching(groups, byConfig, s.addConfig)
+	return s.compareMatching(groups, byConfig, s.addConfigComparison)
 }
 
-// addConfig adds the comparison of one configuration, given its group in each result, and lists how
+// addConfigComparison adds the comparison of one configuration, given its group in each result, and lists how
 // their conditions differ. Runs are paired only if every group shares a block with the baseline.
-func (s *Sources) addConfig(subject string, matched []group) error {
+func (s *Sources) addConfigComparison(subject string, matched []group) error {
 	baseline := matched[0]
 	c := &Comparison{Subject: subject, Paired: true}
 	for i, g := range matched[1:] {
@@ -180,7 +180,7 @@ func (s *Sources) addConfig(subject string, matched []group) error {
 			c.Paired = false
 		}
 	}
-	return s.addAtCommonLoad(c, matched, statisticsWith(baseline.table.Study.Latencies...))
+	return s.addAtCommonLoad(c, matched, statisticsWith(baseline.table.Study.ExtraMetrics...))
 }
 
 // sharesBlock reports whether g and other have runs in the same block of one study.

@@ -10,21 +10,21 @@ type Table struct {
 	Dirs  []string     `json:"-"`
 	Study result.Study `json:"-"`
 	Disk  result.Disk  `json:"disk"`
-	// Blocks is the number of blocks in which every configuration has been run.
-	Blocks int `json:"blocks"`
+	// CompleteBlocks is the number of blocks in which every configuration has been run.
+	CompleteBlocks int `json:"blocks"`
 
-	// DiskLimit is the highest rate that the model of an emulated disk allows for the workload, if
+	// DiskRateLimit is the highest rate that the model of an emulated disk allows for the workload, if
 	// the lagging groups find nothing in the page cache. It is 0 for the real disk, and if the
 	// other load alone exceeds the disk.
-	DiskLimit float64 `json:"disk_limit,omitempty"`
+	DiskRateLimit float64 `json:"disk_limit,omitempty"`
 	// WithoutLogs says that the result has no latency logs, so the table has no distributions.
 	WithoutLogs bool `json:"without_logs,omitempty"`
 	// Rows has the baseline first, and then the other configurations in the order of the study.
 	Rows []Row `json:"rows"`
-	// Latencies compares the configurations that have valid runs, at the highest step that they all
+	// Comparisons compares the configurations that have valid runs, at the highest step that they all
 	// sustained, or else at the lowest. A configuration that declares a technique has a comparison
 	// of its own. In a condition, the last configuration is compared with each of the others.
-	Latencies []*Comparison `json:"-"`
+	Comparisons []*Comparison `json:"-"`
 
 	// NotInEffect lists what was asked for but was not in effect, each kind once.
 	NotInEffect []result.Shortfall `json:"-"`
@@ -36,11 +36,11 @@ type Table struct {
 	RunNotes []string `json:"run_notes,omitempty"`
 }
 
-// Ladder reports whether the study has several steps.
-func (t *Table) Ladder() bool { return len(t.Disk.Steps) > 1 }
+// HasSeveralSteps reports whether the study has several steps.
+func (t *Table) HasSeveralSteps() bool { return len(t.Disk.Steps) > 1 }
 
-// Searched reports whether the runs searched for their highest sustainable rate.
-func (t *Table) Searched() bool { return t.Study.Hold > 0 }
+// HasRateSearch reports whether the runs searched for their highest sustainable rate.
+func (t *Table) HasRateSearch() bool { return t.Study.HoldDuration > 0 }
 
 // A Failure is a run that did not end normally.
 type Failure struct {

@@ -6,21 +6,21 @@ import (
 	"commitlab/bench/result"
 )
 
-// addTechniques adds a latency comparison for each technique, such as mlock. A configuration that
+// compareTechniques adds a latency comparison for each technique, such as mlock. A configuration that
 // declares a technique differs from one other configuration only in that technique. The one without
 // it is the baseline.
-func (t *Table) addTechniques() {
+func (t *Table) compareTechniques() {
 	for _, c := range t.Study.Configs {
 		if c.Technique == nil {
 			continue
 		}
-		with, without := t.sideOf(c.Name), t.sideOf(c.Technique.Other())
+		with, without := t.sideOf(c.Name), t.sideOf(c.Technique.OtherConfig())
 		if c.Technique.RemovedFrom != "" { // c is the configuration without the technique
 			with, without = without, with
 		}
 		// There is no verdict if the technique was requested but did not take effect.
-		with.missingTechnique = t.ranWithout(with.Name, c.Technique.Needs)
-		t.addLatencies(c.Technique, []Side{without, with})
+		with.missingTechnique = t.missedRequiredFeature(with.Name, c.Technique.RequiredFeature)
+		t.addComparison(c.Technique, []Side{without, with})
 	}
 }
 
@@ -47,7 +47,7 @@ type Effect struct {
 func Effects(tables []*Table) (effects []Effect) {
 	for i, t := range tables {
 		laterTables := tables[i+1:]
-		for _, c := range t.Latencies {
+		for _, c := range t.Comparisons {
 			if c.Technique != nil && !runsInAny(c.Technique, laterTables) {
 				effects = append(effects, newEffect(c, tables[0]))
 			}
@@ -76,9 +76,9 @@ func runsInAny(technique *result.Technique, tables []*Table) bool {
 //   - The cost is the worst row of the comparison in the study's first condition.
 func newEffect(intended *Comparison, firstCondition *Table) Effect {
 	technique := intended.Technique
-	gainIndex := slices.IndexFunc(intended.Rows, func(r LatencyRow) bool { return r.Metric == technique.Helps })
+	gainIndex := slices.IndexFunc(intended.Rows, func(r LatencyRow) bool { return r.Metric == technique.TargetMetric })
 	e := Effect{Intended: intended, Gain: intended.Rows[gainIndex]}
-	for _, c := range firstCondition.Latencies {
+	for _, c := range firstCondition.Comparisons {
 		if c.Technique == technique {
 			e.Cost = worstRow(c)
 		}

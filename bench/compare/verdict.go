@@ -21,7 +21,7 @@ const (
 
 const (
 	leastDifference = 0.05 // a smaller difference is neither better nor worse
-	sameWithin      = 0.10
+	sameTolerance   = 0.10
 )
 
 // verdict draws the conclusion from a ratio. The caller says what a ratio above or below 1 means:
@@ -34,13 +34,13 @@ func (r Ratio) verdict(ifAbove, ifBelow Verdict) Verdict {
 	canProveAbove := r.Bound == Exact || r.Bound == AtLeast
 	canProveBelow := r.Bound == Exact || r.Bound == Below
 	switch {
-	case r.N < stat.MinRuns:
+	case r.SampleCount < stat.MinRuns:
 		return TooFewRuns
 	case r.Low > 1 && r.Value > 1+leastDifference && canProveAbove:
 		return ifAbove
 	case r.High < 1 && r.Value < 1-leastDifference && canProveBelow:
 		return ifBelow
-	case r.Low >= 1-sameWithin && r.High <= 1+sameWithin:
+	case r.Low >= 1-sameTolerance && r.High <= 1+sameTolerance:
 		return Same
 	}
 	return Inconclusive
@@ -57,7 +57,7 @@ func (c *Comparison) compareLatency(side Side, statistic Statistic) (*Ratio, Ver
 	}
 	var ratio *Ratio
 	if c.Paired {
-		ratio = pairByBlock(baselineSamples, samples)
+		ratio = ratioByBlock(baselineSamples, samples)
 	} else {
 		ratio = unpairedRatio(baselineSamples, samples, baseline.resolution.Coarser(side.resolution))
 	}
@@ -82,8 +82,8 @@ func (r *Row) compareRates(other *Row) (*Ratio, Verdict) {
 	for _, run := range r.Runs {
 		i := slices.IndexFunc(other.Runs, func(o RunRate) bool { return o.Block == run.Block })
 		if i >= 0 {
-			otherRates = append(otherRates, other.Runs[i].span)
-			ownRates = append(ownRates, run.span)
+			otherRates = append(otherRates, other.Runs[i].rateRange)
+			ownRates = append(ownRates, run.rateRange)
 		}
 	}
 	ratio := pairedRatio(otherRates, ownRates)
@@ -94,7 +94,7 @@ func (r *Row) compareRates(other *Row) (*Ratio, Verdict) {
 	if r.missingTechnique || other.missingTechnique {
 		verdict = NoVerdict
 	}
-	missedAtLowestRate := r.Highest.Bound == Below || other.Highest.Bound == Below
+	missedAtLowestRate := r.HighestRate.Bound == Below || other.HighestRate.Bound == Below
 	if missedAtLowestRate {
 		return nil, verdict
 	}

@@ -12,19 +12,19 @@ const (
 	// historyLength is the least number of spans that is kept of each thread and goroutine. What a call
 	// did before them is not explained.
 	historyLength = 1 << 14
-	// maxHolders is how many holders of a lock are followed, if each has waited for the one before.
-	maxHolders = 16
+	// maxHolderChain is how many holders of a lock are followed, if each has waited for the one before.
+	maxHolderChain = 16
 )
 
 // A history is the recent past of a Go process.
 type history struct {
-	goroutines map[trace.GoID]*goroutine
-	threads    map[uint32][]span // by thread ID
-	pauses     []span
+	goroutines  map[trace.GoID]*goroutine
+	threadSpans map[uint32][]span // by thread ID
+	gcPauses    []span
 }
 
 func newHistory() *history {
-	return &history{goroutines: make(map[trace.GoID]*goroutine), threads: make(map[uint32][]span)}
+	return &history{goroutines: make(map[trace.GoID]*goroutine), threadSpans: make(map[uint32][]span)}
 }
 
 type goroutine struct {
@@ -80,7 +80,7 @@ func (h *history) split(g *goroutine, whole period, holdersLeft int, emit func(s
 // splitOnThread emits the spans for a period in which a goroutine was running or in a system call.
 // The causes come from the kernel's spans for the goroutine's thread.
 func (h *history) splitOnThread(ph phase, whole period, emit func(span)) {
-	partition(h.threads[ph.tid], whole, emitAsNotExplained(emit), func(threadSpan span, part period) {
+	partition(h.threadSpans[ph.tid], whole, emitAsNotExplained(emit), func(threadSpan span, part period) {
 		switch {
 		case threadSpan.site.state != idle: // the kernel knows the cause
 			emit(span{part, threadSpan.site})
@@ -101,17 +101,17 @@ func (h *history) splitOnThread(ph phase, whole period, emit func(span)) {
 //   - That thread was idle or working, so the goroutine waited for Go's scheduler.
 func (h *history) splitRunnable(ph phase, whole period, emit func(span)) {
 	emitThreadPart := func(threadSpan span, part period) {
-		if threadSpan.site.state == idle || threadSpan.site.isWork() { // the thread was not stalled
+		if threadSpan.site.state == idle || threadSpan.site.isCPUWork() { // the thread was not stalled
 			emit(span{part, schedulerSite})
 		} else {
 			emit(span{part, threadSpan.site})
 		}
 	}
 	outsidePause := func(part period) {
-		partition(h.threads[ph.tid], part, emitAsNotExplained(emit), emitThreadPart)
+		partition(h.threadSpans[ph.tid], part, emitAsNotExplained(emit), emitThreadPart)
 	}
 	duringPause := func(_ span, part period) { emit(span{part, gcSite}) }
-	partition(h.pauses, whole, outsidePause, duringPause)
+	partition(h.gcPauses, whole, outsidePause, duringPause)
 }
 
 // splitWaiting emits spans that explain why a goroutine waited during the period whole.

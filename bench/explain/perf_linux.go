@@ -71,7 +71,7 @@ func subscriptions(t tracepoints, userStacks bool) []subscription {
 		{
 			kind:        unix.PERF_TYPE_SOFTWARE,
 			config:      unix.PERF_COUNT_SW_CPU_CLOCK,
-			period:      tickPeriod,
+			period:      tickPeriodNs,
 			excludeBits: alwaysExcluded,
 		},
 		tracepoint(t.switchID, blockedFilter, allStacks),

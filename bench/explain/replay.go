@@ -10,24 +10,24 @@ import (
 	"commitlab/bench/explain/calltrace"
 )
 
-// spanLead is how far the kernel's spans are read beyond the end of a call. The span in which the
+// spanLookaheadNs is how far the kernel's spans are read beyond the end of a call. The span in which the
 // call ends lasts until the next tick, which the hypervisor can delay.
-const spanLead = 200_000_000
+const spanLookaheadNs = 200_000_000
 
 // A replay reads Go's execution trace and the kernel's spans side by side. It keeps the recent
 // history, and splits each slow call when it reaches its mark.
 type replay struct {
 	*history
-	tally  *tally
-	traced period
+	tally        *tally
+	tracedPeriod period
 
-	spans       *bufio.Reader
-	spansUntil  int64
-	clockOffset int64 // from the trace's clock to CLOCK_MONOTONIC
-	pauseStart  int64 // 0 before the first pause
-	stackSites  map[trace.Stack]*site
-	goSites     *siteTable
-	spanSites   *siteTable
+	spanReader     *bufio.Reader
+	spansReadUntil int64
+	clockOffset    int64 // from the trace's clock to CLOCK_MONOTONIC
+	gcPauseStart   int64 // 0 before the first pause
+	siteByStack    map[trace.Stack]*site
+	goSites        *siteTable
+	spanSites      *siteTable
 }
 
 // splitSlowCalls replays Go's execution trace together with the kernel's spans, splits each slow
@@ -42,15 +42,15 @@ func splitSlowCalls(goTrace, spans *spool, t *tracer) error {
 		return err
 	}
 	r := &replay{
-		history:    newHistory(),
-		tally:      t.tally,
-		traced:     t.traced,
-		stackSites: make(map[trace.Stack]*site),
-		goSites:    newSiteTable(),
-		spanSites:  t.timeline.sites,
+		history:      newHistory(),
+		tally:        t.tally,
+		tracedPeriod: t.tracedPeriod,
+		siteByStack:  make(map[trace.Stack]*site),
+		goSites:      newSiteTable(),
+		spanSites:    t.timeline.sites,
 	}
-	defer r.finishCalls() // even after an error, because a killed store leaves an incomplete trace
-	r.spans, err = spans.rewind()
+	defer r.tallyPendingCalls() // even after an error, because a killed store leaves an incomplete trace
+	r.spanReader, err = spans.rewind()
 	if err != nil {
 		return err
 	}
@@ -62,24 +62,24 @@ func splitSlowCalls(goTrace, spans *spool, t *tracer) error {
 		if err != nil {
 			return err
 		}
-		if err := r.add(&e); err != nil {
+		if err := r.addEvent(&e); err != nil {
 			return err
 		}
 	}
 }
 
-func (r *replay) add(e *trace.Event) error {
+func (r *replay) addEvent(e *trace.Event) error {
 	at := int64(e.Time()) + r.clockOffset // in CLOCK_MONOTONIC, like the kernel's spans
 	switch e.Kind() {
 	case trace.EventSync: // a new generation (section) of the trace begins
 		if clocks := e.Sync().ClockSnapshot; clocks != nil {
 			r.clockOffset = int64(clocks.Mono) - int64(clocks.Trace)
 		}
-		clear(r.stackSites) // a stack is valid for one generation of the trace
+		clear(r.siteByStack) // a stack is valid for one generation of the trace
 	case trace.EventStateTransition:
-		r.transition(e, at)
+		r.addTransition(e, at)
 	case trace.EventRangeBegin, trace.EventRangeEnd:
-		r.markPause(e, at)
+		r.recordGCPause(e, at)
 	case trace.EventLog:
 		log := e.Log()
 		if operation, from, to, ok := calltrace.ParseMark(log.Category, log.Message); ok {
@@ -89,10 +89,10 @@ func (r *replay) add(e *trace.Event) error {
 	return nil
 }
 
-// transition records a goroutine's change of scheduler state in its history, which has one phase
+// addTransition records a goroutine's change of scheduler state in its history, which has one phase
 // for each period in a state. If the goroutine has exited, its last slow call is counted, and the
 // goroutine is forgotten.
-func (r *replay) transition(e *trace.Event, at int64) {
+func (r *replay) addTransition(e *trace.Event, at int64) {
 	change := e.StateTransition()
 	if change.Resource.Kind != trace.ResourceGoroutine {
 		return
@@ -113,7 +113,7 @@ func (r *replay) transition(e *trace.Event, at int64) {
 	}
 	g.beginPhase(next, e.Goroutine())
 	if newState == trace.GoNotExist {
-		r.finishCall(g)
+		r.tallyPendingCall(g)
 		delete(r.goroutines, id)
 	}
 }
@@ -127,33 +127,33 @@ func (r *replay) siteOf(change trace.StateTransition) *site {
 	if change.Stack == trace.NoStack {
 		return notExplainedSite
 	}
-	if r.stackSites[change.Stack] == nil {
+	if r.siteByStack[change.Stack] == nil {
 		var names []string
 		for frame := range change.Stack.Frames() {
 			names = append(names, frame.Func)
 		}
-		r.stackSites[change.Stack] = r.goSites.intern(parked, names, noCPUUser)
+		r.siteByStack[change.Stack] = r.goSites.intern(parked, names, noCPUUser)
 	}
-	return r.stackSites[change.Stack]
+	return r.siteByStack[change.Stack]
 }
 
-// markPause records the start or the end of a pause of the garbage collector.
-func (r *replay) markPause(e *trace.Event, at int64) {
+// recordGCPause records the start or the end of a pause of the garbage collector.
+func (r *replay) recordGCPause(e *trace.Event, at int64) {
 	if !strings.HasPrefix(e.Range().Name, "stop-the-world (GC") {
 		return
 	}
 	if e.Kind() == trace.EventRangeBegin {
-		r.pauseStart = at
-	} else if r.pauseStart != 0 { // 0 if the pause began before the trace
-		pause := span{period{r.pauseStart, at}.clippedTo(r.traced), gcSite}
-		r.pauses = appendRecent(r.pauses, pause)
-		r.tally.addToMachine(pause)
+		r.gcPauseStart = at
+	} else if r.gcPauseStart != 0 { // 0 if the pause began before the trace
+		pause := span{period{r.gcPauseStart, at}.clippedTo(r.tracedPeriod), gcSite}
+		r.gcPauses = appendRecent(r.gcPauses, pause)
+		r.tally.addMachineStall(pause)
 	}
 }
 
 // addCall explains a slow call of a goroutine by splitting it into spans, each with one cause.
 //
-// The spans are kept in the goroutine's pendingSpans until finishCall counts them, because the next
+// The spans are kept in the goroutine's pendingSpans until tallyPendingCall counts them, because the next
 // call may overlap this one. Overlapping calls of the same operation form one stall. They occur
 // when several messages wait for the dispatcher.
 func (r *replay) addCall(id trace.GoID, operation string, call period) error {
@@ -162,20 +162,20 @@ func (r *replay) addCall(id trace.GoID, operation string, call period) error {
 		return nil
 	}
 	extendsLastCall := call.from < g.lastCallEnd && operation == g.lastOperation
-	if !extendsLastCall || len(g.pendingSpans) >= maxParts {
-		r.finishCall(g)
+	if !extendsLastCall || len(g.pendingSpans) >= maxStallSpans {
+		r.tallyPendingCall(g)
 	}
 	afterLastCall := period{g.lastCallEnd, forever} // so that an overlap is not counted twice
-	call = call.clippedTo(r.traced).clippedTo(afterLastCall)
+	call = call.clippedTo(r.tracedPeriod).clippedTo(afterLastCall)
 	if call.length() <= 0 {
 		return nil
 	}
-	if err := r.readSpans(call.to + spanLead); err != nil {
+	if err := r.loadSpansUntil(call.to + spanLookaheadNs); err != nil {
 		return err
 	}
 	g.lastOperation = operation
 	g.lastCallEnd = call.to
-	r.split(g, call, maxHolders, func(s span) {
+	r.split(g, call, maxHolderChain, func(s span) {
 		// The store pauses on purpose while it destroys a file. That is not lost time.
 		isPacing := operation == Destroy && s.site.cause == StorePause
 		if !isPacing {
@@ -185,33 +185,33 @@ func (r *replay) addCall(id trace.GoID, operation string, call period) error {
 	return nil
 }
 
-// finishCall adds the collected spans of g's last slow call to the tally, and clears them.
-func (r *replay) finishCall(g *goroutine) {
+// tallyPendingCall adds the collected spans of g's last slow call to the tally, and clears them.
+func (r *replay) tallyPendingCall(g *goroutine) {
 	if len(g.pendingSpans) > 0 {
 		r.tally.addCall(g.lastOperation, g.pendingSpans)
 		g.pendingSpans = g.pendingSpans[:0]
 	}
 }
 
-func (r *replay) finishCalls() {
+func (r *replay) tallyPendingCalls() {
 	for _, g := range r.goroutines {
-		r.finishCall(g)
+		r.tallyPendingCall(g)
 	}
 }
 
-// readSpans loads the kernel's saved spans into r.threads, until a span ends at or after the given
+// loadSpansUntil loads the kernel's saved spans into r.threadSpans, until a span ends at or after the given
 // time. Each call continues where the previous one stopped.
-func (r *replay) readSpans(until int64) error {
-	for r.spansUntil < until {
-		tid, s, err := readSpan(r.spans, r.spanSites)
+func (r *replay) loadSpansUntil(until int64) error {
+	for r.spansReadUntil < until {
+		tid, s, err := readSpan(r.spanReader, r.spanSites)
 		if err == io.EOF { // the trace ended before that time
 			return nil
 		}
 		if err != nil {
 			return err
 		}
-		r.threads[tid] = appendRecent(r.threads[tid], s)
-		r.spansUntil = s.to
+		r.threadSpans[tid] = appendRecent(r.threadSpans[tid], s)
+		r.spansReadUntil = s.to
 	}
 	return nil
 }

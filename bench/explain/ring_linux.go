@@ -171,7 +171,7 @@ func stateOf(bits uint64) state {
 	case bits&taskBlocked != 0:
 		return blocked
 	case bits&taskStopped != 0:
-		return signaled
+		return signalStopped
 	case bits&taskDead != 0:
 		return unknown
 	}

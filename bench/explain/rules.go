@@ -16,8 +16,8 @@ type rule struct {
 }
 
 const (
-	sleepingLocks = "*rwsem_down_* *mutex_lock*"
-	primitives    = sleepingLocks + " *schedule* perf_* *traceiter* down_read* down_write* __down* down" +
+	sleepingLocks  = "*rwsem_down_* *mutex_lock*"
+	waitPrimitives = sleepingLocks + " *schedule* perf_* *traceiter* down_read* down_write* __down* down" +
 		" *wait_for_comp* *wait_for_common *wait_bit* *wait_on_bit* bit_wait* submit_bio_wait" +
 		" __wait_on_buffer __lock_buffer *flush_work"
 	pageFault = "handle_mm_fault do_user_addr_fault do_page_fault"
@@ -138,7 +138,7 @@ func labelOf(stack []string, labels []label) string {
 // waitingFunction returns the innermost function of a stack that is not a wait primitive, such as a
 // lock or the scheduler. It returns "" if there is none.
 func waitingFunction(stack []string) string {
-	const skippedPatterns = primitives + " *_spin* osq_lock runtime.* sync.* syscall.*"
+	const skippedPatterns = waitPrimitives + " *_spin* osq_lock runtime.* sync.* syscall.*"
 	for _, function := range stack {
 		if !matchesAny(function, skippedPatterns) {
 			return path.Base(function)

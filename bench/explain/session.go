@@ -21,23 +21,23 @@ const storeTimeout = 30 * time.Second
 
 // A Session traces one run of a store that the lab starts. It is not safe for concurrent use.
 type Session struct {
-	listener       *net.UnixListener
-	symbols        *symbols
-	spans, goTrace *spool
+	listener                *net.UnixListener
+	symbols                 *symbols
+	spanSpool, goTraceSpool *spool
 
-	tracer       *tracer
-	store        *net.UnixConn // nil if the store sends no execution trace
-	copyDone     chan error    // the end of that trace
-	stopped      bool
-	threadGroups map[string]bool  // of the store's threads
-	blockedSpans map[*thread]span // the last span of each thread, if it was blocked in an operation
-	err          error
+	tracer           *tracer
+	goTraceConn      *net.UnixConn // nil if the store sends no execution trace
+	goTraceCopied    chan error    // the end of that trace
+	stopped          bool
+	seenThreadGroups map[string]bool  // of the store's threads
+	stillBlocked     map[*thread]span // the last span of each thread, if it was blocked in an operation
+	err              error
 }
 
 // NewSession prepares a trace. It writes a few MB per second to files in dir, which disappear with
 // Close.
 func NewSession(dir string) (*Session, error) {
-	s := &Session{threadGroups: make(map[string]bool), blockedSpans: make(map[*thread]span)}
+	s := &Session{seenThreadGroups: make(map[string]bool), stillBlocked: make(map[*thread]span)}
 	if err := s.open(dir); err != nil {
 		s.Close()
 		return nil, err
@@ -52,11 +52,11 @@ func (s *Session) open(dir string) (err error) {
 	if err != nil {
 		return err
 	}
-	s.spans, err = newSpool(dir)
+	s.spanSpool, err = newSpool(dir)
 	if err != nil {
 		return err
 	}
-	s.goTrace, err = newSpool(dir)
+	s.goTraceSpool, err = newSpool(dir)
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (s *Session) open(dir string) (err error) {
 }
 
 // Env returns the entry that the store's environment needs.
-func (s *Session) Env() string { return calltrace.Variable + "=" + s.listener.Addr().String() }
+func (s *Session) Env() string { return calltrace.AddressEnv + "=" + s.listener.Addr().String() }
 
 // Start begins to trace the process group of a store that is open. Explain reports any error.
 func (s *Session) Start(pid int) { s.err = s.start(pid) }
@@ -85,7 +85,7 @@ func (s *Session) start(groupLeaderPID int) error {
 		return err
 	}
 	stalls := newTally()
-	stalls.aliases = map[string]string{"ReputMessageSer": Dispatch} // RocketMQ's dispatcher, cut to 15 bytes
+	stalls.threadOperations = map[string]string{"ReputMessageSer": Dispatch} // RocketMQ's dispatcher, cut to 15 bytes
 	emit := s.spanHandler(stalls)
 	s.tracer, err = startTracer(s.symbols, storeProcess, processGroupFilter(groupLeaderPID), stalls, emit)
 	return err
@@ -99,9 +99,9 @@ func (s *Session) spanHandler(stalls *tally) func(*thread, span) {
 	return func(t *thread, sp span) {
 		switch {
 		case sp.endsThread():
-			s.threadGroups[threadGroup(t.name)] = true
+			s.seenThreadGroups[threadGroup(t.name)] = true
 			stallJoiner.add(t, sp) // finishes the thread's last stall
-		case s.store == nil:
+		case s.goTraceConn == nil:
 			stallJoiner.add(t, sp)
 		default:
 			if sp.site.operation == Pipe { // Go's trace marks no calls for this operation
@@ -115,40 +115,40 @@ func (s *Session) spanHandler(stalls *tally) func(*thread, span) {
 // saveSpan writes a span to a temporary file, which Explain reads after the run. It also handles
 // two kinds of delay that the slow calls in the Go trace may not cover.
 func (s *Session) saveSpan(t *thread, sp span, stalls *tally) {
-	s.spans.writeSpan(t.tid, sp)
-	delete(s.blockedSpans, t) // the thread's previous span has ended
+	s.spanSpool.writeSpan(t.tid, sp)
+	delete(s.stillBlocked, t) // the thread's previous span has ended
 	switch {
 	case sp.site.state == runnable:
 		// A wait for a CPU matters outside a call too, so count it for the whole process.
-		stalls.addToMachine(sp)
+		stalls.addMachineStall(sp)
 	case sp.site.state == blocked && sp.site.operation != "":
 		// If the call never returns, Explain reports this span in its place.
-		s.blockedSpans[t] = sp
+		s.stillBlocked[t] = sp
 	}
 }
 
-// startGoTrace requests the store's execution trace, and copies it to s.goTrace in the background.
+// startGoTrace requests the store's execution trace, and copies it to s.goTraceSpool in the background.
 // It returns the ID of the sending process, or 0 and no error if no store has connected.
 func (s *Session) startGoTrace() (pid int, err error) {
 	// A store connects before it opens, so a short wait is enough. SetDeadline fails only on a
 	// closed socket, on which the next call fails too.
 	_ = s.listener.SetDeadline(time.Now().Add(100 * time.Millisecond))
-	s.store, err = s.listener.AcceptUnix()
+	s.goTraceConn, err = s.listener.AcceptUnix()
 	if err != nil { // nobody has connected, so this store offers no Go trace
 		return 0, nil
 	}
-	stream := bufio.NewReader(s.store)
-	_ = s.store.SetDeadline(time.Now().Add(storeTimeout))
-	pid, err = calltrace.Request(s.store, stream)
+	stream := bufio.NewReader(s.goTraceConn)
+	_ = s.goTraceConn.SetDeadline(time.Now().Add(storeTimeout))
+	pid, err = calltrace.Request(s.goTraceConn, stream)
 	if err != nil {
 		return 0, err
 	}
-	_ = s.store.SetDeadline(time.Time{}) // no deadline, because the trace lasts for the whole run
-	s.copyDone = make(chan error, 1)
+	_ = s.goTraceConn.SetDeadline(time.Time{}) // no deadline, because the trace lasts for the whole run
+	s.goTraceCopied = make(chan error, 1)
 	go func() {
-		_, err := io.Copy(s.goTrace, stream)
-		_ = s.store.Close() // so that a full disk does not block the store
-		s.copyDone <- err
+		_, err := io.Copy(s.goTraceSpool, stream)
+		_ = s.goTraceConn.Close() // so that a full disk does not block the store
+		s.goTraceCopied <- err
 	}()
 	return pid, nil
 }
@@ -177,10 +177,10 @@ func (s *Session) Stop() {
 	if s.tracer != nil {
 		s.tracer.stop()
 	}
-	if s.copyDone != nil {
-		_ = s.store.CloseWrite() // asks the store to end its trace; fails if it was killed
-		_ = s.store.SetDeadline(time.Now().Add(storeTimeout))
-		if err := <-s.copyDone; err != nil {
+	if s.goTraceCopied != nil {
+		_ = s.goTraceConn.CloseWrite() // asks the store to end its trace; fails if it was killed
+		_ = s.goTraceConn.SetDeadline(time.Now().Add(storeTimeout))
+		if err := <-s.goTraceCopied; err != nil {
 			s.err = fmt.Errorf("save the store's execution trace: %w", err)
 		}
 	}
@@ -195,30 +195,30 @@ func (s *Session) Explain(run *result.Run) (*Explanation, error) {
 		return nil, s.err
 	case s.tracer == nil:
 		return nil, errors.New("the run ended before the trace began")
-	case s.store != nil:
-		err := splitSlowCalls(s.goTrace, s.spans, s.tracer)
+	case s.goTraceConn != nil:
+		err := splitSlowCalls(s.goTraceSpool, s.spanSpool, s.tracer)
 		// After a failed run, use what could be read, because a killed store leaves half a trace.
 		if err != nil && run.Status == result.OK {
 			return nil, fmt.Errorf("evaluate the store's execution trace: %w", err)
 		}
 		if run.Status == result.Hung { // Go's trace omits calls that never returned, so add them
-			for _, sp := range s.blockedSpans {
+			for _, sp := range s.stillBlocked {
 				s.tracer.tally.addCall(sp.site.operation, []span{sp})
 			}
 		}
 	default: // there is only the kernel's trace
-		s.compareWithServiceTimes(run)
+		s.addUnexplainedTime(run)
 	}
 	return s.tracer.explanation(), nil
 }
 
-// compareWithServiceTimes finds the time of slow calls that the kernel's trace has missed, such as
+// addUnexplainedTime finds the time of slow calls that the kernel's trace has missed, such as
 // waits for a Java lock. For example, if the store measured 50 ms of slow appends and the trace has
 // 30 ms of append stalls, 20 ms are counted as NotExplained.
 //
 // The trace assigns stalls to operations by thread name. An operation is therefore skipped unless
 // the store has threads that are named after it.
-func (s *Session) compareWithServiceTimes(run *result.Run) {
+func (s *Session) addUnexplainedTime(run *result.Run) {
 	stalls := s.tracer.tally
 	operations := map[result.Metric]string{
 		result.AppendService:  Append,
@@ -228,13 +228,13 @@ func (s *Session) compareWithServiceTimes(run *result.Run) {
 	explainedTime := stalls.lostByOperation()
 	for _, interval := range run.Intervals {
 		operation := operations[interval.Metric] // "" for other metrics, which matches no thread group
-		if s.threadGroups[operation] {
-			stalls.slowCalls[operation] += time.Duration(interval.Values.SumAbove(int64(Threshold)))
+		if s.seenThreadGroups[operation] {
+			stalls.slowCallTime[operation] += time.Duration(interval.Values.SumAbove(int64(Threshold)))
 		}
 	}
-	for operation, measured := range stalls.slowCalls {
+	for operation, measured := range stalls.slowCallTime {
 		if measured > explainedTime[operation] {
-			stalls.addTime(operation, notExplainedSite, int64(measured-explainedTime[operation]))
+			stalls.addLostTime(operation, notExplainedSite, int64(measured-explainedTime[operation]))
 		}
 	}
 }
@@ -243,13 +243,13 @@ func (s *Session) compareWithServiceTimes(run *result.Run) {
 // ignored, because the files are temporary.
 func (s *Session) Close() {
 	s.Stop()
-	if s.store != nil {
-		_ = s.store.Close()
+	if s.goTraceConn != nil {
+		_ = s.goTraceConn.Close()
 	}
 	if s.listener != nil {
 		_ = s.listener.Close()
 	}
-	for _, sp := range []*spool{s.spans, s.goTrace} {
+	for _, sp := range []*spool{s.spanSpool, s.goTraceSpool} {
 		if sp != nil {
 			_ = sp.file.Close()
 		}

@@ -33,7 +33,7 @@ func TestSession_JoinsBothTracesOfASlowCall(t *testing.T) {
 	for woke := time.Now(); time.Since(woke) < half; {
 	}
 	took := time.Since(start)
-	calltrace.Mark(Append, start, took)
+	calltrace.MarkIfSlow(Append, start, took)
 	time.Sleep(readInterval) // ends the span in which the call ended
 
 	e, err := s.Explain(&result.Run{Status: result.OK})

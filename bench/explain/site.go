@@ -10,28 +10,28 @@ import (
 type state uint8
 
 const (
-	unknown   state = iota // before its first event, and after events were lost
-	idle                   // in an interruptible sleep, as when it waits for work
-	overslept              // idle, while the hypervisor stopped the CPU that then woke it
-	blocked                // in an uninterruptible sleep
-	signaled               // stopped by a signal or a debugger
+	unknown       state = iota // before its first event, and after events were lost
+	idle                       // in an interruptible sleep, as when it waits for work
+	wokenLate                  // idle, while the hypervisor stopped the CPU that then woke it
+	blocked                    // in an uninterruptible sleep
+	signalStopped              // stopped by a signal or a debugger
 	runnable
 	running
-	stolen // runnable or running on a virtual CPU that the hypervisor did not run
-	frozen // the same on real hardware, where the reason is not known
-	parked // only for goroutines
+	cpuStolen // runnable or running on a virtual CPU that the hypervisor did not run
+	cpuFrozen // the same on real hardware, where the reason is not known
+	parked    // only for goroutines
 )
 
 // A site is a stack in one state, and what the rules say about it. It does not change.
 type site struct {
-	id        uint32
-	state     state
-	stack     []string // kernel functions and then Go functions, innermost first
-	cause     Cause
-	function  string // see Total.Function
-	detail    string // see Stall.Detail
-	operation string // if the stack shows it
-	inGo      bool
+	id          uint32
+	state       state
+	stack       []string // kernel functions and then Go functions, innermost first
+	cause       Cause
+	function    string // see Total.Function
+	detail      string // see Stall.Detail
+	operation   string // if the stack shows it
+	hasGoFrames bool
 }
 
 // maxSites bounds the memory for stacks. Later sites keep their cause, but not their stack.
@@ -97,7 +97,7 @@ func (t *siteTable) key(st state, stack []string, cpuUser string) uint64 {
 // in which operation. It returns the answer as a new site, whose id and stack are not set.
 func classify(st state, stack []string) *site {
 	s := &site{state: st, detail: labelOf(stack, activities), operation: labelOf(stack, engineOperations)}
-	s.inGo = stackMatches(stack, "*.*") // only the names of Go functions have a dot
+	s.hasGoFrames = stackMatches(stack, "*.*") // only the names of Go functions have a dot
 	switch st {
 	case blocked:
 		s.cause = causeOf(stack, blockedRules, Other)
@@ -107,11 +107,11 @@ func classify(st state, stack []string) *site {
 		s.cause = causeOf(stack, parkedRules, Other)
 	case runnable:
 		s.cause = NoCPU
-	case signaled:
+	case signalStopped:
 		s.cause = Signal
-	case stolen, overslept:
+	case cpuStolen, wokenLate:
 		s.cause = Hypervisor
-	case frozen: // a physical CPU has missed its ticks for an unknown reason
+	case cpuFrozen: // a physical CPU has missed its ticks for an unknown reason
 		s.cause = Other
 		s.function = "no clock interrupt"
 	}
@@ -128,7 +128,9 @@ func classify(st state, stack []string) *site {
 
 // isAsleep reports whether the thread was idle or stopped by a signal. Such time is not a stall of
 // the thread, which may have had no work.
-func (s *site) isAsleep() bool { return s.state == idle || s.state == overslept || s.state == signaled }
+func (s *site) isAsleep() bool {
+	return s.state == idle || s.state == wokenLate || s.state == signalStopped
+}
 
 // isClearStall reports whether a goroutine was delayed. It is false for plain CPU work, for time
 // without a cause, and for a wait that may be voluntary.
@@ -137,7 +139,7 @@ func (s *site) isClearStall() bool {
 	return !mayBeVoluntary && s.cause != Running && s.cause != NotExplained
 }
 
-// isWork reports whether the thread does its ordinary work on a CPU.
-func (s *site) isWork() bool {
+// isCPUWork reports whether the thread does its ordinary work on a CPU.
+func (s *site) isCPUWork() bool {
 	return s.cause == Running || s.cause == FaultWork || s.cause == Freeing
 }

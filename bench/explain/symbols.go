@@ -18,9 +18,9 @@ import (
 
 // symbols turns addresses into the names of functions.
 type symbols struct {
-	kernel []kernelSymbol // by address
-	goCode *gosym.Table   // nil unless the process is a Go program
-	goBias uint64         // how far a position-independent program was moved
+	kernel      []kernelSymbol // by address
+	goFunctions *gosym.Table   // nil unless the process is a Go program
+	goLoadBias  uint64         // how far a position-independent program was moved
 }
 
 type kernelSymbol struct {
@@ -45,23 +45,23 @@ func (s *symbols) appendNames(names []string, chain []uint64) []string {
 			pc-- // step back into the call, because the address after it may be in the next function
 		}
 		isReturnAddress = true
-		if name := s.name(pc); name != "" {
+		if name := s.functionAt(pc); name != "" {
 			names = append(names, name)
 		}
 	}
 	return names
 }
 
-// name returns the function that contains an address, or "" if that is unknown.
-func (s *symbols) name(pc uint64) string {
+// functionAt returns the function that contains an address, or "" if that is unknown.
+func (s *symbols) functionAt(pc uint64) string {
 	inKernel := pc>>63 == 1 // the upper half of the address space
 	if inKernel {
 		next := sort.Search(len(s.kernel), func(i int) bool { return s.kernel[i].address > pc })
 		if next > 0 {
 			return s.kernel[next-1].name
 		}
-	} else if s.goCode != nil {
-		if function := s.goCode.PCToFunc(pc - s.goBias); function != nil {
+	} else if s.goFunctions != nil {
+		if function := s.goFunctions.PCToFunc(pc - s.goLoadBias); function != nil {
 			return function.Name
 		}
 	}
@@ -108,7 +108,7 @@ func kernelName(symbol string) string {
 }
 
 // readGoSymbols loads the function table of a Go process into s, so that s can resolve user-space
-// addresses. It ignores errors: s.goCode is not set if the executable cannot be read or is not a Go
+// addresses. It ignores errors: s.goFunctions is not set if the executable cannot be read or is not a Go
 // program.
 func (s *symbols) readGoSymbols(process procfs.Proc) {
 	program, err := elf.Open(fmt.Sprintf("/proc/%d/exe", process.PID))
@@ -125,12 +125,12 @@ func (s *symbols) readGoSymbols(process procfs.Proc) {
 	if err != nil {
 		return
 	}
-	s.goBias, err = loadBias(process, program)
+	s.goLoadBias, err = loadBias(process, program)
 	if err != nil {
 		return
 	}
 	lineTable := gosym.NewLineTable(data, goTextStart(program))
-	s.goCode, _ = gosym.NewTable(nil, lineTable) // needs no symbol table; returns nil on an error
+	s.goFunctions, _ = gosym.NewTable(nil, lineTable) // needs no symbol table; returns nil on an error
 }
 
 // goTextStart returns the address of the first Go function. An external linker puts C code before
@@ -166,8 +166,8 @@ func loadBias(process procfs.Proc, program *elf.File) (uint64, error) {
 	return uint64(mappings[firstMapping].StartAddr) - program.Progs[firstSegment].Vaddr, nil
 }
 
-// userPart returns a call chain without the kernel's frames, or nil if it has only those.
-func userPart(chain []uint64) []uint64 {
+// userFrames returns a call chain without the kernel's frames, or nil if it has only those.
+func userFrames(chain []uint64) []uint64 {
 	const userMarker = 1<<64 - 512 // PERF_CONTEXT_USER
 	if start := slices.Index(chain, userMarker); start >= 0 {
 		return chain[start:]

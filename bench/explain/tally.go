@@ -23,13 +23,13 @@ const (
 
 // A tally adds up stalls.
 type tally struct {
-	start   int64
-	aliases map[string]string // the operations of some groups of threads
+	traceStart       int64
+	threadOperations map[string]string // the operations of some groups of threads
 
 	totals         map[totalKey]*Total
 	longest        map[string][]Stall // by operation
-	samples        map[sampleKey]int64
-	slowCalls      map[string]time.Duration
+	lostNsByStack  map[sampleKey]int64
+	slowCallTime   map[string]time.Duration
 	machinePeriods map[Cause][]period // the latest stalls of Machine, in order and without overlaps
 }
 
@@ -48,22 +48,22 @@ func newTally() *tally {
 	return &tally{
 		totals:         make(map[totalKey]*Total),
 		longest:        make(map[string][]Stall),
-		samples:        make(map[sampleKey]int64),
-		slowCalls:      make(map[string]time.Duration),
+		lostNsByStack:  make(map[sampleKey]int64),
+		slowCallTime:   make(map[string]time.Duration),
 		machinePeriods: make(map[Cause][]period),
 	}
 }
 
-// add counts one stall of an operation. parts holds the stall's spans, and must not be empty. If
+// addStall counts one stall of an operation. parts holds the stall's spans, and must not be empty. If
 // the operation is unknown, the caller passes the name of the thread's group instead.
-func (t *tally) add(operation string, parts []span) {
-	operation = cmp.Or(t.aliases[operation], operation)
+func (t *tally) addStall(operation string, parts []span) {
+	operation = cmp.Or(t.threadOperations[operation], operation)
 	isNew := t.longest[operation] == nil
 	if isNew && len(t.longest) >= maxOperations {
 		operation = "more threads" // all further names share one entry, which bounds the memory
 	}
 	for _, s := range parts {
-		t.addTime(operation, s.site, s.length())
+		t.addLostTime(operation, s.site, s.length())
 	}
 	t.updateLongest(operation, parts)
 }
@@ -71,24 +71,24 @@ func (t *tally) add(operation string, parts []span) {
 // addCall counts a slow call, whose parts cover its measured time.
 func (t *tally) addCall(operation string, parts []span) {
 	for _, s := range parts {
-		t.slowCalls[operation] += time.Duration(s.length())
+		t.slowCallTime[operation] += time.Duration(s.length())
 	}
-	t.add(operation, parts)
+	t.addStall(operation, parts)
 }
 
-// addToMachine counts a stall of the process as a whole, under the pseudo-operation Machine. It
+// addMachineStall counts a stall of the process as a whole, under the pseudo-operation Machine. It
 // ignores spans that are not longer than Threshold.
 //
 // Several threads may report the same stall, so overlapping time with the same cause is counted
 // once: spans of 0-5 ms and 3-8 ms add up to 8 ms. Spans must arrive roughly in the order of their
 // end times.
-func (t *tally) addToMachine(s span) {
+func (t *tally) addMachineStall(s span) {
 	if s.length() <= int64(Threshold) {
 		return
 	}
 	earlier, union, overlapNs := mergeWithTail(t.machinePeriods[s.site.cause], s.period)
 	t.machinePeriods[s.site.cause] = append(lastN(earlier, maxMachinePeriods), union)
-	t.addTime(Machine, s.site, s.length()-overlapNs)
+	t.addLostTime(Machine, s.site, s.length()-overlapNs)
 	t.updateLongest(Machine, []span{s})
 }
 
@@ -105,8 +105,8 @@ func mergeWithTail(periods []period, p period) (earlier []period, union period, 
 	return periods, union, overlapNs
 }
 
-// addTime adds lost nanoseconds to the totals and to the profile.
-func (t *tally) addTime(operation string, site *site, lostNs int64) {
+// addLostTime adds lost nanoseconds to the totals and to the profile.
+func (t *tally) addLostTime(operation string, site *site, lostNs int64) {
 	key := totalKey{operation, site.cause, site.function}
 	if t.totals[key] == nil {
 		t.totals[key] = &Total{Operation: operation, Cause: site.cause, Function: site.function}
@@ -114,17 +114,17 @@ func (t *tally) addTime(operation string, site *site, lostNs int64) {
 	t.totals[key].Total += time.Duration(lostNs)
 
 	sample := sampleKey{key, site}
-	if len(t.samples) >= maxSamples && t.samples[sample] == 0 {
+	if len(t.lostNsByStack) >= maxSamples && t.lostNsByStack[sample] == 0 {
 		sample.site = nil // the profile has no room for a new stack, so omit it
 	}
-	t.samples[sample] += lostNs
+	t.lostNsByStack[sample] += lostNs
 }
 
 // updateLongest checks whether the stall that consists of parts is among an operation's longest. It
 // updates both the maximum of each cause in t.totals and the list in t.longest. The parts must
-// already have been counted with addTime.
+// already have been counted with addLostTime.
 func (t *tally) updateLongest(operation string, parts []span) {
-	stall := Stall{At: time.Duration(parts[0].from - t.start), Operation: operation}
+	stall := Stall{At: time.Duration(parts[0].from - t.traceStart), Operation: operation}
 	keyOf := func(s span) totalKey { return totalKey{operation, s.site.cause, s.site.function} }
 	timeByCause := make(map[totalKey]time.Duration)
 	for _, s := range parts {
@@ -192,6 +192,6 @@ func (t *tally) fill(e *Explanation) {
 		e.Longest = append(e.Longest, stalls...)
 	}
 	slices.SortFunc(e.Longest, longerFirst)
-	e.SlowCalls = t.slowCalls
-	e.Profile = newProfile(t.samples, e.Start, e.Duration)
+	e.SlowCalls = t.slowCallTime
+	e.Profile = newProfile(t.lostNsByStack, e.Start, e.Duration)
 }

@@ -7,18 +7,18 @@ import (
 )
 
 const (
-	// joinGap is the longest work between two waits of one stall. Fifty page faults in a row stall a
+	// maxJoinGapNs is the longest work between two waits of one stall. Fifty page faults in a row stall a
 	// thread even if the disk answers each in 0.1 ms.
-	joinGap = 100_000
-	// maxParts is the number of spans after which a stall is counted, even if it continues.
-	maxParts = 4096
+	maxJoinGapNs = 100_000
+	// maxStallSpans is the number of spans after which a stall is counted, even if it continues.
+	maxStallSpans = 4096
 )
 
 // threadStalls joins the spans of each thread into stalls.
 type threadStalls struct {
-	tally   *tally
-	current map[*thread]*threadStall
-	pause   period // the latest
+	tally      *tally
+	openStalls map[*thread]*threadStall
+	jvmPause   period // the latest
 }
 
 // A threadStall is a series of waits of one thread, with little work between them.
@@ -29,34 +29,34 @@ type threadStall struct {
 }
 
 func newThreadStalls(to *tally) *threadStalls {
-	return &threadStalls{tally: to, current: make(map[*thread]*threadStall)}
+	return &threadStalls{tally: to, openStalls: make(map[*thread]*threadStall)}
 }
 
 // add takes the next span of a thread, and joins waits that follow each other closely into one
-// stall. The stall is kept in ts.current between calls, and is counted when it finishes. Work on a
+// stall. The stall is kept in ts.openStalls between calls, and is counted when it finishes. Work on a
 // CPU is not part of a stall.
 func (ts *threadStalls) add(t *thread, s span) {
-	if pausesJVM(t.name) {
-		ts.extendPause(s)
+	if isJVMPauseThread(t.name) {
+		ts.trackJVMPause(s)
 	}
-	stall := ts.current[t]
+	stall := ts.openStalls[t]
 	if stall == nil {
 		stall = new(threadStall)
-		ts.current[t] = stall
+		ts.openStalls[t] = stall
 	}
 	switch {
 	case s.endsThread():
 		ts.finish(t, stall)
-		delete(ts.current, t)
+		delete(ts.openStalls, t)
 	case s.site.isAsleep():
 		ts.finish(t, stall)
-	case !s.site.isWork(): // a wait
+	case !s.site.isCPUWork(): // a wait
 		if stall.endsBefore(s) {
 			ts.finish(t, stall)
 		}
 		stall.parts = append(stall.parts, s)
 		stall.lostNs += s.length()
-		if s.site.inGo {
+		if s.site.hasGoFrames {
 			stall.lastGoSite = s.site
 		}
 	}
@@ -68,16 +68,16 @@ func (stall *threadStall) endsBefore(next span) bool {
 	if len(stall.parts) == 0 {
 		return false
 	}
-	bothHaveGoStacks := next.site.inGo && stall.lastGoSite != nil
+	bothHaveGoStacks := next.site.hasGoFrames && stall.lastGoSite != nil
 	if bothHaveGoStacks && next.site.operation != stall.lastGoSite.operation {
 		return true // the thread has moved on to other work
 	}
 	last := stall.parts[len(stall.parts)-1]
-	workedBetween := next.from-last.to > joinGap
+	workedBetween := next.from-last.to > maxJoinGapNs
 	// Once a stall is long enough to be reported, blocking again begins a new one. Otherwise a loop
 	// of slow syncs would appear as a single stall.
 	blocksAgain := stall.lostNs > int64(Threshold) && next.site.state == blocked
-	return workedBetween || blocksAgain || len(stall.parts) == maxParts
+	return workedBetween || blocksAgain || len(stall.parts) == maxStallSpans
 }
 
 // finish adds a thread's stall to the tally if the stall exceeds Threshold, and then resets the
@@ -88,38 +88,38 @@ func (ts *threadStalls) finish(t *thread, stall *threadStall) {
 		if stall.lastGoSite != nil {
 			operation = cmp.Or(stall.lastGoSite.operation, operation)
 		}
-		ts.tally.add(operation, stall.parts)
+		ts.tally.addStall(operation, stall.parts)
 	}
 	*stall = threadStall{parts: stall.parts[:0]} // reuses the slice
 }
 
-// pausesJVM reports whether name belongs to a HotSpot thread that runs during stop-the-world
+// isJVMPauseThread reports whether name belongs to a HotSpot thread that runs during stop-the-world
 // pauses. Such a thread reveals a pause, whereas the paused Java threads just look idle.
-func pausesJVM(name taskName) bool {
+func isJVMPauseThread(name taskName) bool {
 	// A name ends with a NUL byte, so the second prefix matches only that exact name.
 	return bytes.HasPrefix(name[:], []byte("GC Thread#")) || bytes.HasPrefix(name[:], []byte("VM Thread\x00"))
 }
 
-// extendPause detects a JVM's stop-the-world pauses from the activity of its GC and VM threads. s
-// is the next span of one of those threads. Spans that are at most joinGap apart form one pause,
-// which is kept in ts.pause between calls.
-func (ts *threadStalls) extendPause(s span) {
+// trackJVMPause detects a JVM's stop-the-world pauses from the activity of its GC and VM threads. s
+// is the next span of one of those threads. Spans that are at most maxJoinGapNs apart form one pause,
+// which is kept in ts.jvmPause between calls.
+func (ts *threadStalls) trackJVMPause(s span) {
 	switch {
 	case s.site.isAsleep(): // not part of a pause
 	case s.endsThread():
-		ts.finishPause()
-	case s.from <= ts.pause.to+joinGap: // the current pause continues
-		ts.pause.to = max(ts.pause.to, s.to)
+		ts.finishJVMPause()
+	case s.from <= ts.jvmPause.to+maxJoinGapNs: // the current pause continues
+		ts.jvmPause.to = max(ts.jvmPause.to, s.to)
 	case s.site.state == running: // a new pause begins
-		ts.finishPause()
-		ts.pause = s.period
+		ts.finishJVMPause()
+		ts.jvmPause = s.period
 	}
 }
 
-// finishPause counts the JVM's current pause, unless it is empty or short, and clears it.
-func (ts *threadStalls) finishPause() {
-	ts.tally.addToMachine(span{ts.pause, gcSite})
-	ts.pause = period{}
+// finishJVMPause counts the JVM's current pause, unless it is empty or short, and clears it.
+func (ts *threadStalls) finishJVMPause() {
+	ts.tally.addMachineStall(span{ts.jvmPause, gcSite})
+	ts.jvmPause = period{}
 }
 
 // threadGroup returns a thread's name without its number, so that a pool has one row.

@@ -6,14 +6,14 @@ import (
 )
 
 const (
-	// tickPeriod is the time between two samples of a CPU. It is below Threshold, so that one sample
+	// tickPeriodNs is the time between two samples of a CPU. It is below Threshold, so that one sample
 	// is never a stall, and it is out of step with round timers.
-	tickPeriod = 811_000
-	// tickSlack is how late a tick may be before its CPU counts as stopped.
-	tickSlack = 200_000
-	// shortestSpan is the duration below which a span is not worth its processing.
-	shortestSpan = 10_000
-	// noTick is the value of cpu.lastTick while ticks cannot be expected.
+	tickPeriodNs = 811_000
+	// maxTickDelayNs is how late a tick may be before its CPU counts as stopped.
+	maxTickDelayNs = 200_000
+	// minSpanNs is the duration below which a span is not worth its processing.
+	minSpanNs = 10_000
+	// noTick is the value of cpu.lastTickAt while ticks cannot be expected.
 	noTick = 0
 	// idleTask is the ID of what an idle CPU runs.
 	idleTask = 0
@@ -76,25 +76,25 @@ func (s span) endsThread() bool { return s.site.state == unknown }
 
 // A thread is one thread of the traced process.
 type thread struct {
-	tid   uint32
-	name  taskName
-	state state
-	since int64
-	chain []uint64 // its stack in this state, if known
-	stack []string // replaces chain for a thread that was blocked before the trace began
-	// wokenEarly means that a wake-up came while the thread was still on its way to sleep.
-	wokenEarly bool
+	tid          uint32
+	name         taskName
+	state        state
+	stateSince   int64
+	chain        []uint64 // its stack in this state, if known
+	initialStack []string // replaces chain for a thread that was blocked before the trace began
+	// wokenBeforeSleep means that a wake-up came while the thread was still on its way to sleep.
+	wokenBeforeSleep bool
 }
 
 // A cpu is what the timeline remembers about one CPU.
 type cpu struct {
-	current             task
-	currentSince        int64
-	lastEvent, lastTick int64    // lastTick may be noTick
-	ticksWhenIdle       bool     // not every kernel samples an idle CPU
-	stops               []period // the latest in which the CPU did not run
-	sampled             task     // the thread of the last tick
-	sampledChain        []uint64 // its stack, if it is traced
+	current                 task
+	currentSince            int64
+	lastEventAt, lastTickAt int64    // lastTickAt may be noTick
+	ticksWhenIdle           bool     // not every kernel samples an idle CPU
+	stops                   []period // the latest in which the CPU did not run
+	sampledTask             task     // the thread of the last tick
+	sampledChain            []uint64 // its stack, if it is traced
 }
 
 // A timeline follows the threads of a process through the events of the whole machine.
@@ -103,9 +103,9 @@ type timeline struct {
 	sites    *siteTable
 	isTraced func(pid uint32) bool
 	// emit gets the spans of each thread in order. The last one has the state unknown and no length.
-	emit    func(*thread, span)
-	stopped state // cpuStolen or cpuFrozen
-	start   int64 // spans do not begin earlier
+	emit         func(*thread, span)
+	cpuStopState state // cpuStolen or cpuFrozen
+	traceStart   int64 // spans do not begin earlier
 
 	threads    map[uint32]*thread // by task.id or provisionalID
 	cpus       []cpu
@@ -121,19 +121,19 @@ func (l *timeline) add(e *event) {
 	c := &l.cpus[e.cpu]
 	switch e.kind {
 	case eventsLost:
-		l.end(c.lastEvent) // the threads' states are no longer known, so start afresh
+		l.endAllThreads(c.lastEventAt) // the threads' states are no longer known, so start afresh
 	case clockThrottled:
-		c.lastTick = noTick // so that the missing ticks do not look like a stopped CPU
+		c.lastTickAt = noTick // so that the missing ticks do not look like a stopped CPU
 	case woken:
 		c.detectStop(e.at)
 		l.wake(e, c)
 	case ticked:
 		c.detectStop(e.at)
-		l.endProvisional(e, c)
+		l.endInitialWait(e, c)
 		l.tick(e, c)
 	case switched:
 		c.detectStop(e.at)
-		l.endProvisional(e, c)
+		l.endInitialWait(e, c)
 		l.switchOut(e, c)
 		l.switchIn(e, c)
 	}
@@ -142,20 +142,20 @@ func (l *timeline) add(e *event) {
 // detectStop checks whether the CPU was stopped, for example by the hypervisor, before its event at
 // the time now. It is called for every tick, wake-up and context switch.
 //
-// A running CPU reports a clock tick every tickPeriod. If the tick is more than tickSlack late, the
+// A running CPU reports a clock tick every tickPeriodNs. If the tick is more than maxTickDelayNs late, the
 // time since it was due is added to c.stops.
 func (c *cpu) detectStop(now int64) {
 	const keptStops = 32
-	tickDue := c.lastTick + tickPeriod
-	if tickDue < c.lastEvent { // the CPU has run since then, so count from that event instead
-		tickDue = c.lastEvent + tickPeriod
+	tickDue := c.lastTickAt + tickPeriodNs
+	if tickDue < c.lastEventAt { // the CPU has run since then, so count from that event instead
+		tickDue = c.lastEventAt + tickPeriodNs
 	}
 	isSampled := c.current.id != idleTask || c.ticksWhenIdle // some kernels omit an idle CPU's ticks
-	tickExpected := c.lastTick != noTick && isSampled
-	if tickExpected && now-tickDue > tickSlack {
+	tickExpected := c.lastTickAt != noTick && isSampled
+	if tickExpected && now-tickDue > maxTickDelayNs {
 		c.stops = append(lastN(c.stops, keptStops), period{tickDue, now})
 	}
-	c.lastEvent = now
+	c.lastEventAt = now
 }
 
 // provisionalID returns a temporary key in timeline.threads for a thread that has not run yet. The
@@ -163,18 +163,18 @@ func (c *cpu) detectStop(now int64) {
 // thread runs. No real ID has the high bit set.
 func provisionalID(tid uint32) uint32 { return tid | 1<<31 }
 
-// endProvisional ends a wait that began before the trace, once the event e shows that the thread is
+// endInitialWait ends a wait that began before the trace, once the event e shows that the thread is
 // running.
 //
 // In a container, such a thread is kept under a provisional ID, because its ID on the host is not
-// yet known. endProvisional emits the wait and removes that entry. For other threads it does
+// yet known. endInitialWait emits the wait and removes that entry. For other threads it does
 // nothing.
-func (l *timeline) endProvisional(e *event, c *cpu) {
+func (l *timeline) endInitialWait(e *event, c *cpu) {
 	id := provisionalID(e.tid)
 	t := l.threads[id]
 	if t != nil {
 		l.changeState(t, unknown, c.currentSince, c) // the wait ended when it got this CPU
-		l.remove(id)
+		l.endThread(id)
 	}
 }
 
@@ -188,15 +188,15 @@ func (l *timeline) wake(e *event, c *cpu) {
 		return
 	}
 	if t.state == running || t.state == runnable {
-		t.wokenEarly = true
+		t.wokenBeforeSleep = true
 		return
 	}
-	hypervisorStoppedCPU := l.stopped == stolen && len(c.stops) > 0
+	hypervisorStoppedCPU := l.cpuStopState == cpuStolen && len(c.stops) > 0
 	if t.state == idle && hypervisorStoppedCPU {
 		lastStop := c.stops[len(c.stops)-1]
-		justResumed := e.at-lastStop.to < tickSlack
+		justResumed := e.at-lastStop.to < maxTickDelayNs
 		if justResumed {
-			l.changeState(t, overslept, lastStop.from, c)
+			l.changeState(t, wokenLate, lastStop.from, c)
 		}
 	}
 	l.changeState(t, runnable, e.at, c)
@@ -206,8 +206,8 @@ func (l *timeline) wake(e *event, c *cpu) {
 // traced, its time since the previous tick or context switch is emitted as a span with that stack.
 // The sample is also kept in c, to explain later what other threads were waiting for.
 func (l *timeline) tick(e *event, c *cpu) {
-	c.lastTick = e.at
-	c.sampled = c.current
+	c.lastTickAt = e.at
+	c.sampledTask = c.current
 	if c.current.id == idleTask && e.pid == idleTask {
 		c.ticksWhenIdle = true // not every kernel samples an idle CPU, but this one does
 	}
@@ -239,7 +239,7 @@ func (l *timeline) switchOut(e *event, c *cpu) {
 	l.changeState(t, e.prevState, e.at, c)
 	t.chain = append(t.chain[:0], e.chain...)
 	if e.prevState == unknown { // the thread has exited
-		l.remove(e.prev.id)
+		l.endThread(e.prev.id)
 	}
 }
 
@@ -254,12 +254,12 @@ func (l *timeline) switchIn(e *event, c *cpu) {
 	}
 	if t.state == running {
 		t.state = unknown // its switch off the previous CPU was missed, so emit no span for that time
-	} else if t.wokenEarly { // it has only waited for a CPU
+	} else if t.wokenBeforeSleep { // it has only waited for a CPU
 		t.state = runnable
 	}
 	l.changeState(t, running, e.at, c)
 	t.chain = t.chain[:0] // its stack is unknown until the next tick
-	t.wokenEarly = false
+	t.wokenBeforeSleep = false
 }
 
 // changeState puts t into the state next at the time now, and emits the time that t spent in its
@@ -268,39 +268,39 @@ func (l *timeline) switchIn(e *event, c *cpu) {
 // If t was running or runnable, it was also delayed whenever the CPU c was stopped, for example by
 // the hypervisor. Each such stop gets its own span: running, stopped, running.
 func (l *timeline) changeState(t *thread, next state, now int64, c *cpu) {
-	remaining := period{max(t.since, l.start), now}
+	remaining := period{max(t.stateSince, l.traceStart), now}
 	if t.state == running || t.state == runnable {
 		for _, stop := range c.stops {
 			stop = stop.clippedTo(remaining)
 			if stop.length() > 0 {
 				l.emitSpan(t, t.state, period{remaining.from, stop.from}, c)
-				l.emitSpan(t, l.stopped, stop, c)
+				l.emitSpan(t, l.cpuStopState, stop, c)
 				remaining.from = stop.to
 			}
 		}
 	}
 	l.emitSpan(t, t.state, remaining, c)
 	t.state = next
-	t.since = max(now, t.since) // some callers pass a time in the past
-	t.stack = nil
+	t.stateSince = max(now, t.stateSince) // some callers pass a time in the past
+	t.initialStack = nil
 }
 
 // emitSpan reports to l.emit that t spent the period p in the state st, together with the function
 // names of t's stack. It skips very short periods and the state unknown.
 func (l *timeline) emitSpan(t *thread, st state, p period, c *cpu) {
-	if st == unknown || p.length() < shortestSpan {
+	if st == unknown || p.length() < minSpanNs {
 		return
 	}
 	cpuUser := noCPUUser
-	if st == runnable && p.length() > tickPeriod {
+	if st == runnable && p.length() > tickPeriodNs {
 		cpuUser = l.cpuUserSince(p.from, c)
 	}
 	chain := t.chain
 	if st != blocked && st != running {
-		chain = userPart(chain) // kernel frames do not explain the other states
+		chain = userFrames(chain) // kernel frames do not explain the other states
 	}
-	// A thread that was blocked before the trace began has t.stack instead of a chain.
-	l.nameBuffer = append(l.nameBuffer[:0], t.stack...)
+	// A thread that was blocked before the trace began has t.initialStack instead of a chain.
+	l.nameBuffer = append(l.nameBuffer[:0], t.initialStack...)
 	l.nameBuffer = l.symbols.appendNames(l.nameBuffer, chain)
 	l.emit(t, span{p, l.sites.intern(st, l.nameBuffer, cpuUser)})
 }
@@ -308,29 +308,29 @@ func (l *timeline) emitSpan(t *thread, st state, p period, c *cpu) {
 // cpuUserSince returns the name of the goroutine or thread in the last sample of the CPU c. It
 // returns noCPUUser if the CPU was idle then, or has not been sampled since the given time.
 func (l *timeline) cpuUserSince(since int64, c *cpu) string {
-	if c.lastTick <= since || c.sampled.id == idleTask {
+	if c.lastTickAt <= since || c.sampledTask.id == idleTask {
 		return noCPUUser
 	}
-	l.nameBuffer = l.symbols.appendNames(l.nameBuffer[:0], userPart(c.sampledChain))
-	return cmp.Or(goroutineJob(l.nameBuffer), threadGroup(c.sampled.name))
+	l.nameBuffer = l.symbols.appendNames(l.nameBuffer[:0], userFrames(c.sampledChain))
+	return cmp.Or(goroutineJob(l.nameBuffer), threadGroup(c.sampledTask.name))
 }
 
-// end emits the waits that are still in progress at the time now, and then forgets all threads and
+// endAllThreads emits the waits that are still in progress at the time now, and then forgets all threads and
 // CPUs.
-func (l *timeline) end(now int64) {
+func (l *timeline) endAllThreads(now int64) {
 	for id, t := range l.threads {
 		if t.state != running {
 			// The thread's CPU is unknown. An empty cpu attributes no time to a stopped CPU.
 			l.changeState(t, unknown, now, new(cpu))
 		}
-		l.remove(id)
+		l.endThread(id)
 	}
 	clear(l.cpus)
 }
 
-// remove emits an empty span with the state unknown, which marks the end of a thread, and forgets
+// endThread emits an empty span with the state unknown, which marks the end of a thread, and forgets
 // the thread.
-func (l *timeline) remove(id uint32) {
+func (l *timeline) endThread(id uint32) {
 	l.emit(l.threads[id], span{site: l.sites.intern(unknown, nil, noCPUUser)})
 	delete(l.threads, id)
 }

@@ -32,7 +32,7 @@ func newScript() *script {
 	s := &script{tally: newTally()}
 	s.timeline = timeline{
 		symbols: &symbols{kernel: []kernelSymbol{{faultAddress, "filemap_fault"}, {oddAddress, "odd_driver_wait"}}},
-		sites:   newSiteTable(), threads: make(map[uint32]*thread), stopped: stolen,
+		sites:   newSiteTable(), threads: make(map[uint32]*thread), cpuStopState: cpuStolen,
 		isTraced: func(pid uint32) bool { return pid == worker.id },
 		emit:     newThreadStalls(s.tally).add,
 	}
@@ -114,7 +114,7 @@ func TestTimeline_FindsTheStallsOfAThread(t *testing.T) {
 				s.leave(0, idle)
 				s.resume(ms, ms)
 				s.add(&event{kind: ticked, at: 2 * ms})
-				s.add(&event{kind: ticked, at: 12*ms + tickPeriod})
+				s.add(&event{kind: ticked, at: 12*ms + tickPeriodNs})
 			},
 			map[string]int64{key(Hypervisor): 10 * ms},
 		},
@@ -122,7 +122,7 @@ func TestTimeline_FindsTheStallsOfAThread(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newScript()
 			c.play(s)
-			s.end(100 * ms)
+			s.endAllThreads(100 * ms)
 			if diff := cmp.Diff(c.want, lostTimes(s.tally)); diff != "" {
 				t.Error(diff)
 			}
@@ -145,7 +145,7 @@ func TestThreadStalls_KeepsTheGoroutinesOfOneThreadApart(t *testing.T) {
 func TestTally_CountsConcurrentStallsOfTheMachineOnce(t *testing.T) {
 	stalls := newTally()
 	for _, p := range []period{{2 * ms, 4 * ms}, {5 * ms, 7 * ms}, {0, 10 * ms}, {8 * ms, 12 * ms}} {
-		stalls.addToMachine(span{p, gcSite})
+		stalls.addMachineStall(span{p, gcSite})
 	}
 	var e Explanation
 	stalls.fill(&e)
@@ -160,7 +160,7 @@ func TestTally_KeepsAllTimeInBoundedMemory(t *testing.T) {
 	stalls, sites := newTally(), newSiteTable()
 	for i := range int64(count) {
 		at := sites.intern(blocked, []string{"balance_dirty_pages", fmt.Sprint("caller", i)}, "")
-		stalls.add(fmt.Sprint("thread", i), []span{{period{i * ms, (i + 2) * ms}, at}})
+		stalls.addStall(fmt.Sprint("thread", i), []span{{period{i * ms, (i + 2) * ms}, at}})
 	}
 	var e Explanation
 	stalls.fill(&e)
@@ -181,13 +181,13 @@ func TestTally_KeepsAllTimeInBoundedMemory(t *testing.T) {
 func TestTimeline_CountsAStallThatBeganBeforeATraceInAContainer(t *testing.T) {
 	for _, until := range []int64{30 * ms, 100 * ms} {
 		s := newScript()
-		hung := &thread{tid: worker.id, name: worker.name, state: blocked, stack: []string{"filemap_fault"}}
+		hung := &thread{tid: worker.id, name: worker.name, state: blocked, initialStack: []string{"filemap_fault"}}
 		s.threads[provisionalID(hung.tid)] = hung
 		if until < 100*ms {
 			s.resume(until, until)
 			s.leave(until+ms, idle)
 		}
-		s.end(100 * ms)
+		s.endAllThreads(100 * ms)
 		want := map[string]int64{"worker/" + string(FaultRead) + "/": until}
 		if diff := cmp.Diff(want, lostTimes(s.tally)); diff != "" {
 			t.Error(diff)

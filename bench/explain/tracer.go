@@ -29,13 +29,13 @@ func Check() error {
 
 // A tracer feeds the kernel's events to a timeline, on a goroutine of its own.
 type tracer struct {
-	events   *perfEvents
-	timeline timeline
-	tally    *tally
-	began    time.Time
-	traced   period
-	stopAt   chan int64
-	done     chan struct{}
+	events       *perfEvents
+	timeline     timeline
+	tally        *tally
+	wallStart    time.Time
+	tracedPeriod period
+	stopAt       chan int64
+	done         chan struct{}
 }
 
 func newSymbols() (*symbols, error) {
@@ -57,33 +57,33 @@ func startTracer(
 ) (*tracer, error) {
 	symbolTable.readGoSymbols(main)
 	// In a virtual machine, the hypervisor is blamed if a CPU misses its timer ticks.
-	stoppedState := frozen
+	stoppedState := cpuFrozen
 	if isVirtual() {
-		stoppedState = stolen
+		stoppedState = cpuStolen
 	}
-	userStacks := symbolTable.goCode != nil // only a Go program's addresses can be resolved
+	userStacks := symbolTable.goFunctions != nil // only a Go program's addresses can be resolved
 	events, err := openPerfEvents(userStacks)
 	if err != nil {
 		return nil, err
 	}
 	t := &tracer{events: events, tally: stalls, stopAt: make(chan int64), done: make(chan struct{})}
 	t.timeline = timeline{
-		symbols:  symbolTable,
-		sites:    newSiteTable(),
-		isTraced: isTraced,
-		stopped:  stoppedState,
-		threads:  existingThreads(main.PID),
+		symbols:      symbolTable,
+		sites:        newSiteTable(),
+		isTraced:     isTraced,
+		cpuStopState: stoppedState,
+		threads:      existingThreads(main.PID),
 		emit: func(th *thread, s span) {
-			if s.site.state == stolen || s.site.state == signaled {
-				stalls.addToMachine(s)
+			if s.site.state == cpuStolen || s.site.state == signalStopped {
+				stalls.addMachineStall(s)
 			}
 			emit(th, s)
 		},
 	}
-	t.began = time.Now()
-	t.traced.from = monotonicNanos()
-	t.timeline.start = t.traced.from
-	stalls.start = t.traced.from
+	t.wallStart = time.Now()
+	t.tracedPeriod.from = monotonicNanos()
+	t.timeline.traceStart = t.tracedPeriod.from
+	stalls.traceStart = t.tracedPeriod.from
 	go t.run()
 	return t, nil
 }
@@ -101,7 +101,7 @@ func (t *tracer) run() {
 			t.events.read(monotonicNanos()-int64(readInterval), &t.timeline)
 		case end := <-t.stopAt:
 			t.events.read(end, &t.timeline)
-			t.timeline.end(end)
+			t.timeline.endAllThreads(end)
 			return
 		}
 	}
@@ -109,14 +109,14 @@ func (t *tracer) run() {
 
 // stop ends the trace now, and waits until the remaining events have been processed.
 func (t *tracer) stop() {
-	t.traced.to = monotonicNanos()
-	t.stopAt <- t.traced.to
+	t.tracedPeriod.to = monotonicNanos()
+	t.stopAt <- t.tracedPeriod.to
 	<-t.done
 }
 
 // explanation returns the content of the tally. The tracer must have stopped.
 func (t *tracer) explanation() *Explanation {
-	e := &Explanation{Start: t.began, Duration: time.Duration(t.traced.length()), LostEvents: t.events.lost}
+	e := &Explanation{Start: t.wallStart, Duration: time.Duration(t.tracedPeriod.length()), LostEvents: t.events.lost}
 	t.tally.fill(e)
 	return e
 }
@@ -147,9 +147,9 @@ func existingThreads(pid int) map[uint32]*thread {
 		switch stat.State {
 		case "D": // uninterruptible sleep
 			t.state = blocked
-			t.stack = kernelStack(p.PID)
+			t.initialStack = kernelStack(p.PID)
 		case "T", "t": // stopped by a signal or by a debugger
-			t.state = signaled
+			t.state = signalStopped
 		}
 		if namespace == hostNamespace {
 			threads[t.tid] = t

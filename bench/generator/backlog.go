@@ -13,10 +13,10 @@ import (
 // backlog samples the work that the store has left to do.
 type backlog struct {
 	*Session
-	due         time.Duration
-	every       time.Duration
-	awaitsReply bool // a request is in flight
-	samples     []result.Backlog
+	nextSampleAt   time.Duration
+	sampleInterval time.Duration
+	awaitsReply    bool // a request is in flight
+	samples        []result.Backlog
 }
 
 // A step that would have more than maxSamples is sampled less often.
@@ -25,22 +25,22 @@ const (
 	maxSamples  = 600
 )
 
-// act takes a sample if one is due, and returns the next due time. If the store reports its
+// sampleIfDue takes a sample if one is due, and returns the next due time. If the store reports its
 // own backlog, this only sends a request, and the sample is taken when the reply arrives.
-func (b *backlog) act(now time.Duration) (next time.Duration) {
+func (b *backlog) sampleIfDue(now time.Duration) (next time.Duration) {
 	if b.awaitsReply {
 		return never
 	}
-	if now >= b.due {
-		b.due = now + b.every
+	if now >= b.nextSampleAt {
+		b.nextSampleAt = now + b.sampleInterval
 		if b.run.Store.ReportsBacklog {
 			b.awaitsReply = true
 			b.send(&target.Frame{Op: target.OpBacklog}, request{})
 		} else {
-			b.sample(0, 0, now) // the store reports no unflushed or undispatched bytes
+			b.addSample(0, 0, now) // the store reports no unflushed or undispatched bytes
 		}
 	}
-	return b.due
+	return b.nextSampleAt
 }
 
 // handleReply handles the reply to a request for the backlog.
@@ -50,25 +50,25 @@ func (b *backlog) handleReply(reply *target.Frame, now time.Duration) error {
 		return fmt.Errorf("%w: the request for the backlog failed: %s", target.ErrProtocol, reply.Payload)
 	}
 	unflushed, undispatched := reply.Position, reply.Offset // as the protocol defines for OpBacklog
-	b.sample(unflushed, undispatched, now)
+	b.addSample(unflushed, undispatched, now)
 	return nil
 }
 
-// sample records the current backlog. The arguments are the bytes that the store has reported; the
+// addSample records the current backlog. The arguments are the bytes that the store has reported; the
 // other parts come from the generator's own counts.
-func (b *backlog) sample(unflushed, undispatched int64, now time.Duration) {
+func (b *backlog) addSample(unflushed, undispatched int64, now time.Duration) {
 	w := &b.plan.Workload
 	p := &b.producer
-	putBytes := int64(w.Batch) * int64(w.RecordBytes())
-	duePuts, sentPuts := p.dueCursor.next, p.schedule.next
+	putBytes := int64(w.BatchSize) * int64(w.RecordBytes())
+	duePuts, sentPuts := p.dueCursor.nextOp, p.sendCursor.nextOp
 	unsentPuts := max(duePuts-sentPuts, 0)
 	b.samples = append(b.samples, result.Backlog{
-		At:           now - b.recorder.origin,
+		At:           now - b.recorder.firstStepStart,
 		LogEnd:       b.retention.logEnd,
 		Unanswered:   unsentPuts*putBytes + int64(p.inFlightBytes),
 		Unflushed:    max(unflushed, 0),
-		Undispatched: max(undispatched, int64(b.ledger.undispatched)*putBytes),
-		Undeleted:    int64(len(b.retention.pendingFiles)) * int64(w.File),
+		Undispatched: max(undispatched, int64(b.ledger.undispatchedPuts)*putBytes),
+		Undeleted:    int64(len(b.retention.pendingDeletions)) * int64(w.FileSize),
 	})
 }
 
@@ -77,8 +77,8 @@ func (b *backlog) awaitEmpty(ctx context.Context) error {
 	const negligibleBytes = 64 << 10 // RocketMQ delays the flush of its last few pages
 	deadline := b.now() + b.plan.Timeout
 	b.samples = nil
-	b.due = 0 // take the first sample at once
-	b.every = sampleEvery
+	b.nextSampleAt = 0 // take the first sample at once
+	b.sampleInterval = sampleEvery
 	return b.loop(ctx, func(now time.Duration) (next time.Duration, done bool) {
 		if len(b.samples) > 0 && !b.awaitsReply {
 			last := b.samples[len(b.samples)-1]
@@ -86,18 +86,18 @@ func (b *backlog) awaitEmpty(ctx context.Context) error {
 				return never, true
 			}
 		}
-		return b.act(now), false
+		return b.sampleIfDue(now), false
 	})
 }
 
-// maxGrowth is the share of the written bytes by which a backlog may rise. In the shortest hold,
+// maxGrowthShare is the share of the written bytes by which a backlog may rise. In the shortest hold,
 // that is twice as much as a sample can be off because of its timing.
-const maxGrowth = 0.02
+const maxGrowthShare = 0.02
 
-// keptGrowing reports whether the store's unfinished work piled up during a step, which means that
+// backlogKeptGrowing reports whether the store's unfinished work piled up during a step, which means that
 // the rate is not sustainable. Each kind of work is measured in bytes, and may grow by the share
-// maxGrowth of the bytes written in the same time. fileBytes is the size of a log file.
-func keptGrowing(step *result.Step, fileBytes int64) bool {
+// maxGrowthShare of the bytes written in the same time. fileBytes is the size of a log file.
+func backlogKeptGrowing(step *result.Step, fileBytes int64) bool {
 	unanswered := backlogGrowth(step, func(b result.Backlog) int64 { return b.Unanswered })
 	unflushed := backlogGrowth(step, func(b result.Backlog) int64 { return b.Unflushed })
 	undispatched := backlogGrowth(step, func(b result.Backlog) int64 { return b.Undispatched })
@@ -105,7 +105,7 @@ func keptGrowing(step *result.Step, fileBytes int64) bool {
 	undeleted = max(undeleted, 0) - fileBytes // this part grows in whole files, so tolerate one
 
 	writtenInHalfStep := float64(step.Usage.StoredBytes) / 2 // backlogGrowth covers half a step
-	return max(unanswered, unflushed, undispatched, undeleted) > int64(maxGrowth*writtenInHalfStep)
+	return max(unanswered, unflushed, undispatched, undeleted) > int64(maxGrowthShare*writtenInHalfStep)
 }
 
 // backlogGrowth returns by how many bytes one part of the backlog grew in half a step. It compares

@@ -20,7 +20,7 @@ func BenchmarkGenerator(b *testing.B) {
 		b.Run(fmt.Sprintf("groups=%d/rate=%.0f", c.groups, c.rate), func(b *testing.B) {
 			plan := tinyPlan(b, targettest.Store{}, func(s *workload.Spec) {
 				*s = workload.Spec{
-					Topics: 16, Queues: 4, Lookups: 100, Log: 8 << 20, File: 2 << 20,
+					Topics: 16, QueuesPerTopic: 4, LookupRate: 100, LogSize: 8 << 20, FileSize: 2 << 20,
 					Groups: make([]workload.Group, c.groups),
 				}
 			}, c.rate)

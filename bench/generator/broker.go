@@ -20,8 +20,8 @@ const (
 	maxBrokerPutBytes = 64 << 20
 	// maxBrokerFillBytes is low, so that the fill causes few rejections.
 	maxBrokerFillBytes = 256 << 10
-	// brokerPause is the pause before the generator repeats a request that came too early.
-	brokerPause = 20 * time.Millisecond
+	// brokerRetryPause is the pause before the generator repeats a request that came too early.
+	brokerRetryPause = 20 * time.Millisecond
 )
 
 // connect connects to the broker at an address and makes it the session's store. It also raises the
@@ -29,19 +29,19 @@ const (
 func (s *Session) connect(ctx context.Context, address string) error {
 	w := &s.plan.Workload
 	broker, err := remoting.Connect(ctx, remoting.Options{
-		Address: address,
-		Topics:  w.Topics,
-		Queues:  w.Queues,
-		Groups:  len(w.Groups),
-		Process: s.process,
-		Timeout: min(s.plan.Timeout, 10*time.Second),
+		Address:        address,
+		Topics:         w.Topics,
+		QueuesPerTopic: w.QueuesPerTopic,
+		Groups:         len(w.Groups),
+		Process:        s.process,
+		Timeout:        min(s.plan.Timeout, 10*time.Second),
 	})
 	s.store = broker // even after an error, so that Close stops the broker's process
 	s.isBroker = true
 	if err != nil {
 		return err
 	}
-	putBytes := w.Batch * int(w.RecordBytes())
+	putBytes := w.BatchSize * int(w.RecordBytes())
 	limitBytes := min(maxBrokerPuts*putBytes, maxBrokerPutBytes)
 	s.producer.maxInFlightBytes = max(limitBytes, 2*putBytes) // allow two puts, however large
 
@@ -52,13 +52,13 @@ func (s *Session) connect(ctx context.Context, address string) error {
 		store.Remote = true
 		store.Unmeasured = append(store.Unmeasured, result.Destroy, result.DestroyService)
 		store.Durability = "flushed asynchronously"
-		if broker.Sync {
+		if broker.SyncFlush {
 			store.Durability = "on disk when acknowledged"
 		}
 	}
-	if !broker.Indexed {
+	if !broker.IndexesKeys {
 		s.markUnsupported(result.Lookup)
-		s.note("There were no lookups, because the broker has messageIndexEnable=false.")
+		s.addNotes("There were no lookups, because the broker has messageIndexEnable=false.")
 	}
 	return nil
 }
@@ -69,19 +69,19 @@ func (s *Session) markVisible(queue int, end int64, now time.Duration) error {
 	return s.handleArrived(&target.Frame{Queue: uint32(queue), Offset: end}, now)
 }
 
-// findDelayed finds out whether a broker has delivered delayed messages to their queues. A broker
-// does not announce this, and there may be no group that reads the queue. So findDelayed sends a
+// pollForDelayed finds out whether a broker has delivered delayed messages to their queues. A broker
+// does not announce this, and there may be no group that reads the queue. So pollForDelayed sends a
 // get to each queue that is still missing acknowledged messages, and the reply updates the ledger.
-// It polls only while the session is idle, and at most once per brokerPause.
-func (s *Session) findDelayed(now time.Duration) {
+// It polls only while the session is idle, and at most once per brokerRetryPause.
+func (s *Session) pollForDelayed(now time.Duration) {
 	const maxMessages = 1024
-	if !s.isBroker || now < s.findDelayedAt || !s.idle() {
+	if !s.isBroker || now < s.nextDelayedPollAt || !s.idle() {
 		return
 	}
-	s.findDelayedAt = now + brokerPause
+	s.nextDelayedPollAt = now + brokerRetryPause
 	for i := range s.ledger.queues {
-		if q := &s.ledger.queues[i]; q.visible < q.acknowledged {
-			get := target.Frame{Op: target.OpGet, Flags: target.Old, Count: maxMessages, Offset: q.visible}
+		if q := &s.ledger.queues[i]; q.visibleEnd < q.ackedMessages {
+			get := target.Frame{Op: target.OpGet, Flags: target.Old, Count: maxMessages, Offset: q.visibleEnd}
 			s.send(&get, request{queue: i})
 		}
 	}

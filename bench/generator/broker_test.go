@@ -57,7 +57,7 @@ func TestRun_MeasuresARunningBrokerAndLeavesNothingOnIt(t *testing.T) {
 	}
 	for _, m := range []result.Metric{result.Append, result.EndToEnd, result.Lookup, result.Dispatch, result.Destroy} {
 		measurable := m != result.Dispatch && m != result.Destroy
-		n := run.Merged(-1, m).Count()
+		n := run.MergedDist(-1, m).Count()
 		if n > 0 != measurable || slices.Contains(run.Store.Unmeasured, m) == measurable {
 			t.Errorf("%s has %d values, and the unmeasured metrics are %v", m, n, run.Store.Unmeasured)
 		}
@@ -93,7 +93,7 @@ func TestRun_CountsRejectionsByReasonAndEndsAtTheFirstFailingStep(t *testing.T) 
 		"SERVICE_NOT_AVAILABLE": 1,
 		"code 999":              1,
 	}
-	if last := run.Steps[len(run.Steps)-1]; len(run.Steps) != 2 || !maps.Equal(last.Rejections, want) || last.Met {
+	if last := run.Steps[len(run.Steps)-1]; len(run.Steps) != 2 || !maps.Equal(last.Rejections, want) || last.MetObjective {
 		t.Errorf("got %d steps, and %v in the last; want the second to fail with %v",
 			len(run.Steps), last.Rejections, want)
 	}
@@ -147,8 +147,8 @@ func TestRun_KeepsItsStepsIfTheBrokerFails(t *testing.T) {
 			}
 			run := Run(t.Context(), plan)
 			t.Log(run.Error)
-			failedInSecond := len(run.Steps) == 2 && run.Steps[0].Met && !run.Steps[1].Met
-			if run.Status != c.status || !failedInSecond || run.Merged(1, result.Append).Count() < sendInSecondStep {
+			failedInSecond := len(run.Steps) == 2 && run.Steps[0].MetObjective && !run.Steps[1].MetObjective
+			if run.Status != c.status || !failedInSecond || run.MergedDist(1, result.Append).Count() < sendInSecondStep {
 				t.Errorf("got status %s and %+v, want %s with a whole step and a failed one",
 					run.Status, run.Steps, c.status)
 			}

@@ -16,9 +16,9 @@ import (
 // been running for a long time.
 func (s *Session) fill(ctx context.Context) error {
 	began := s.now()
-	logBytes := int64(s.plan.Workload.Log)
+	logBytes := int64(s.plan.Workload.LogSize)
 	s.producer.begin(new(result.Step), began) // an empty step: the fill has no schedule
-	s.producer.acceptedAt = began             // checkFill measures its timeout from here
+	s.producer.lastAcceptedAt = began         // checkFillProgress measures its timeout from here
 	// Write the log in parts, and sync each part while the next is written. At most two parts are
 	// then dirty, which fits the memory limit. Smaller parts would be slower, because each sync
 	// rewrites the whole hash table of an index.
@@ -36,45 +36,45 @@ func (s *Session) fill(ctx context.Context) error {
 		syncing.Wait()
 		syncing.Go(func() { machine.SyncFileSystem(s.plan.Dir) })
 	}
-	s.fillRate = float64(s.ledger.acknowledged) / (s.now() - began).Seconds()
+	s.fillRate = float64(s.ledger.ackedMessages) / (s.now() - began).Seconds()
 	return nil
 }
 
 // fillTo appends messages until the log reaches the position end and the store is idle. It stops
-// early with the error of checkFill, if there is one.
+// early with the error of checkFillProgress, if there is one.
 func (s *Session) fillTo(ctx context.Context, end int64) error {
 	err := s.loop(ctx, func(now time.Duration) (next time.Duration, done bool) {
-		next = s.producer.fill(now, end)
+		next = s.producer.sendFillPuts(now, end)
 		paused := next != never // the store was busy, and the producer will retry
 		written := !paused && s.idle()
-		return next, written || s.checkFill() != nil
+		return next, written || s.checkFillProgress() != nil
 	})
 	if err != nil {
 		return err
 	}
-	return s.checkFill()
+	return s.checkFillProgress()
 }
 
-// checkFill returns an error if the initial filling of the log would never end:
+// checkFillProgress returns an error if the initial filling of the log would never end:
 //
 //   - An append has failed.
 //   - The store has answered only "busy" for longer than the timeout.
 //   - The log, as the store reports it, is far too short to hold the acknowledged messages.
-func (s *Session) checkFill() error {
+func (s *Session) checkFillProgress() error {
 	p := &s.producer
 	switch {
-	case p.failure != "":
-		return fmt.Errorf("an append failed: %s", p.failure)
-	case p.busyAt-p.acceptedAt > s.plan.Timeout:
+	case p.lastFailure != "":
+		return fmt.Errorf("an append failed: %s", p.lastFailure)
+	case p.lastBusyAt-p.lastAcceptedAt > s.plan.Timeout:
 		return fmt.Errorf("every append was rejected for %v: %s", s.plan.Timeout, p.step.FirstFailure)
 	}
 	w := &s.plan.Workload
 	// logEnd is the position at which the last batch starts, so that batch does not count.
-	minStoredBytes := float64(s.ledger.acknowledged-int64(w.Batch)) * float64(w.Size.Min())
-	logBytesWithMargin := 2 * float64(s.retention.logEnd+maxPutBytes)
+	minStoredBytes := float64(s.ledger.ackedMessages-int64(w.BatchSize)) * float64(w.BodySizes.Min())
+	logBytesWithMargin := 2 * float64(s.retention.logEnd+putWindowBytes)
 	if minStoredBytes > logBytesWithMargin {
 		return fmt.Errorf("%w: %d messages are acknowledged, but their positions reach only %d",
-			target.ErrProtocol, s.ledger.acknowledged, s.retention.logEnd)
+			target.ErrProtocol, s.ledger.ackedMessages, s.retention.logEnd)
 	}
 	return nil
 }

@@ -18,59 +18,59 @@ import (
 type group struct {
 	*Session
 	workload.Group
-	number    int64 // in the workload
-	filter    []byte
-	meanBytes float64
-	checking  bool // the group reads everything once, and discovers the ends of the queues by itself
+	number        int64 // in the workload
+	filter        []byte
+	meanBodyBytes float64
+	readsAll      bool // the group reads everything once, and discovers the ends of the queues by itself
 
 	nextOffsets        []int64 // by queue: the offset of the next get
 	minLags            []int64 // by queue: how close to the end a lagging group gets, in messages
 	getScheduled       []bool  // the queue is in readyQueues or has a get in flight
-	ready              ring
-	inFlight           int
+	readyQueues        ring
+	getsInFlight       int
 	expectedReplyBytes int // bytes of the replies to a tailing group's gets in flight
-	received           int64
+	receivedMessages   int64
 
 	// These are used only with long polling.
-	awaitedOffsets []int64 // by queue: the offset that the group must reach
-	awaitedQueues  int     // number of queues in which it has not reached that offset
+	catchUpOffsets    []int64 // by queue: the offset that the group must reach
+	queuesNotCaughtUp int     // number of queues in which it has not reached that offset
 
 	load           result.Load
-	start          time.Duration
+	stepStart      time.Duration
 	receivedBytes  int64 // of the bodies received in this step
 	lastReplyBytes int64 // of the bodies in the last reply
 }
 
 const (
-	// getMessages is the batch size of RocketMQ's consumers.
-	getMessages = 32
+	// messagesPerGet is the batch size of RocketMQ's consumers.
+	messagesPerGet = 32
 	// These bound a group's gets in flight, and so the memory that the store needs for their
 	// replies. That memory counts toward the store's limit, and a runtime keeps it long after an
 	// overload.
-	maxTailGets  = 64
-	maxLagGets   = 8
-	maxTailBytes = 2 << 20
-	// getBytes is the size at which a store ends a reply.
-	getBytes = 256 << 10
+	maxTailGets       = 64
+	maxLagGets        = 8
+	maxTailReplyBytes = 2 << 20
+	// maxReplyBytes is the size at which a store ends a reply.
+	maxReplyBytes = 256 << 10
 )
 
 // newGroup returns a group that subscribes to the first spec.Topics topics and filters for the
 // first spec.Tags tags. It starts at offset 0 of each queue, with no get scheduled.
 func newGroup(s *Session, spec workload.Group) *group {
-	queues := spec.Topics * s.plan.Workload.Queues
+	queues := spec.Topics * s.plan.Workload.QueuesPerTopic
 	var tags [][]byte
 	for tag := range spec.Tags {
 		tags = append(tags, s.messages.TagName(tag))
 	}
 	return &group{
-		Session:      s,
-		Group:        spec,
-		filter:       bytes.Join(tags, []byte("||")),
-		meanBytes:    s.plan.Workload.Size.Mean(),
-		nextOffsets:  make([]int64, queues),
-		minLags:      make([]int64, queues),
-		getScheduled: make([]bool, queues),
-		ready:        ring{items: make([]int, queues)},
+		Session:       s,
+		Group:         spec,
+		filter:        bytes.Join(tags, []byte("||")),
+		meanBodyBytes: s.plan.Workload.BodySizes.Mean(),
+		nextOffsets:   make([]int64, queues),
+		minLags:       make([]int64, queues),
+		getScheduled:  make([]bool, queues),
+		readyQueues:   ring{items: make([]int, queues)},
 	}
 }
 
@@ -81,9 +81,9 @@ func (s *Session) startGroups() {
 	for i, spec := range s.plan.Workload.Groups {
 		g := newGroup(s, spec)
 		g.number = int64(i)
-		g.awaitedOffsets = make([]int64, len(g.nextOffsets))
+		g.catchUpOffsets = make([]int64, len(g.nextOffsets))
 		for queue := range g.nextOffsets {
-			g.nextOffsets[queue] = s.ledger.queues[queue].visible
+			g.nextOffsets[queue] = s.ledger.queues[queue].visibleEnd
 			if g.longPolls() {
 				g.scheduleGet(queue)
 			}
@@ -92,10 +92,10 @@ func (s *Session) startGroups() {
 	}
 }
 
-// newCheckingGroup returns a group that reads every retained message once.
-func newCheckingGroup(s *Session) *group {
+// newReadAllGroup returns a group that reads every retained message once.
+func newReadAllGroup(s *Session) *group {
 	g := newGroup(s, workload.Group{Name: "check", Topics: s.plan.Workload.Topics, Lag: workload.Lag{Oldest: true}})
-	g.checking = true
+	g.readsAll = true
 	for queue := range g.nextOffsets {
 		g.scheduleGet(queue)
 	}
@@ -118,32 +118,32 @@ func (g *group) expectMessage(queue int, offset int64, sequence uint64) {
 	if !g.longPolls() || !g.subscribesTo(queue) {
 		return
 	}
-	alreadyReadOrAwaited := offset < max(g.nextOffsets[queue], g.awaitedOffsets[queue])
+	alreadyReadOrAwaited := offset < max(g.nextOffsets[queue], g.catchUpOffsets[queue])
 	// A broker does not answer a long poll for a message that the filter rejects.
-	if alreadyReadOrAwaited || !g.accepts(sequence) {
+	if alreadyReadOrAwaited || !g.matchesFilter(sequence) {
 		return
 	}
-	wasCaughtUp := g.awaitedOffsets[queue] <= g.nextOffsets[queue]
+	wasCaughtUp := g.catchUpOffsets[queue] <= g.nextOffsets[queue]
 	if wasCaughtUp {
-		g.awaitedQueues++
+		g.queuesNotCaughtUp++
 	}
-	g.awaitedOffsets[queue] = offset + 1
+	g.catchUpOffsets[queue] = offset + 1
 }
 
 // begin starts a step.
 func (g *group) begin(load result.Load, start time.Duration) {
 	g.load = load
-	g.start = start
+	g.stepStart = start
 	g.receivedBytes = 0
 }
 
-// wake schedules a get for a queue in which a message has arrived, if the group tails that queue
+// scheduleIfUnread schedules a get for a queue in which a message has arrived, if the group tails that queue
 // and has not scheduled one already.
-func (g *group) wake(queue int) {
+func (g *group) scheduleIfUnread(queue int) {
 	if !g.tailing() || !g.subscribesTo(queue) {
 		return
 	}
-	hasUnread := g.nextOffsets[queue] < g.ledger.queues[queue].visible
+	hasUnread := g.nextOffsets[queue] < g.ledger.queues[queue].visibleEnd
 	if hasUnread && !g.getScheduled[queue] {
 		g.scheduleGet(queue)
 	}
@@ -152,11 +152,11 @@ func (g *group) wake(queue int) {
 // scheduleGet adds a queue to the list of queues that are ready for a get.
 func (g *group) scheduleGet(queue int) {
 	g.getScheduled[queue] = true
-	g.ready.push(queue)
+	g.readyQueues.push(queue)
 }
 
-// act sends the group's gets that are due, and returns the next due time, or never.
-func (g *group) act(now time.Duration) (next time.Duration) {
+// sendDueGets sends the group's gets that are due, and returns the next due time, or never.
+func (g *group) sendDueGets(now time.Duration) (next time.Duration) {
 	if g.longPolls() {
 		g.sendGets(len(g.nextOffsets)) // one for each queue
 		return never
@@ -174,19 +174,19 @@ func (g *group) sendPacedGets(now time.Duration) (next time.Duration) {
 	if g.load.CatchUpOffered == 0 { // lagging groups pause in this step
 		return never
 	}
-	if nothingLeftToRead := g.ready.len() == 0 && g.inFlight == 0; nothingLeftToRead {
+	if nothingLeftToRead := g.readyQueues.len() == 0 && g.getsInFlight == 0; nothingLeftToRead {
 		g.rewindToLag()
 	}
-	for g.inFlight < maxLagGets && g.ready.len() > 0 {
+	for g.getsInFlight < maxLagGets && g.readyQueues.len() > 0 {
 		// The next get is due when a reader at the catch-up rate would have read all bytes
 		// requested so far. Assume that each get in flight returns as much as the last reply.
-		requestedBytes := float64(g.receivedBytes + int64(g.inFlight)*g.lastReplyBytes)
+		requestedBytes := float64(g.receivedBytes + int64(g.getsInFlight)*g.lastReplyBytes)
 		secondsToRead := requestedBytes / g.load.CatchUpOffered
-		due := g.start + time.Duration(secondsToRead*float64(time.Second))
+		due := g.stepStart + time.Duration(secondsToRead*float64(time.Second))
 		if due > now {
 			return due
 		}
-		g.sendGets(g.inFlight + 1) // one more get
+		g.sendGets(g.getsInFlight + 1) // one more get
 	}
 	return never
 }
@@ -200,13 +200,13 @@ func (g *group) rewindToLag() {
 		// The lag is given either as a time or in bytes. The other field is 0.
 		lagMessages := time.Duration(g.Lag.Time).Seconds() * g.load.Offered
 		lagBytes := float64(g.Lag.Bytes) + lagMessages*g.plan.Workload.RecordBytes()
-		retainedBytes := float64(g.retention.logEnd - g.retention.deletableBelow)
+		retainedBytes := float64(g.retention.logEnd - g.retention.deleteSentBelow)
 		lagShare = min(lagBytes/retainedBytes, 1)
 	}
 	for queue := range g.nextOffsets {
 		q := g.retainedQueue(queue)
-		lag := int64(math.Ceil(lagShare * float64(q.visible-q.first)))
-		g.nextOffsets[queue] = q.visible - lag
+		lag := int64(math.Ceil(lagShare * float64(q.visibleEnd-q.firstOffset)))
+		g.nextOffsets[queue] = q.visibleEnd - lag
 		// The newest third of the lag stays unread, because it may be in the page cache.
 		g.minLags[queue] = lag / 3
 		if lag > 0 {
@@ -216,17 +216,17 @@ func (g *group) rewindToLag() {
 }
 
 // sendGets sends gets for the ready queues, until maxInFlight gets are in flight or their expected
-// replies reach maxTailBytes.
+// replies reach maxTailReplyBytes.
 func (g *group) sendGets(maxInFlight int) {
-	for g.inFlight < maxInFlight && g.expectedReplyBytes < maxTailBytes && g.ready.len() > 0 {
-		g.sendGet(g.ready.pop())
+	for g.getsInFlight < maxInFlight && g.expectedReplyBytes < maxTailReplyBytes && g.readyQueues.len() > 0 {
+		g.sendGet(g.readyQueues.pop())
 	}
 }
 
 // sendGet asks the store for the group's next messages in a queue.
 func (g *group) sendGet(queue int) {
 	// In a get, the field Position carries the number of the group.
-	get := target.Frame{Op: target.OpGet, Count: getMessages, Position: g.number, Payload: g.filter}
+	get := target.Frame{Op: target.OpGet, Count: messagesPerGet, Position: g.number, Payload: g.filter}
 	replyBytes := 0
 	if !g.tailing() {
 		// A lagging group reads old messages, and must skip those that have been deleted.
@@ -235,13 +235,13 @@ func (g *group) sendGet(queue int) {
 	} else if !g.longPolls() {
 		// Estimate the size of the reply, so that sendGets can limit the bytes in flight. A long
 		// poll has no estimate, because it waits for future messages.
-		messages := min(g.ledger.queues[queue].visible-g.nextOffsets[queue], getMessages)
-		replyBytes = min(int(float64(messages)*g.meanBytes), getBytes)
+		messages := min(g.ledger.queues[queue].visibleEnd-g.nextOffsets[queue], messagesPerGet)
+		replyBytes = min(int(float64(messages)*g.meanBodyBytes), maxReplyBytes)
 	}
 	get.Offset = g.nextOffsets[queue]
 	g.send(&get, request{queue: queue, offset: get.Offset, group: g, bytes: replyBytes})
 	g.expectedReplyBytes += replyBytes
-	g.inFlight++
+	g.getsInFlight++
 }
 
 // oldestToRead returns the lowest queue offset that a lagging group may ask for. That is normally
@@ -251,21 +251,21 @@ func (g *group) sendGet(queue int) {
 // is deleted during the get. ReadAll must see every message, and so does not skip it.
 func (g *group) oldestToRead(queue int) int64 {
 	q := g.retainedQueue(queue)
-	startsLog := q.at(q.first).position() == 0
-	if startsLog && !g.checking {
-		return q.first + 1
+	startsLog := q.entryAt(q.firstOffset).position() == 0
+	if startsLog && !g.readsAll {
+		return q.firstOffset + 1
 	}
-	return q.first
+	return q.firstOffset
 }
 
 // handleReply verifies the reply to a get, advances the group, and schedules another get if the
 // queue has more to read. A get that the store has refused is not an error; it is repeated.
 func (g *group) handleReply(r *request, reply *target.Frame, now time.Duration) error {
-	g.inFlight--
+	g.getsInFlight--
 	g.expectedReplyBytes -= r.bytes
 	if reply.Failed() {
 		g.lastRefusal = string(reply.Payload)
-	} else if err := g.check(r, reply, now); err != nil {
+	} else if err := g.consumeReply(r, reply, now); err != nil {
 		return fmt.Errorf("group %s: %w (a get at offset %d returned %d messages and the next offset %d)",
 			g.Name, err, r.offset, reply.Count, reply.Offset)
 	}
@@ -277,7 +277,7 @@ func (g *group) handleReply(r *request, reply *target.Frame, now time.Duration) 
 
 	var readAgain bool
 	switch {
-	case !g.checking:
+	case !g.readsAll:
 		readAgain = g.longPolls() || g.hasMoreToRead(r.queue)
 	case advanced || reply.Failed(): // ReadAll continues until a get finds the end of the queue
 		readAgain = true
@@ -286,7 +286,7 @@ func (g *group) handleReply(r *request, reply *target.Frame, now time.Duration) 
 	}
 	g.getScheduled[r.queue] = readAgain
 	if readAgain {
-		g.ready.push(r.queue)
+		g.readyQueues.push(r.queue)
 	}
 	return nil
 }
@@ -294,24 +294,24 @@ func (g *group) handleReply(r *request, reply *target.Frame, now time.Duration) 
 // hasMoreToRead reports whether the group's lag in a queue exceeds its minimum lag, which is 0 for
 // a tailing group.
 func (g *group) hasMoreToRead(queue int) bool {
-	lag := g.ledger.queues[queue].visible - g.nextOffsets[queue]
+	lag := g.ledger.queues[queue].visibleEnd - g.nextOffsets[queue]
 	return lag > g.minLags[queue]
 }
 
 // advance records that the group has read the offsets [from, to) of a queue.
 func (g *group) advance(queue int, from, to int64) {
-	justCaughtUp := g.longPolls() && from < g.awaitedOffsets[queue] && g.awaitedOffsets[queue] <= to
+	justCaughtUp := g.longPolls() && from < g.catchUpOffsets[queue] && g.catchUpOffsets[queue] <= to
 	if justCaughtUp {
-		g.awaitedQueues--
+		g.queuesNotCaughtUp--
 	}
 	q := &g.ledger.queues[queue]
-	q.read = max(q.read, to)
+	q.readEnd = max(q.readEnd, to)
 	g.nextOffsets[queue] = to
 }
 
-// check verifies and consumes the records in the reply to a get. Every offset that the reply skips
+// consumeReply verifies and consumes the records in the reply to a get. Every offset that the reply skips
 // must belong to a message that was deleted or filtered out.
-func (g *group) check(r *request, reply *target.Frame, now time.Duration) error {
+func (g *group) consumeReply(r *request, reply *target.Frame, now time.Duration) error {
 	if err := g.checkOffset(r.queue, reply.Offset); err != nil {
 		return err
 	}
@@ -324,12 +324,12 @@ func (g *group) check(r *request, reply *target.Frame, now time.Duration) error 
 		}
 		if record.Offset < nextOffset || record.Offset >= reply.Offset {
 			return fmt.Errorf("%w: queue %s: got offset %d, want one from %d to %d",
-				errWrong, g.queueName(r.queue), record.Offset, nextOffset, reply.Offset-1)
+				errWrongResult, g.queueName(r.queue), record.Offset, nextOffset, reply.Offset-1)
 		}
 		if err := g.checkSkipped(r.queue, nextOffset, record.Offset); err != nil {
 			return err
 		}
-		if err := g.consume(r.queue, record, now); err != nil {
+		if err := g.consumeRecord(r.queue, record, now); err != nil {
 			return err
 		}
 		nextOffset = record.Offset + 1
@@ -339,16 +339,16 @@ func (g *group) check(r *request, reply *target.Frame, now time.Duration) error 
 	return g.checkSkipped(r.queue, nextOffset, reply.Offset)
 }
 
-// consume verifies a record, enters it in the ledger and counts it. A tailing group also records
+// consumeRecord verifies a record, enters it in the ledger and counts it. A tailing group also records
 // the end-to-end latency, unless the message was delayed on purpose.
-func (g *group) consume(queue int, record target.Record, now time.Duration) error {
+func (g *group) consumeRecord(queue int, record target.Record, now time.Duration) error {
 	sequence, due, err := workload.ReadBody(record.Body)
 	if err != nil {
-		return fmt.Errorf("%w: offset %d of queue %s: %w", errWrong, record.Offset, g.queueName(queue), err)
+		return fmt.Errorf("%w: offset %d of queue %s: %w", errWrongResult, record.Offset, g.queueName(queue), err)
 	}
-	if g.messages.Queue(sequence) != queue || !g.accepts(sequence) {
+	if g.messages.Queue(sequence) != queue || !g.matchesFilter(sequence) {
 		return fmt.Errorf("%w: offset %d of queue %s: message %d was sent to another queue or does not match the filter",
-			errWrong, record.Offset, g.queueName(queue), sequence)
+			errWrongResult, record.Offset, g.queueName(queue), sequence)
 	}
 	if err := g.recordEntry(queue, record.Offset, entry{sequencePlus1: sequence + 1}); err != nil {
 		return err
@@ -356,13 +356,13 @@ func (g *group) consume(queue int, record target.Record, now time.Duration) erro
 	if g.tailing() && !g.messages.Delayed(sequence) {
 		g.recorder.record(endToEnd, now-due)
 	}
-	g.received++
+	g.receivedMessages++
 	g.receivedBytes += int64(len(record.Body))
 	return nil
 }
 
-// accepts reports whether a message matches the group's filter. A group without tags has no filter.
-func (g *group) accepts(sequence uint64) bool {
+// matchesFilter reports whether a message matches the group's filter. A group without tags has no filter.
+func (g *group) matchesFilter(sequence uint64) bool {
 	return g.Tags == 0 || g.messages.Tag(sequence) < g.Tags
 }
 
@@ -373,14 +373,14 @@ func (g *group) checkSkipped(queue int, from, to int64) error {
 		return nil
 	}
 	q := g.retainedQueue(queue)
-	for offset := max(from, q.first); offset < to; offset++ {
-		e := q.at(offset)
-		deleted := e.hasPosition() && e.position() < g.retention.deletableBelow
+	for offset := max(from, q.firstOffset); offset < to; offset++ {
+		e := q.entryAt(offset)
+		deleted := e.hasPosition() && e.position() < g.retention.deleteSentBelow
 		// Without the sequence number, the message's tag is unknown, so any filter may reject it.
-		mayBeFiltered := g.Tags > 0 && (!e.hasSequence() || !g.accepts(e.sequence()))
+		mayBeFiltered := g.Tags > 0 && (!e.hasSequence() || !g.matchesFilter(e.sequence()))
 		if !deleted && !mayBeFiltered {
 			return fmt.Errorf("%w: the message at offset %d of queue %s is missing; its position is %d, and deletions end at %d",
-				errWrong, offset, g.queueName(queue), e.position(), g.retention.deletableBelow)
+				errWrongResult, offset, g.queueName(queue), e.position(), g.retention.deleteSentBelow)
 		}
 	}
 	return nil

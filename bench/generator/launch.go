@@ -48,13 +48,13 @@ func (p *Plan) setup() target.Setup {
 	return target.Setup{
 		Dir:         p.Dir,
 		Topics:      w.Topics,
-		Queues:      w.Queues,
+		Queues:      w.QueuesPerTopic,
 		Sync:        w.Sync,
-		FileBytes:   int64(w.File),
+		FileBytes:   int64(w.FileSize),
 		MemoryBytes: p.MemoryLimit,
 		PutWorkers:  w.Producers,
-		TailWorkers: tailWorkers,
-		OldWorkers:  oldWorkers,
+		TailWorkers: tailReadWorkers,
+		OldWorkers:  oldReadWorkers,
 		Settings:    p.Program.Settings,
 	}
 }
@@ -65,18 +65,18 @@ func (s *Session) startProcess() (err error) {
 	// a Go store one slot per read worker and some extra, so that page faults in the readers do not
 	// stall its other goroutines.
 	const backgroundProcs = 8
-	procs := max(runtime.NumCPU(), tailWorkers+oldWorkers+backgroundProcs)
+	procs := max(runtime.NumCPU(), tailReadWorkers+oldReadWorkers+backgroundProcs)
 	program := s.plan.Program
 	program.Env = append([]string{"GOMAXPROCS=" + strconv.Itoa(procs)}, program.Env...)
 
-	limits := target.Limits{OpenFiles: s.plan.Pressure.OpenFiles}
+	limits := target.Limits{OpenFiles: s.plan.Pressure.MaxOpenFiles}
 	if s.cgroup != nil {
 		limits.Cgroup = s.cgroup.ProcsFile()
 		if err := s.cgroup.SetLimit(s.plan.MemoryLimit + program.StartupBytes); err != nil {
 			return err
 		}
 	}
-	s.process, err = target.Start(program, limits, s.log)
+	s.process, err = target.Start(program, limits, s.storeStderr)
 	if err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func (s *Session) handleOpenReply(reply *target.Frame) error {
 		ReportsBacklog: info.Backlog,
 	}
 	s.brokerAddress = info.Address
-	s.hasStatus = info.Status
+	s.supportsStatus = info.Status
 	for _, name := range info.Unsupported {
 		if !slices.Contains(result.OptionalOperations, result.Metric(name)) {
 			return fmt.Errorf("%w: got %q as unsupported, want one of %v",
@@ -116,7 +116,7 @@ func (s *Session) handleOpenReply(reply *target.Frame) error {
 func (s *Session) markUnsupported(operation result.Metric) {
 	s.run.Store.Unsupported = result.AppendNew(s.run.Store.Unsupported, operation)
 	if operation == result.Lookup {
-		s.plan.Workload.Lookups = 0
+		s.plan.Workload.LookupRate = 0
 	}
 }
 
@@ -124,7 +124,7 @@ func (s *Session) markUnsupported(operation result.Metric) {
 // in effect. It waits until the reply has been recorded in the run. It does nothing if the store
 // does not support OpStatus.
 func (s *Session) askStatus(ctx context.Context) error {
-	if !s.hasStatus {
+	if !s.supportsStatus {
 		return nil
 	}
 	s.awaitsStatus = true // until handleStatusReply clears it
@@ -142,7 +142,7 @@ func (s *Session) handleStatusReply(reply *target.Frame) error {
 		return fmt.Errorf("%w: want a JSON list as the status, got %.80q", target.ErrProtocol, reply.Payload)
 	}
 	for _, shortfall := range shortfalls {
-		alreadyListed := s.run.RanWithout(shortfall.What)
+		alreadyListed := s.run.RanWithout(shortfall.Feature)
 		if !alreadyListed {
 			s.run.NotInEffect = append(s.run.NotInEffect, shortfall)
 		}

@@ -12,22 +12,22 @@ import (
 type ledger struct {
 	queues []queue
 	// These are sums over the queues.
-	acknowledged, visible int64
-	undispatched          int // length of queue.waiting
+	ackedMessages, visibleMessages int64
+	undispatchedPuts               int // length of queue.awaitingDispatch
 }
 
 // A queue is the ledger of one queue.
 type queue struct {
-	first  int64    // messages below this offset may have been deleted, and are forgotten
-	chunks []*chunk // chunks[0] holds the entry of firstOffset
+	firstOffset int64    // messages below this offset may have been deleted, and are forgotten
+	chunks      []*chunk // chunks[0] holds the entry of firstOffset
 
-	acknowledged int64
-	uncertain    int64 // messages that may have been stored, although their put failed or had no reply
+	ackedMessages     int64
+	uncertainMessages int64 // messages that may have been stored, although their put failed or had no reply
 
-	visible   int64        // offset below which the store has said that messages can be read
-	arrivedNs int64        // when it said so, on its own clock
-	read      int64        // offset below which a group has read the messages
-	waiting   []waitingPut // acknowledged, but not yet visible
+	visibleEnd       int64        // offset below which the store has said that messages can be read
+	visibleAtNs      int64        // when it said so, on its own clock
+	readEnd          int64        // offset below which a group has read the messages
+	awaitingDispatch []waitingPut // acknowledged, but not yet visible
 }
 
 // Entries are kept in small chunks, so that a long queue is never copied.
@@ -52,18 +52,20 @@ func (e entry) sequence() uint64 { return e.sequencePlus1 - 1 }
 func (e entry) position() int64 { return e.positionPlus1 - 1 }
 
 type waitingPut struct {
-	end        int64         // offset after its last message
+	endOffset  int64         // offset after its last message
 	returnedNs int64         // on the store's clock
-	answered   time.Duration // on the session's clock
+	answeredAt time.Duration // on the session's clock
 }
 
 // chunkIndex returns the index in q.chunks that an offset has, or would have.
-func (q *queue) chunkIndex(offset int64) int64 { return offset/chunkEntries - q.first/chunkEntries }
+func (q *queue) chunkIndex(offset int64) int64 {
+	return offset/chunkEntries - q.firstOffset/chunkEntries
+}
 
-// at returns the entry of an offset, which is zero if nothing is known about it.
-func (q *queue) at(offset int64) entry {
+// entryAt returns the entry of an offset, which is zero if nothing is known about it.
+func (q *queue) entryAt(offset int64) entry {
 	i := q.chunkIndex(offset)
-	if offset < q.first || i >= int64(len(q.chunks)) {
+	if offset < q.firstOffset || i >= int64(len(q.chunks)) {
 		return entry{}
 	}
 	return q.chunks[i][offset%chunkEntries]
@@ -76,7 +78,7 @@ func (s *Session) recordEntry(queue int, offset int64, e entry) error {
 	if err := s.checkOffset(queue, offset); err != nil {
 		return err
 	}
-	if offset < q.first { // the ledger has already forgotten this part of the queue
+	if offset < q.firstOffset { // the ledger has already forgotten this part of the queue
 		return nil
 	}
 	i := q.chunkIndex(offset)
@@ -86,7 +88,7 @@ func (s *Session) recordEntry(queue int, offset int64, e entry) error {
 	recorded := &q.chunks[i][offset%chunkEntries]
 	if recorded.hasSequence() && recorded.sequence() != e.sequence() {
 		return fmt.Errorf("%w: offset %d of queue %s has message %d, but had message %d before",
-			errWrong, offset, s.queueName(queue), e.sequence(), recorded.sequence())
+			errWrongResult, offset, s.queueName(queue), e.sequence(), recorded.sequence())
 	}
 	recorded.sequencePlus1 = e.sequencePlus1
 	// A get reports no position (0), which must not replace the position from the put.
@@ -96,9 +98,9 @@ func (s *Session) recordEntry(queue int, offset int64, e entry) error {
 
 // checkOffset returns an error if an offset is negative or exceeds the number of messages sent.
 func (s *Session) checkOffset(queue int, offset int64) error {
-	if offset < 0 || offset > int64(s.producer.sequence) {
+	if offset < 0 || offset > int64(s.producer.nextSequence) {
 		return fmt.Errorf("%w: queue %s has the offset %d, but only %d messages were sent",
-			errWrong, s.queueName(queue), offset, s.producer.sequence)
+			errWrongResult, s.queueName(queue), offset, s.producer.nextSequence)
 	}
 	return nil
 }
@@ -107,12 +109,12 @@ func (s *Session) checkOffset(queue int, offset int64) error {
 // store has been asked to delete.
 func (s *Session) retainedQueue(queue int) *queue {
 	q := &s.ledger.queues[queue]
-	q.forgetBefore(s.retention.deletableBelow)
+	q.forgetBefore(s.retention.deleteSentBelow)
 	return q
 }
 
-// forgetBefore frees the entries of deleted messages. It advances q.first to the first message that
-// is known to be at or after logPosition, but not beyond q.visible. It uses a binary search,
+// forgetBefore frees the entries of deleted messages. It advances q.firstOffset to the first message that
+// is known to be at or after logPosition, but not beyond q.visibleEnd. It uses a binary search,
 // because a scan of millions of entries would delay the load.
 func (q *queue) forgetBefore(logPosition int64) {
 	if logPosition <= 0 { // nothing has been deleted yet
@@ -120,10 +122,10 @@ func (q *queue) forgetBefore(logPosition int64) {
 	}
 	// One search is enough, unless it stops at an entry whose position is unknown. position returns
 	// -1 for such an entry, so the loop then searches again after it.
-	for q.first < q.visible && q.at(q.first).position() < logPosition {
-		startOffset := q.first + 1
-		skippedEntries := sort.Search(int(q.visible-startOffset), func(i int) bool {
-			e := q.at(startOffset + int64(i))
+	for q.firstOffset < q.visibleEnd && q.entryAt(q.firstOffset).position() < logPosition {
+		startOffset := q.firstOffset + 1
+		skippedEntries := sort.Search(int(q.visibleEnd-startOffset), func(i int) bool {
+			e := q.entryAt(startOffset + int64(i))
 			unknown := e.positionPlus1 == 0
 			return unknown || e.position() >= logPosition
 		})
@@ -136,7 +138,7 @@ func (q *queue) dropEntriesBelow(offset int64) {
 	droppedChunks := min(q.chunkIndex(offset), int64(len(q.chunks)))
 	clear(q.chunks[:droppedChunks]) // lets the garbage collector free them
 	q.chunks = q.chunks[droppedChunks:]
-	q.first = offset
+	q.firstOffset = offset
 }
 
 // handleArrived handles the event that a queue can be read up to event.Offset. It updates the
@@ -150,15 +152,15 @@ func (s *Session) handleArrived(event *target.Frame, now time.Duration) error {
 	if err := s.checkOffset(int(event.Queue), event.Offset); err != nil {
 		return err
 	}
-	if event.Offset <= q.visible { // already known
+	if event.Offset <= q.visibleEnd { // already known
 		return nil
 	}
 	s.lastProgressAt = now
 	s.ledger.setVisibleEnd(int(event.Queue), event.Offset)
-	q.arrivedNs = event.TimeNs
+	q.visibleAtNs = event.TimeNs
 	s.recordDispatched(q)
 	for _, g := range s.groups {
-		g.wake(int(event.Queue))
+		g.scheduleIfUnread(int(event.Queue))
 	}
 	return nil
 }
@@ -166,41 +168,41 @@ func (s *Session) handleArrived(event *target.Frame, now time.Duration) error {
 // setVisibleEnd sets the offset below which a queue can be read, and updates the sum of all queues.
 func (l *ledger) setVisibleEnd(queue int, end int64) {
 	q := &l.queues[queue]
-	l.visible += end - q.visible
-	q.visible = end
+	l.visibleMessages += end - q.visibleEnd
+	q.visibleEnd = end
 }
 
-// recordDispatched removes from q.waiting the puts whose messages have become readable. For each,
+// recordDispatched removes from q.awaitingDispatch the puts whose messages have become readable. For each,
 // it records the dispatch latency: the time from the put's return until the store announced the
 // messages. Both times are on the store's clock.
 func (s *Session) recordDispatched(q *queue) {
 	dispatchedPuts := 0
-	for dispatchedPuts < len(q.waiting) && q.waiting[dispatchedPuts].end <= q.visible {
-		put := q.waiting[dispatchedPuts]
-		s.recorder.record(dispatch, time.Duration(q.arrivedNs-put.returnedNs))
+	for dispatchedPuts < len(q.awaitingDispatch) && q.awaitingDispatch[dispatchedPuts].endOffset <= q.visibleEnd {
+		put := q.awaitingDispatch[dispatchedPuts]
+		s.recorder.record(dispatch, time.Duration(q.visibleAtNs-put.returnedNs))
 		dispatchedPuts++
 	}
-	s.ledger.undispatched -= dispatchedPuts
-	if dispatchedPuts == len(q.waiting) {
-		q.waiting = q.waiting[:0] // keeps the capacity
+	s.ledger.undispatchedPuts -= dispatchedPuts
+	if dispatchedPuts == len(q.awaitingDispatch) {
+		q.awaitingDispatch = q.awaitingDispatch[:0] // keeps the capacity
 	} else {
-		q.waiting = q.waiting[dispatchedPuts:]
+		q.awaitingDispatch = q.awaitingDispatch[dispatchedPuts:]
 	}
 }
 
-// addWaiting inserts a put into q.waiting, which is sorted by offset.
+// addWaiting inserts a put into q.awaitingDispatch, which is sorted by offset.
 func (q *queue) addWaiting(p waitingPut) {
-	q.waiting = append(q.waiting, p)
+	q.awaitingDispatch = append(q.awaitingDispatch, p)
 	// Replies can arrive out of order, so move p in front of the puts with higher offsets.
-	for i := len(q.waiting) - 1; i > 0 && q.waiting[i-1].end > p.end; i-- {
-		q.waiting[i-1], q.waiting[i] = p, q.waiting[i-1]
+	for i := len(q.awaitingDispatch) - 1; i > 0 && q.awaitingDispatch[i-1].endOffset > p.endOffset; i-- {
+		q.awaitingDispatch[i-1], q.awaitingDispatch[i] = p, q.awaitingDispatch[i-1]
 	}
 }
 
 // forgetUndispatched stops waiting for the events of a store that was killed.
 func (l *ledger) forgetUndispatched() {
 	for i := range l.queues {
-		l.queues[i].waiting = nil
+		l.queues[i].awaitingDispatch = nil
 	}
-	l.undispatched = 0
+	l.undispatchedPuts = 0
 }

@@ -7,7 +7,7 @@ func TestQueue_ForgetsExactlyTheDeletedMessages(t *testing.T) {
 	const messages, visible = 5 * chunkEntries, 4*chunkEntries + 9
 	acknowledged := func(offset int64) bool { return offset%7 > 1 }
 	for limit := int64(1); limit <= messages; limit++ {
-		q := queue{visible: visible}
+		q := queue{visibleEnd: visible}
 		for offset := range messages {
 			if offset%chunkEntries == 0 {
 				q.chunks = append(q.chunks, new(chunk))
@@ -23,8 +23,8 @@ func TestQueue_ForgetsExactlyTheDeletedMessages(t *testing.T) {
 			want++
 		}
 		q.forgetBefore(limit)
-		if q.first != want || q.at(want).sequencePlus1 != uint64(want+1) {
-			t.Fatalf("limit %d: the first offset is %d with %+v, want %d", limit, q.first, q.at(q.first), want)
+		if q.firstOffset != want || q.entryAt(want).sequencePlus1 != uint64(want+1) {
+			t.Fatalf("limit %d: the first offset is %d with %+v, want %d", limit, q.firstOffset, q.entryAt(q.firstOffset), want)
 		}
 	}
 }
@@ -32,7 +32,7 @@ func TestQueue_ForgetsExactlyTheDeletedMessages(t *testing.T) {
 func TestGroup_OnlyACheckReadsTheFirstRecordOfTheLog(t *testing.T) {
 	s := new(Session)
 	s.ledger.queues = []queue{{chunks: []*chunk{{{positionPlus1: 1}}}}, {chunks: []*chunk{{{positionPlus1: 500}}}}}
-	lagging, checking := &group{Session: s}, &group{Session: s, checking: true}
+	lagging, checking := &group{Session: s}, &group{Session: s, readsAll: true}
 	got := [...]int64{lagging.oldestToRead(0), lagging.oldestToRead(1), checking.oldestToRead(0)}
 	if want := [...]int64{1, 0, 0}; got != want {
 		t.Errorf("got the offsets %v, want %v", got, want)

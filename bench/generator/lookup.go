@@ -18,24 +18,24 @@ type lookups struct {
 	key      []byte
 }
 
-const maxLookups = 256
+const maxLookupsInFlight = 256
 
-// act sends the queries that are due, and returns the next due time.
-func (l *lookups) act(now time.Duration) (next time.Duration) {
-	for ; l.schedule.due() <= now; l.schedule.next++ {
-		if l.inFlight == maxLookups {
+// sendDueQueries sends the queries that are due, and returns the next due time.
+func (l *lookups) sendDueQueries(now time.Duration) (next time.Duration) {
+	for ; l.schedule.nextDue() <= now; l.schedule.nextOp++ {
+		if l.inFlight == maxLookupsInFlight {
 			return never // until a reply arrives
 		}
 		r, ok := l.chooseMessage()
 		if !ok {
 			return now + time.Millisecond // too few messages so far; try again soon
 		}
-		r.due = l.schedule.due()
+		r.due = l.schedule.nextDue()
 		l.key = l.messages.AppendKey(l.key[:0], r.sequence)
 		l.send(&target.Frame{Op: target.OpQuery, Payload: l.key}, r)
 		l.inFlight++
 	}
-	return l.schedule.due()
+	return l.schedule.nextDue()
 }
 
 // chooseMessage picks a random message to look up, and returns the request for it. The message must
@@ -46,15 +46,15 @@ func (l *lookups) chooseMessage() (r request, ok bool) {
 		// Take the queue of a random sequence number, so that busy queues are chosen more often.
 		r.queue = l.messages.Queue(l.rng.Uint64())
 		q := l.retainedQueue(r.queue)
-		if q.first >= q.visible { // the queue is empty
+		if q.firstOffset >= q.visibleEnd { // the queue is empty
 			continue
 		}
-		r.offset = q.first + l.rng.Int64N(q.visible-q.first)
-		if e := q.at(r.offset); e.hasPosition() { // the put is acknowledged
+		r.offset = q.firstOffset + l.rng.Int64N(q.visibleEnd-q.firstOffset)
+		if e := q.entryAt(r.offset); e.hasPosition() { // the put is acknowledged
 			r.sequence = e.sequence()
 			// A broker makes a message visible before indexing it. The message is certain to be in
 			// the index only once the next message has been read.
-			nextWasRead := r.offset+1 < q.read
+			nextWasRead := r.offset+1 < q.readEnd
 			r.surelyIndexed = !l.isBroker || nextWasRead
 			return r, true
 		}
@@ -77,14 +77,14 @@ func (l *lookups) handleReply(r *request, reply *target.Frame, now time.Duration
 	if !r.surelyIndexed && len(reply.Payload) == 0 {
 		return nil
 	}
-	deletedMeanwhile := r.offset < l.retainedQueue(r.queue).first
+	deletedMeanwhile := r.offset < l.retainedQueue(r.queue).firstOffset
 	notFound := len(reply.Payload) == 0 || reply.Failed()
 	if deletedMeanwhile && notFound {
 		return nil
 	}
 	if err := checkFound(r.sequence, reply); err != nil {
 		return fmt.Errorf("%w: query for the message at offset %d of queue %s: %w",
-			errWrong, r.offset, l.queueName(r.queue), err)
+			errWrongResult, r.offset, l.queueName(r.queue), err)
 	}
 	return nil
 }

@@ -25,7 +25,7 @@ func (s *Session) loop(ctx context.Context, act func(now time.Duration) (next ti
 	s.lastProgressAt = s.now()
 	for ctx.Err() == nil {
 		now := s.now()
-		s.recorder.advance(now)
+		s.recorder.endIntervalIfDue(now)
 		s.takeSnapshot(now)
 		next, done := act(now)
 		if done {
@@ -50,20 +50,20 @@ func (s *Session) idle() bool {
 	inFlight := s.requests.inFlight
 	for _, g := range s.groups {
 		if g.longPolls() {
-			inFlight -= g.inFlight // these gets wait for future messages, so they are not work
+			inFlight -= g.getsInFlight // these gets wait for future messages, so they are not work
 		}
-		hasUnread := g.ready.len() > 0 || g.awaitedQueues > 0
+		hasUnread := g.readyQueues.len() > 0 || g.queuesNotCaughtUp > 0
 		if g.tailing() && hasUnread {
 			return false
 		}
 	}
-	return inFlight == 0 && s.ledger.undispatched == 0
+	return inFlight == 0 && s.ledger.undispatchedPuts == 0
 }
 
 // hungError returns the error for a store that has made no progress within the timeout.
 func (s *Session) hungError() error {
 	err := fmt.Errorf("%w: no progress for %v, with %d requests unanswered and %d appends not dispatched",
-		errHung, s.plan.Timeout, s.requests.inFlight, s.ledger.undispatched)
+		errHung, s.plan.Timeout, s.requests.inFlight, s.ledger.undispatchedPuts)
 	if s.lastRefusal != "" {
 		err = fmt.Errorf("%w; its last error was: %s", err, s.lastRefusal)
 	}
@@ -80,25 +80,25 @@ type request struct {
 	bytes         int    // of a put, or as expected of the reply to a get
 	delayed       bool
 	surelyIndexed bool   // the message that a query asks for must be in the index
-	group         *group // of a get, except in findDelayed
+	group         *group // of a get, except in pollForDelayed
 }
 
 // requests holds the unanswered requests, indexed by their IDs.
 type requests struct {
 	byID     []request
-	free     []uint32
+	freeIDs  []uint32
 	inFlight int
 }
 
 // newID returns an unused ID.
 func (t *requests) newID() uint32 {
-	if len(t.free) == 0 {
+	if len(t.freeIDs) == 0 {
 		t.byID = append(t.byID, request{})
 		return uint32(len(t.byID) - 1)
 	}
-	last := len(t.free) - 1
-	id := t.free[last]
-	t.free = t.free[:last]
+	last := len(t.freeIDs) - 1
+	id := t.freeIDs[last]
+	t.freeIDs = t.freeIDs[:last]
 	return id
 }
 
@@ -146,7 +146,7 @@ func (s *Session) receiveReply(f *target.Frame, now time.Duration) error {
 		s.retention.handleHoldReply(f, now)
 		return nil
 	}
-	table.free = append(table.free, f.ID)
+	table.freeIDs = append(table.freeIDs, f.ID)
 	switch f.Op {
 	case target.OpOpen:
 		return s.handleOpenReply(f)
@@ -173,7 +173,7 @@ func (s *Session) handleGetReply(r *request, reply *target.Frame, now time.Durat
 		if err := s.markVisible(r.queue, reply.Offset, now); err != nil {
 			return err
 		}
-		if r.group == nil { // findDelayed sent this get, only to learn of new messages
+		if r.group == nil { // pollForDelayed sent this get, only to learn of new messages
 			return nil
 		}
 	}
@@ -182,5 +182,5 @@ func (s *Session) handleGetReply(r *request, reply *target.Frame, now time.Durat
 
 // queueName returns the topic and ID of a queue, for errors.
 func (s *Session) queueName(queue int) string {
-	return fmt.Sprintf("topic-%d/%d", queue/s.plan.Workload.Queues, queue%s.plan.Workload.Queues)
+	return fmt.Sprintf("topic-%d/%d", queue/s.plan.Workload.QueuesPerTopic, queue%s.plan.Workload.QueuesPerTopic)
 }

@@ -20,7 +20,7 @@ func TestRun_DoesNotCountADeletionOfTheWarmUp(t *testing.T) {
 		t.Skip("too slow for -short")
 	}
 	t.Parallel()
-	largerFiles := func(w *workload.Spec) { w.File, w.Log = 1<<20, 2<<20 }
+	largerFiles := func(w *workload.Spec) { w.FileSize, w.LogSize = 1<<20, 2<<20 }
 	run := mustRun(t, tinyPlan(t, targettest.Store{DestroyDelay: 300 * time.Millisecond}, largerFiles, 100))
 	for _, m := range []result.Metric{result.Destroy, result.AppendDeleting, result.LookupDeleting} {
 		if n := run.Steps[0].Latency[m].Count; n > 0 {

@@ -13,15 +13,15 @@ import (
 // The producer sends the puts.
 type producer struct {
 	*Session
-	step      *result.Step
-	schedule  schedule
-	dueCursor schedule // the same schedule, at the first put that the generator has not yet seen due
-	sequence  uint64   // of the next message
+	step         *result.Step
+	sendCursor   schedule
+	dueCursor    schedule // the same schedule, at the first put that the generator has not yet seen due
+	nextSequence uint64   // of the next message
 
 	// These are used while the log is filled.
-	acceptedAt time.Duration // of the last put that succeeded
-	busyAt     time.Duration // of the last put that found the store busy
-	failure    string        // of the last put that failed for another reason
+	lastAcceptedAt time.Duration // of the last put that succeeded
+	lastBusyAt     time.Duration // of the last put that found the store busy
+	lastFailure    string        // of the last put that failed for another reason
 	// backOffBytes is taken from the bytes that the fill keeps in flight. A put that finds the
 	// store busy adds its size, and one that succeeds removes a part of that.
 	backOffBytes int
@@ -30,63 +30,63 @@ type producer struct {
 	key, body, payload              []byte
 }
 
-// maxPutBytes is the default bound on the puts in flight, which the store queues in memory.
+// putWindowBytes is the default bound on the puts in flight, which the store queues in memory.
 // Without a bound, an overloaded store would be killed for memory instead of being slow.
-const maxPutBytes = 2 << 20
+const putWindowBytes = 2 << 20
 
 func newProducer(s *Session) producer {
 	w := &s.plan.Workload
 	// However large the puts are, each worker of the store must have one to do and one waiting.
-	leastBytes := 2 * w.Producers * w.Batch * int(w.Size.Mean())
-	return producer{Session: s, body: make([]byte, w.Size.Max()), maxInFlightBytes: max(maxPutBytes, leastBytes)}
+	leastBytes := 2 * w.Producers * w.BatchSize * int(w.BodySizes.Mean())
+	return producer{Session: s, body: make([]byte, w.BodySizes.Max()), maxInFlightBytes: max(putWindowBytes, leastBytes)}
 }
 
 // begin schedules the puts of a step.
 func (p *producer) begin(step *result.Step, start time.Duration) {
 	w := &p.plan.Workload
-	putsPerSecond := step.Offered / float64(w.Batch)
+	putsPerSecond := step.Offered / float64(w.BatchSize)
 	p.step = step
-	p.schedule = newSchedule(start, step.Duration, putsPerSecond, time.Duration(w.Arrivals))
-	p.dueCursor = p.schedule
+	p.sendCursor = newSchedule(start, step.Duration, putsPerSecond, time.Duration(w.ArrivalInterval))
+	p.dueCursor = p.sendCursor
 }
 
-// act sends the puts that are due, and returns the due time of the next put. It also
+// sendDuePuts sends the puts that are due, and returns the due time of the next put. It also
 // records how late the generator noticed each due put. That needs a separate cursor, because a due
 // put is not sent while too many bytes are in flight.
-func (p *producer) act(now time.Duration) (next time.Duration) {
-	for ; p.dueCursor.due() <= now; p.dueCursor.next++ {
-		p.recorder.record(lateness, now-p.dueCursor.due())
+func (p *producer) sendDuePuts(now time.Duration) (next time.Duration) {
+	for ; p.dueCursor.nextDue() <= now; p.dueCursor.nextOp++ {
+		p.recorder.record(lateness, now-p.dueCursor.nextDue())
 	}
-	for ; p.schedule.due() <= now && p.inFlightBytes < p.maxInFlightBytes; p.schedule.next++ {
+	for ; p.sendCursor.nextDue() <= now && p.inFlightBytes < p.maxInFlightBytes; p.sendCursor.nextOp++ {
 		flags := target.Flags(0)
-		if p.messages.Delayed(p.sequence) {
+		if p.messages.Delayed(p.nextSequence) {
 			flags = target.Delayed
 		}
-		p.put(p.schedule.due(), flags)
+		p.sendPut(p.sendCursor.nextDue(), flags)
 	}
-	return p.dueCursor.due()
+	return p.dueCursor.nextDue()
 }
 
-// fill sends the next puts of the initial filling of the log. It is called repeatedly until the log
+// sendFillPuts sends the next puts of the initial filling of the log. It is called repeatedly until the log
 // reaches the position goal. It returns the time of the next call if it pauses for a busy store.
 // Otherwise it returns never, and the caller waits for the store to answer.
-func (p *producer) fill(now time.Duration, goal int64) (next time.Duration) {
+func (p *producer) sendFillPuts(now time.Duration, goal int64) (next time.Duration) {
 	w := &p.plan.Workload
 	// The window limits the bytes in flight. Each "busy" reply shrinks it by raising backOffBytes,
 	// and each successful put widens it again.
 	windowBytes := p.maxFillBytes() - p.backOffBytes
 	fullyBackedOff := windowBytes == 0
-	if fullyBackedOff && now < p.busyAt+brokerPause {
-		return p.busyAt + brokerPause
+	if fullyBackedOff && now < p.lastBusyAt+brokerRetryPause {
+		return p.lastBusyAt + brokerRetryPause
 	}
-	const maxUndispatchedBytes = 4 * maxPutBytes
-	undispatchedBytes := float64(p.ledger.undispatched*w.Batch) * w.RecordBytes()
+	const maxUndispatchedBytes = 4 * putWindowBytes
+	undispatchedBytes := float64(p.ledger.undispatchedPuts*w.BatchSize) * w.RecordBytes()
 	if undispatchedBytes >= maxUndispatchedBytes {
 		return never // let the dispatcher catch up
 	}
 	windowBytes = max(windowBytes, 1) // always allow one put
 	for p.retention.logEnd+int64(p.inFlightBytes) < goal && p.inFlightBytes < windowBytes {
-		p.put(now, target.NoWait)
+		p.sendPut(now, target.NoWait)
 	}
 	return never
 }
@@ -99,25 +99,25 @@ func (p *producer) maxFillBytes() int {
 	return p.maxInFlightBytes
 }
 
-// put sends the next batch of messages.
-func (p *producer) put(due time.Duration, flags target.Flags) {
+// sendPut sends the next batch of messages.
+func (p *producer) sendPut(due time.Duration, flags target.Flags) {
 	r := request{
-		queue:    p.messages.Queue(p.sequence),
+		queue:    p.messages.Queue(p.nextSequence),
 		due:      due,
-		sequence: p.sequence,
+		sequence: p.nextSequence,
 		delayed:  flags&target.Delayed != 0,
 	}
 	p.payload = p.payload[:0]
-	for range p.plan.Workload.Batch {
-		p.key = p.messages.AppendKey(p.key[:0], p.sequence)
-		tag := p.messages.TagName(p.messages.Tag(p.sequence))
-		body := p.messages.Body(p.body, p.sequence, due)
+	for range p.plan.Workload.BatchSize {
+		p.key = p.messages.AppendKey(p.key[:0], p.nextSequence)
+		tag := p.messages.TagName(p.messages.Tag(p.nextSequence))
+		body := p.messages.Body(p.body, p.nextSequence, due)
 		p.payload = target.Message{Key: p.key, Tag: tag, Body: body}.Append(p.payload)
-		p.sequence++
+		p.nextSequence++
 	}
 	r.bytes = target.HeaderBytes + len(p.payload)
 	p.inFlightBytes += r.bytes
-	p.send(&target.Frame{Op: target.OpPut, Flags: flags, Count: uint16(p.plan.Workload.Batch), Payload: p.payload}, r)
+	p.send(&target.Frame{Op: target.OpPut, Flags: flags, Count: uint16(p.plan.Workload.BatchSize), Payload: p.payload}, r)
 }
 
 // handleReply handles the reply to a put. It records the latency, and then either counts the
@@ -128,20 +128,20 @@ func (p *producer) handleReply(r *request, reply *target.Frame, now time.Duratio
 	p.recordLatency(r, reply, now)
 
 	q := p.retainedQueue(r.queue)
-	count := int64(p.plan.Workload.Batch)
+	count := int64(p.plan.Workload.BatchSize)
 	if reply.Failed() {
 		p.countFailure(r, reply, now)
-		q.uncertain += count // the store may have kept the messages despite the failure
+		q.uncertainMessages += count // the store may have kept the messages despite the failure
 		return nil
 	}
-	p.acceptedAt = now
+	p.lastAcceptedAt = now
 	// "Busy" replies slow down the filling of the log. It takes 16 successes to undo one of them.
 	p.backOffBytes = max(p.backOffBytes-r.bytes/16, 0)
 	if err := p.checkPosition(reply.Position); err != nil {
 		return err
 	}
-	q.acknowledged += count
-	p.ledger.acknowledged += count
+	q.ackedMessages += count
+	p.ledger.ackedMessages += count
 	p.recorder.period.Messages += count
 	p.extendLog(reply.Position, now)
 	if r.delayed { // a delayed message has no queue offset yet
@@ -150,7 +150,7 @@ func (p *producer) handleReply(r *request, reply *target.Frame, now time.Duratio
 	if err := p.recordBatch(r, reply); err != nil {
 		return fmt.Errorf("the reply to a put: %w", err)
 	}
-	return p.awaitDispatch(r.queue, waitingPut{end: reply.Offset + count, returnedNs: reply.TimeNs, answered: now})
+	return p.awaitDispatch(r.queue, waitingPut{endOffset: reply.Offset + count, returnedNs: reply.TimeNs, answeredAt: now})
 }
 
 // recordLatency records the response time and the service time of a put. It also records the
@@ -172,12 +172,12 @@ func (p *producer) recordLatency(r *request, reply *target.Frame, now time.Durat
 func (p *producer) checkPosition(position int64) error {
 	w := &p.plan.Workload
 	maxRecordBytes := w.RecordBytes() + float64(len(p.body)) // p.body fits the largest body
-	maxSentBytes := float64(p.sequence) * maxRecordBytes
+	maxSentBytes := float64(p.nextSequence) * maxRecordBytes
 	const safetyFactor = 4
-	maxPlausiblePosition := safetyFactor*maxSentBytes + float64(w.Log)
+	maxPlausiblePosition := safetyFactor*maxSentBytes + float64(w.LogSize)
 	if float64(position) > maxPlausiblePosition {
 		return fmt.Errorf("%w: a put has the position %d, but only %d messages were sent",
-			errWrong, position, p.sequence)
+			errWrongResult, position, p.nextSequence)
 	}
 	return nil
 }
@@ -185,7 +185,7 @@ func (p *producer) checkPosition(position int64) error {
 // extendLog advances the known end of the log to a position, and records a roll if the position is
 // in a new file. It records no rolls for a remote broker, whose file size is unknown.
 func (p *producer) extendLog(position int64, now time.Duration) {
-	fileBytes := int64(p.plan.Workload.File)
+	fileBytes := int64(p.plan.Workload.FileSize)
 	if !p.run.Store.Remote && position/fileBytes > p.retention.logEnd/fileBytes {
 		p.recorder.recordRoll(now)
 	}
@@ -194,7 +194,7 @@ func (p *producer) extendLog(position int64, now time.Duration) {
 
 // recordBatch enters the messages of an acknowledged put in the ledger, and tells the groups.
 func (p *producer) recordBatch(r *request, reply *target.Frame) error {
-	for i := range p.plan.Workload.Batch {
+	for i := range p.plan.Workload.BatchSize {
 		offset := reply.Offset + int64(i)
 		sequence := r.sequence + uint64(i)
 		e := entry{sequencePlus1: sequence + 1, positionPlus1: reply.Position + 1}
@@ -214,14 +214,14 @@ func (p *producer) recordBatch(r *request, reply *target.Frame) error {
 func (p *producer) awaitDispatch(queue int, put waitingPut) error {
 	sendsEvents := !p.isBroker && p.run.Store.Supports(result.Dispatch)
 	if !sendsEvents {
-		return p.markVisible(queue, put.end, put.answered)
+		return p.markVisible(queue, put.endOffset, put.answeredAt)
 	}
 	q := &p.ledger.queues[queue]
-	if put.end <= q.visible { // the event came before the reply, so the latency is known
-		p.recorder.record(dispatch, time.Duration(q.arrivedNs-put.returnedNs))
+	if put.endOffset <= q.visibleEnd { // the event came before the reply, so the latency is known
+		p.recorder.record(dispatch, time.Duration(q.visibleAtNs-put.returnedNs))
 	} else {
 		q.addWaiting(put)
-		p.ledger.undispatched++
+		p.ledger.undispatchedPuts++
 	}
 	return nil
 }
@@ -235,9 +235,9 @@ func (p *producer) countFailure(r *request, reply *target.Frame, now time.Durati
 	p.step.Rejections.Add(reason, 1)
 	p.step.FirstFailure = cmp.Or(p.step.FirstFailure, text)
 	if reply.Flags&target.Busy != 0 {
-		p.busyAt = now
+		p.lastBusyAt = now
 		p.backOffBytes = min(p.backOffBytes+r.bytes, p.maxFillBytes())
 	} else {
-		p.failure = text
+		p.lastFailure = text
 	}
 }

@@ -49,15 +49,15 @@ type recorder struct {
 	// slowCounts counts the values of the current step that clearly exceed the limit of their
 	// metric.
 	slowCounts [len(metrics)]int64
-	limits     [len(metrics)]time.Duration
+	slowLimits [len(metrics)]time.Duration
 
-	step          int
-	origin        time.Duration // start of the first step
-	start, length time.Duration // of the current interval; the length is 0 before the first step
+	stepIndex                     int
+	firstStepStart                time.Duration // start of the first step
+	intervalStart, intervalLength time.Duration // of the current interval; the length is 0 before the first step
 }
 
 // started reports whether the first step has begun.
-func (r *recorder) started() bool { return r.length > 0 }
+func (r *recorder) started() bool { return r.intervalLength > 0 }
 
 // record adds a latency to the current interval and the current step, and counts it as slow if it
 // exceeds the metric's limit. Before the first step, it discards the latency.
@@ -68,7 +68,7 @@ func (r *recorder) record(m metric, d time.Duration) {
 	r.intervalValues[m].Record(int64(d), 1)
 	r.stepValues[m].Record(int64(d), 1)
 	margin := d / 100 // a slow latency must exceed the limit even after a histogram has rounded it
-	if d-margin > r.limits[m] {
+	if d-margin > r.slowLimits[m] {
 		r.slowCounts[m]++
 	}
 }
@@ -76,14 +76,14 @@ func (r *recorder) record(m metric, d time.Duration) {
 // recordRoll notes that the log has moved on to a new file.
 func (r *recorder) recordRoll(now time.Duration) {
 	if r.started() {
-		r.period.Rolls = append(r.period.Rolls, now-r.origin)
+		r.period.Rolls = append(r.period.Rolls, now-r.firstStepStart)
 	}
 }
 
 // recordDeletion notes that the space of a file has become free.
 func (r *recorder) recordDeletion(now time.Duration) {
 	if r.started() {
-		r.period.Deletions = append(r.period.Deletions, now-r.origin)
+		r.period.Deletions = append(r.period.Deletions, now-r.firstStepStart)
 	}
 }
 
@@ -91,23 +91,23 @@ func (r *recorder) recordDeletion(now time.Duration) {
 // above which a latency counts as slow. The first step also sets the origin of all recorded times.
 func (r *recorder) beginStep(step int, now, length time.Duration, objective result.Objective) {
 	clear(r.slowCounts[:])
-	r.limits[appendResponse] = objective.Put
-	r.limits[dispatch] = objective.EndToEnd
-	r.limits[endToEnd] = objective.EndToEnd
+	r.slowLimits[appendResponse] = objective.PutP99
+	r.slowLimits[dispatch] = objective.EndToEndP99
+	r.slowLimits[endToEnd] = objective.EndToEndP99
 	if !r.started() {
-		r.origin = now
+		r.firstStepStart = now
 	}
-	r.step = step
-	r.start, r.length = now, length
+	r.stepIndex = step
+	r.intervalStart, r.intervalLength = now, length
 	for m := range r.stepValues {
 		r.stepValues[m].Reset()
 		r.stepValues[m].Add(&r.intervalValues[m]) // values recorded between two steps count toward the new one
 	}
 }
 
-// advance ends the current interval if its time is over.
-func (r *recorder) advance(now time.Duration) {
-	if r.started() && now-r.start >= r.length {
+// endIntervalIfDue ends the current interval if its time is over.
+func (r *recorder) endIntervalIfDue(now time.Duration) {
+	if r.started() && now-r.intervalStart >= r.intervalLength {
 		r.endInterval(now)
 	}
 }
@@ -115,8 +115,8 @@ func (r *recorder) advance(now time.Duration) {
 // endInterval publishes the current interval and starts the next.
 func (r *recorder) endInterval(now time.Duration) {
 	p := r.period
-	p.Step = r.step
-	p.Start, p.End = r.start-r.origin, now-r.origin
+	p.Step = r.stepIndex
+	p.Start, p.End = r.intervalStart-r.firstStepStart, now-r.firstStepStart
 	for m := range r.intervalValues {
 		if values := &r.intervalValues[m]; values.Count() > 0 {
 			p.Intervals = append(p.Intervals, result.Interval{
@@ -125,7 +125,7 @@ func (r *recorder) endInterval(now time.Duration) {
 			values.Reset()
 		}
 	}
-	r.start = now
+	r.intervalStart = now
 	r.period = result.Period{}
 	if r.publish != nil { // nil during the warm-up
 		r.publish(p)

@@ -13,16 +13,16 @@ import (
 type retention struct {
 	*Session
 	logStart, logEnd int64 // as the store has reported them; logEnd is the start of the last put
-	dueBelow         int64 // the log below this position is due for deletion
-	deletableBelow   int64 // the store has been asked to delete the log below this position
+	expiredBelow     int64 // the log below this position is due for deletion
+	deleteSentBelow  int64 // the store has been asked to delete the log below this position
 
-	awaitsReply  bool                    // a request is in flight
-	retryAt      time.Duration           // after a refusal
-	pendingFiles map[int64]time.Duration // by position, the due time of each file that is not yet destroyed
-	destroyedAt  time.Duration
+	awaitsReply      bool                    // a request is in flight
+	retryAt          time.Duration           // after a refusal
+	pendingDeletions map[int64]time.Duration // by position, the due time of each file that is not yet destroyed
+	lastDestroyedAt  time.Duration
 
-	readers []reader
-	holds   int
+	slowReaders []reader
+	recordsHeld int
 }
 
 // retryPause is the pause after a store has refused to delete a file, for example because it is
@@ -30,32 +30,32 @@ type retention struct {
 const retryPause = 2 * time.Millisecond
 
 func newRetention(s *Session) retention {
-	return retention{Session: s, pendingFiles: make(map[int64]time.Duration)}
+	return retention{Session: s, pendingDeletions: make(map[int64]time.Duration)}
 }
 
-// act keeps the log at the workload's size by asking the store to delete its oldest file,
+// sendDueDelete keeps the log at the workload's size by asking the store to delete its oldest file,
 // with one request at a time. If the store has refused and it is too early to ask again, it returns
 // the time of the retry. Otherwise it returns never.
-func (r *retention) act(now time.Duration) (next time.Duration) {
+func (r *retention) sendDueDelete(now time.Duration) (next time.Duration) {
 	if r.run.Store.Remote || !r.run.Store.Supports(result.Destroy) {
 		// The generator deletes nothing here. It still lets the ledger forget old messages, so that
 		// the ledger does not grow for ever.
-		r.deletableBelow = max(r.logEnd-int64(r.plan.Workload.Log), 0)
+		r.deleteSentBelow = max(r.logEnd-int64(r.plan.Workload.LogSize), 0)
 		return never
 	}
 	r.expireFiles(now)
-	nothingDue := r.logStart >= r.dueBelow
+	nothingDue := r.logStart >= r.expiredBelow
 	if r.awaitsReply || nothingDue {
 		return never
 	}
-	previousDeleteSucceeded := r.logStart >= r.deletableBelow
+	previousDeleteSucceeded := r.logStart >= r.deleteSentBelow
 	if previousDeleteSucceeded {
-		r.deletableBelow = r.logStart + int64(r.plan.Workload.File) // the end of the oldest file
+		r.deleteSentBelow = r.logStart + int64(r.plan.Workload.FileSize) // the end of the oldest file
 	} else if now < r.retryAt { // too early to ask for the same file again
 		return r.retryAt
 	}
 	r.awaitsReply = true
-	r.send(&target.Frame{Op: target.OpDelete, Position: r.deletableBelow}, request{})
+	r.send(&target.Frame{Op: target.OpDelete, Position: r.deleteSentBelow}, request{})
 	return never
 }
 
@@ -63,9 +63,9 @@ func (r *retention) act(now time.Duration) (next time.Duration) {
 // latency of their deletion counts from now.
 func (r *retention) expireFiles(now time.Duration) {
 	w := &r.plan.Workload
-	for r.logEnd-r.dueBelow > int64(w.Log) {
-		r.pendingFiles[r.dueBelow] = now
-		r.dueBelow += int64(w.File)
+	for r.logEnd-r.expiredBelow > int64(w.LogSize) {
+		r.pendingDeletions[r.expiredBelow] = now
+		r.expiredBelow += int64(w.FileSize)
 	}
 }
 
@@ -85,9 +85,9 @@ func (r *retention) handleReply(reply *target.Frame, now time.Duration) {
 // handleDestroyed handles the event that the space of a file is free. It records the latency of the
 // deletion, and ignores files that were not due.
 func (r *retention) handleDestroyed(event *target.Frame, now time.Duration) {
-	if due, ok := r.pendingFiles[event.Position]; ok {
-		delete(r.pendingFiles, event.Position)
-		r.destroyedAt = now
+	if due, ok := r.pendingDeletions[event.Position]; ok {
+		delete(r.pendingDeletions, event.Position)
+		r.lastDestroyedAt = now
 		r.lastProgressAt = now
 		r.recorder.recordDeletion(now)
 		r.recorder.record(destroyResponse, now-due)
@@ -95,27 +95,29 @@ func (r *retention) handleDestroyed(event *target.Frame, now time.Duration) {
 	}
 }
 
-func (r *retention) deleting() bool { return len(r.pendingFiles) > 0 }
+func (r *retention) deleting() bool { return len(r.pendingDeletions) > 0 }
 
 // wasDeletingSince reports whether a deletion has been in progress at any time since t.
-func (r *retention) wasDeletingSince(t time.Duration) bool { return r.deleting() || r.destroyedAt > t }
+func (r *retention) wasDeletingSince(t time.Duration) bool {
+	return r.deleting() || r.lastDestroyedAt > t
+}
 
-// forget resets the pending deletions and the simulated slow readers after the store was killed.
-func (r *retention) forget() {
+// resetAfterKill resets the pending deletions and the simulated slow readers after the store was killed.
+func (r *retention) resetAfterKill() {
 	// Assume that the last requested deletion succeeded. If it did not, the next deletion has
 	// two files to delete, and the request is repeated until both are deleted.
-	r.logStart = max(r.logStart, r.deletableBelow)
-	r.dueBelow = r.logStart
-	clear(r.pendingFiles)
+	r.logStart = max(r.logStart, r.deleteSentBelow)
+	r.expiredBelow = r.logStart
+	clear(r.pendingDeletions)
 	r.awaitsReply = false
-	clear(r.readers)
+	clear(r.slowReaders)
 }
 
 // A reader repeatedly holds the first record of the oldest file that is not being deleted.
 type reader struct {
-	state readerState
-	id    uint32        // of its hold
-	due   time.Duration // of its next hold or release
+	state  readerState
+	holdID uint32        // of its hold
+	due    time.Duration // of its next hold or release
 }
 
 type readerState int
@@ -126,32 +128,32 @@ const (
 	holding
 )
 
-// startReaders creates the simulated slow readers, which hinder deletion by holding a record of the
+// startSlowReaders creates the simulated slow readers, which hinder deletion by holding a record of the
 // oldest file. Their start times are spread evenly over the duration of one hold.
-func (r *retention) startReaders() {
+func (r *retention) startSlowReaders() {
 	p := r.plan.Pressure
 	now := r.now()
 	for i := range p.HeldReaders {
 		delay := p.HoldFor * time.Duration(i) / time.Duration(p.HeldReaders)
-		r.readers = append(r.readers, reader{due: now + delay})
+		r.slowReaders = append(r.slowReaders, reader{due: now + delay})
 	}
 }
 
-// actReaders drives the simulated slow readers, which hinder deletion. Each reader asks the store
+// driveSlowReaders drives the simulated slow readers, which hinder deletion. Each reader asks the store
 // to hold the oldest retained record, releases it when its time is up, and at once asks again.
-// actReaders returns the time at which the next reader is due.
-func (r *retention) actReaders(now time.Duration) (next time.Duration) {
+// driveSlowReaders returns the time at which the next reader is due.
+func (r *retention) driveSlowReaders(now time.Duration) (next time.Duration) {
 	next = never
-	for i := range r.readers {
-		reader := &r.readers[i]
+	for i := range r.slowReaders {
+		reader := &r.slowReaders[i]
 		if reader.state == holding && reader.due <= now {
 			r.release(reader)
 		}
 		if reader.state == resting && reader.due <= now {
-			hold := target.Frame{Op: target.OpHold, Position: r.deletableBelow}
+			hold := target.Frame{Op: target.OpHold, Position: r.deleteSentBelow}
 			r.send(&hold, request{})
 			reader.state = awaitingHoldReply
-			reader.id = hold.ID
+			reader.holdID = hold.ID
 		}
 		if reader.state != awaitingHoldReply { // otherwise the reply to the hold sets the due time
 			next = min(next, reader.due)
@@ -161,14 +163,14 @@ func (r *retention) actReaders(now time.Duration) (next time.Duration) {
 }
 
 func (r *retention) release(reader *reader) {
-	r.sendWithID(&target.Frame{Op: target.OpRelease, ID: reader.id}, request{})
+	r.sendWithID(&target.Frame{Op: target.OpRelease, ID: reader.holdID}, request{})
 	reader.state = resting
 }
 
-func (r *retention) releaseReaders() {
-	for i := range r.readers {
-		if r.readers[i].state == holding {
-			r.release(&r.readers[i])
+func (r *retention) releaseHeldRecords() {
+	for i := range r.slowReaders {
+		if r.slowReaders[i].state == holding {
+			r.release(&r.slowReaders[i])
 		}
 	}
 }
@@ -177,19 +179,19 @@ func (r *retention) releaseReaders() {
 // hold a record. After a success, the reader keeps the record for HoldFor. After a failure, for
 // example because the file has just been deleted, it tries again soon.
 func (r *retention) handleHoldReply(reply *target.Frame, now time.Duration) {
-	for i := range r.readers {
-		reader := &r.readers[i]
-		if reader.state != awaitingHoldReply || reader.id != reply.ID {
+	for i := range r.slowReaders {
+		reader := &r.slowReaders[i]
+		if reader.state != awaitingHoldReply || reader.holdID != reply.ID {
 			continue
 		}
 		if reply.Failed() {
 			reader.state = resting
 			reader.due = now + retryPause
-			r.requests.free = append(r.requests.free, reply.ID) // no release will need this ID
+			r.requests.freeIDs = append(r.requests.freeIDs, reply.ID) // no release will need this ID
 		} else {
 			reader.state = holding
 			reader.due = now + r.plan.Pressure.HoldFor
-			r.holds++
+			r.recordsHeld++
 		}
 	}
 }
@@ -197,12 +199,12 @@ func (r *retention) handleHoldReply(reply *target.Frame, now time.Duration) {
 // describeReaders returns a note for the run on the readers that held records, or nil without
 // readers.
 func (r *retention) describeReaders() []string {
-	if len(r.readers) == 0 {
+	if len(r.slowReaders) == 0 {
 		return nil
 	}
-	if r.holds == 0 {
+	if r.recordsHeld == 0 {
 		return []string{"The store let no reader hold a record."}
 	}
 	return []string{fmt.Sprintf("%d readers each held a record of the oldest file for %v at a time.",
-		len(r.readers), r.plan.Pressure.HoldFor)}
+		len(r.slowReaders), r.plan.Pressure.HoldFor)}
 }

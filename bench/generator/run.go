@@ -15,22 +15,22 @@ import (
 
 // A Plan describes one run.
 type Plan struct {
-	Workload workload.Spec // resolved
-	Seed     uint64
-	Program  target.Program
-	Dir      string // for the store; it must be empty, and the caller removes it
-	Log      string // file for the store's standard error, or "" to discard it
-	// Emulated returns the usage of the emulated disk that holds Dir. It is nil for a real disk.
-	Emulated func() result.DiskUsage
+	Workload   workload.Spec // resolved
+	Seed       uint64
+	Program    target.Program
+	Dir        string // for the store; it must be empty, and the caller removes it
+	StderrPath string // file for the store's standard error, or "" to discard it
+	// EmulatedDiskUsage returns the usage of the emulated disk that holds Dir. It is nil for a real disk.
+	EmulatedDiskUsage func() result.DiskUsage
 
 	MemoryLimit int64 // for the store and its page cache, in bytes; 0 for none
 	Pressure    machine.Pressure
 	Objective   result.Objective
 	// Steps is the load. The warm-up has the rates of the first step.
 	Steps []result.Load
-	// Hold, if not 0, makes Run search for the highest rate after the steps, with holds of at least
+	// MinHoldTime, if not 0, makes Run search for the highest rate after the steps, with holds of at least
 	// this duration.
-	Hold time.Duration
+	MinHoldTime time.Duration
 
 	// Interval is the length of the intervals of the latency log. The default is a sixth of each
 	// step, and at most a second.
@@ -59,8 +59,8 @@ func Run(ctx context.Context, plan Plan) *result.Run {
 		return s.Close(ctx, err)
 	}
 	err = s.runSteps(ctx)
-	if err == nil && plan.Hold > 0 {
-		err = s.search(ctx)
+	if err == nil && plan.MinHoldTime > 0 {
+		err = s.searchHighestRate(ctx)
 	}
 	if plan.Finished != nil {
 		plan.Finished()
@@ -73,7 +73,7 @@ func Run(ctx context.Context, plan Plan) *result.Run {
 func (s *Session) runSteps(ctx context.Context) error {
 	mayStopEarly := isLadder(s.plan.Steps) || s.run.Store.Remote
 	for _, load := range s.plan.Steps {
-		s.progress(fmt.Sprintf("%.0f appends/s", load.Offered))
+		s.reportProgress(fmt.Sprintf("%.0f appends/s", load.Offered))
 		if _, err := s.Step(ctx, load); err != nil {
 			return err
 		}
@@ -105,40 +105,40 @@ func (s *Session) pastCapacity() bool {
 	limit := s.plan.Objective
 	last := &steps[len(steps)-1]
 	if s.run.Store.Remote {
-		return !last.Met
+		return !last.MetObjective
 	}
 	// In a lasting overload, even the median latency exceeds the limit.
-	missedRate := last.Achieved < result.RateShare*last.Offered
-	appendsOverloaded := last.Latency[result.Append].P50 > limit.Put && missedRate
-	dispatchOverloaded := last.Latency[result.Dispatch].P50 > limit.EndToEnd
-	failedTwice := !last.Met && len(steps) > 1 && !steps[len(steps)-2].Met
+	missedRate := last.Achieved < result.MinAchievedShare*last.Offered
+	appendsOverloaded := last.Latency[result.Append].P50 > limit.PutP99 && missedRate
+	dispatchOverloaded := last.Latency[result.Dispatch].P50 > limit.EndToEndP99
+	failedTwice := !last.MetObjective && len(steps) > 1 && !steps[len(steps)-2].MetObjective
 	return appendsOverloaded || dispatchOverloaded || failedTwice
 }
 
-// Misses reports whether a store clearly misses the objective under the load of the plan's first
+// MissesObjective reports whether a store clearly misses the objective under the load of the plan's first
 // step. The store gets up to three short tries, so that a single stall does not decide. It misses
 // the objective if it fails all three, hangs, or is killed for memory.
-func Misses(ctx context.Context, plan Plan) (missed bool, run *result.Run) {
+func MissesObjective(ctx context.Context, plan Plan) (missed bool, run *result.Run) {
 	const tries = 3
 	load := plan.Steps[0]
 	load.Duration = min(load.Duration, time.Second)
 	plan.Steps = []result.Load{load}
 	s, err := start(ctx, plan) // an error skips the steps, and Close turns it into the run's status
 	var step result.Step
-	for err == nil && !step.Met && len(s.run.Steps) < tries {
+	for err == nil && !step.MetObjective && len(s.run.Steps) < tries {
 		step, err = s.Step(ctx, load)
 	}
 	run = s.Close(ctx, err)
 	if run.Status == result.OK {
-		return !step.Met, run
+		return !step.MetObjective, run
 	}
 	return run.Status == result.OutOfMemory || run.Status == result.Hung, run
 }
 
 const (
-	pilotStep = 400 * time.Millisecond
+	pilotStepDuration = 400 * time.Millisecond
 	// The pilot starts at this share of the rate at which the log was filled.
-	pilotStart = 1.0 / 8
+	pilotStartShare = 1.0 / 8
 )
 
 // Pilot estimates the highest append rate of a store within the objective, from short steps that
@@ -146,14 +146,14 @@ const (
 // estimate is 0 if the store failed before any step ended.
 func Pilot(ctx context.Context, plan Plan) (rate float64, run *result.Run) {
 	load := result.Load{
-		Duration:       min(pilotStep, time.Duration(plan.Workload.Duration)),
+		Duration:       min(pilotStepDuration, time.Duration(plan.Workload.Duration)),
 		CatchUpOffered: plan.Steps[0].CatchUpOffered,
 	}
-	s, err := open(ctx, plan)
+	s, err := openAndFill(ctx, plan)
 	if err != nil {
 		return 0, s.Close(ctx, err)
 	}
-	load.Offered = pilotStart * s.fillRate
+	load.Offered = pilotStartShare * s.fillRate
 	if err := s.warmUp(ctx, load); err != nil {
 		return 0, s.Close(ctx, err)
 	}
@@ -176,9 +176,9 @@ func updateEstimate(estimate float64, steps []result.Step) float64 {
 	last := steps[len(steps)-1]
 	sustained := min(last.Achieved, last.Dispatched)
 	switch {
-	case last.Met || len(steps) == 1:
+	case last.MetObjective || len(steps) == 1:
 		return sustained
-	case steps[len(steps)-2].Met:
+	case steps[len(steps)-2].MetObjective:
 		// The previous step passed and the last one failed, so the highest rate lies between them.
 		geometricMean := math.Sqrt(estimate * sustained)
 		return max(estimate, geometricMean)

@@ -20,13 +20,13 @@ func TestMain(m *testing.M) {
 }
 
 // lenient is an objective that a test store meets on a busy machine.
-var lenient = result.Objective{Put: time.Minute, EndToEnd: time.Minute}
+var lenient = result.Objective{PutP99: time.Minute, EndToEndP99: time.Minute}
 
 // tinyPlan returns a plan with every kind of actor, and a log that is replaced within a step.
 func tinyPlan(t testing.TB, store targettest.Store, change func(*workload.Spec), rates ...float64) Plan {
 	t.Helper()
 	spec := workload.Spec{
-		Topics: 2, Queues: 2, Tags: 4, Lookups: 200, Log: 256 << 10, File: 64 << 10, CatchUp: 500 << 10,
+		Topics: 2, QueuesPerTopic: 2, Tags: 4, LookupRate: 200, LogSize: 256 << 10, FileSize: 64 << 10, CatchUpRate: 500 << 10,
 		Groups: []workload.Group{
 			{Name: "tailing"},
 			{Name: "filtered", Tags: 1},
@@ -42,7 +42,7 @@ func tinyPlan(t testing.TB, store targettest.Store, change func(*workload.Spec),
 	}
 	plan := Plan{Workload: spec, Program: store.Program(), Dir: t.TempDir(), Objective: lenient}
 	for _, rate := range rates {
-		load := result.Load{Duration: 200 * time.Millisecond, Offered: rate, CatchUpOffered: float64(spec.CatchUp)}
+		load := result.Load{Duration: 200 * time.Millisecond, Offered: rate, CatchUpOffered: float64(spec.CatchUpRate)}
 		plan.Steps = append(plan.Steps, load)
 	}
 	return plan
@@ -73,9 +73,9 @@ func TestRun_RecordsEveryOperationThatIsDue(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(*workload.Spec){
 		"single puts":  func(*workload.Spec) {},
-		"batches":      func(s *workload.Spec) { s.Batch = 4 },
+		"batches":      func(s *workload.Spec) { s.BatchSize = 4 },
 		"many workers": func(s *workload.Spec) { s.Sync = true },
-		"delayed":      func(s *workload.Spec) { s.Delayed = 0.2 },
+		"delayed":      func(s *workload.Spec) { s.DelayedShare = 0.2 },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -87,13 +87,13 @@ func TestRun_RecordsEveryOperationThatIsDue(t *testing.T) {
 			}
 			for i, step := range run.Steps {
 				count := func(m result.Metric) int64 { return step.Latency[m].Count }
-				puts := int64(800 / plan.Workload.Batch)
+				puts := int64(800 / plan.Workload.BatchSize)
 				appendParts := count(result.AppendDeleting) + count(result.AppendOther)
 				allPuts := count(result.Append) == puts && count(result.Lateness) == puts && appendParts == puts
 				if !allPuts || count(result.Lookup) != 40 {
 					t.Errorf("step %d: want %d puts and 40 lookups, got %+v", i, puts, step.Latency)
 				}
-				if plan.Workload.Delayed == 0 && (count(result.Dispatch) != puts || count(result.EndToEnd) <= 800) {
+				if plan.Workload.DelayedShare == 0 && (count(result.Dispatch) != puts || count(result.EndToEnd) <= 800) {
 					t.Errorf("step %d: want %d dispatched puts, and 800 messages for one tailing group and some for the other; got %+v",
 						i, puts, step.Latency)
 				}
@@ -133,7 +133,7 @@ func TestRun_EndsWithTheStatusOfAFault(t *testing.T) {
 				// In the warm-up, because a slow store may answer all lookups before a later put.
 				store.FaultAt = 1
 			}
-			plan := tinyPlan(t, store, func(s *workload.Spec) { s.Log = 2 << 20 }, 1000)
+			plan := tinyPlan(t, store, func(s *workload.Spec) { s.LogSize = 2 << 20 }, 1000)
 			if fault == targettest.Hang {
 				plan.Timeout = 3 * time.Second
 			}
@@ -147,7 +147,7 @@ func TestRun_EndsWithTheStatusOfAFault(t *testing.T) {
 			if run.Status != want || run.Error == "" {
 				t.Errorf("got status %s (%s), want %s", run.Status, run.Error, want)
 			}
-			if (want == result.Hung || want == result.OutOfMemory) && (len(run.Steps) != 1 || run.Steps[0].Met) {
+			if (want == result.Hung || want == result.OutOfMemory) && (len(run.Steps) != 1 || run.Steps[0].MetObjective) {
 				t.Errorf("want one failed step, got %+v", run.Steps)
 			}
 			t.Log(run.Error)
@@ -175,8 +175,8 @@ func TestRun_ReportsAStoreThatCannotStart(t *testing.T) {
 func TestRun_FailsAStepWithARejectedPut(t *testing.T) {
 	t.Parallel()
 	step := mustRun(t, tinyPlan(t, targettest.Store{Fault: targettest.Reject, FaultAt: 150}, nil, 1000)).Steps[0]
-	if step.FailedPuts != 1 || !slices.Contains(step.Missed, result.NoFailedPut) {
-		t.Errorf("got %d failed puts and the missed conditions %q", step.FailedPuts, step.Missed)
+	if step.FailedPuts != 1 || !slices.Contains(step.MissedCriteria, result.NoFailedPut) {
+		t.Errorf("got %d failed puts and the missed conditions %q", step.FailedPuts, step.MissedCriteria)
 	}
 }
 
@@ -203,10 +203,10 @@ func TestRun_FailsTheObjectiveWithASlowDispatcher(t *testing.T) {
 	}
 	t.Parallel()
 	plan := tinyPlan(t, targettest.Store{DispatchPerSecond: 500}, nil, 2000)
-	plan.Objective.EndToEnd = result.DefaultObjective.EndToEnd
+	plan.Objective.EndToEndP99 = result.DefaultObjective.EndToEndP99
 	step := mustRun(t, plan).Steps[0]
-	if !slices.Contains(step.Missed, result.EndToEndLatency) || slices.Contains(step.Missed, result.PutLatency) {
-		t.Errorf("missed %q, want the end-to-end latency and not the put latency", step.Missed)
+	if !slices.Contains(step.MissedCriteria, result.EndToEndLatency) || slices.Contains(step.MissedCriteria, result.PutLatency) {
+		t.Errorf("missed %q, want the end-to-end latency and not the put latency", step.MissedCriteria)
 	}
 }
 
@@ -218,7 +218,7 @@ func TestRun_StopsALadderAtOverload(t *testing.T) {
 	plan := tinyPlan(t, targettest.Store{PutsPerSecond: 1000}, nil, 500, 3000, 4000, 5000)
 	plan.Objective = result.DefaultObjective
 	run := mustRun(t, plan)
-	if len(run.Steps) > 2 || run.Steps[len(run.Steps)-1].Met {
+	if len(run.Steps) > 2 || run.Steps[len(run.Steps)-1].MetObjective {
 		t.Errorf("want the run to end with a failure at 3,000/s at the latest, got %+v", run.Steps)
 	}
 }
@@ -229,11 +229,11 @@ func TestRun_RecordsThePutsThatAnOverloadedStoreNeverGot(t *testing.T) {
 	}
 	t.Parallel()
 	plan := tinyPlan(t, targettest.Store{PutsPerSecond: 2000}, func(s *workload.Spec) {
-		s.Size, _ = workload.ParseSizes("8KiB")
-		s.Log, s.File = 4<<20, 1<<20
+		s.BodySizes, _ = workload.ParseSizes("8KiB")
+		s.LogSize, s.FileSize = 4<<20, 1<<20
 	}, 20_000)
 	step := mustRun(t, plan).Steps[0]
-	if step.Unfinished == 0 || step.Latency[result.Append].Count != 4000 || step.Met {
+	if step.Unfinished == 0 || step.Latency[result.Append].Count != 4000 || step.MetObjective {
 		t.Errorf("want 4,000 puts, some of them unfinished, got %+v", step)
 	}
 }

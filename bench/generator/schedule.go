@@ -8,32 +8,32 @@ import (
 // A schedule gives the due times of the operations of one actor in one step. The zero value has no
 // operations.
 type schedule struct {
-	start     time.Duration
-	perSecond float64
-	grid      time.Duration // if not 0, due times are rounded down to a multiple of it after start
-	next, end int64         // number of the next operation, and of all operations
+	start            time.Duration
+	perSecond        float64
+	burstInterval    time.Duration // if not 0, due times are rounded down to a multiple of it after start
+	nextOp, totalOps int64         // number of the next operation, and of all operations
 }
 
 // newSchedule returns a schedule of perSecond operations a second, which begins at start and lasts
 // for length. The operations are evenly spaced if burstInterval is 0.
 func newSchedule(start, length time.Duration, perSecond float64, burstInterval time.Duration) schedule {
-	s := schedule{start: start, perSecond: perSecond, grid: burstInterval}
+	s := schedule{start: start, perSecond: perSecond, burstInterval: burstInterval}
 	s.endAfter(length)
 	return s
 }
 
 // endAfter drops the operations that are due later than length after the start.
 func (s *schedule) endAfter(length time.Duration) {
-	s.end = int64(math.Ceil(s.perSecond * length.Seconds()))
+	s.totalOps = int64(math.Ceil(s.perSecond * length.Seconds()))
 }
 
-func (s *schedule) done() bool { return s.next >= s.end }
+func (s *schedule) done() bool { return s.nextOp >= s.totalOps }
 
-// due returns the due time of the next operation, or never.
-func (s *schedule) due() time.Duration {
+// nextDue returns the due time of the next operation, or never.
+func (s *schedule) nextDue() time.Duration {
 	if s.done() {
 		return never
 	}
-	sinceStart := time.Duration(float64(s.next) * float64(time.Second) / s.perSecond)
-	return s.start + sinceStart.Truncate(s.grid)
+	sinceStart := time.Duration(float64(s.nextOp) * float64(time.Second) / s.perSecond)
+	return s.start + sinceStart.Truncate(s.burstInterval)
 }

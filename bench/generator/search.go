@@ -19,27 +19,27 @@ func SearchTime(hold time.Duration) time.Duration { return hold * 15 / 2 }
 
 // holdTime returns how long a store must sustain a rate, in messages per second, to pass. The page
 // cache can hide an overload for a while, so this is the time to write three times the memory
-// limit. The result is clamped to the range from p.Hold to 3 * p.Hold.
+// limit. The result is clamped to the range from p.MinHoldTime to 3 * p.MinHoldTime.
 func (p *Plan) holdTime(rate float64) time.Duration {
 	bytesPerSecond := rate * p.Workload.RecordBytes()
 	seconds := 3 * float64(p.MemoryLimit) / bytesPerSecond
-	seconds = min(seconds, 3*p.Hold.Seconds())
-	return max(time.Duration(seconds*float64(time.Second)), p.Hold)
+	seconds = min(seconds, 3*p.MinHoldTime.Seconds())
+	return max(time.Duration(seconds*float64(time.Second)), p.MinHoldTime)
 }
 
-// search looks for the highest sustainable rate after the plan's steps. It performs holds, which
+// searchHighestRate looks for the highest sustainable rate after the plan's steps. It performs holds, which
 // are long steps at one rate, and lets the store clear its backlog before each. It ends when the
 // rate is found or there is no time for another whole hold.
-func (s *Session) search(ctx context.Context) error {
-	s.searchEnds = never // no deadline until the first hold starts
+func (s *Session) searchHighestRate(ctx context.Context) error {
+	s.searchDeadline = never // no deadline until the first hold starts
 	load := s.plan.Steps[0]
 	for {
-		load.Offered = nextHold(s.run.Steps)
+		load.Offered = nextHoldRate(s.run.Steps)
 		if load.Offered == 0 { // the rate is found
 			return nil
 		}
-		s.progress("settling")
-		if err := s.settle(ctx); err != nil {
+		s.reportProgress("settling")
+		if err := s.drainAndCheckCounts(ctx); err != nil {
 			return err
 		}
 		machine.SyncFileSystem(s.plan.Dir)
@@ -47,15 +47,15 @@ func (s *Session) search(ctx context.Context) error {
 			return err
 		}
 		now := s.now()
-		if s.searchEnds == never {
-			s.searchEnds = now + SearchTime(s.plan.Hold)
+		if s.searchDeadline == never {
+			s.searchDeadline = now + SearchTime(s.plan.MinHoldTime)
 		}
 		load.Duration = s.plan.holdTime(load.Offered)
-		if now+load.Duration > s.searchEnds {
+		if now+load.Duration > s.searchDeadline {
 			return nil
 		}
-		s.progress(fmt.Sprintf("holding %.0f appends/s", load.Offered))
-		if _, err := s.perform(ctx, &result.Step{Load: load, Hold: true}); err != nil {
+		s.reportProgress(fmt.Sprintf("holding %.0f appends/s", load.Offered))
+		if _, err := s.runStep(ctx, &result.Step{Load: load, IsHold: true}); err != nil {
 			return err
 		}
 	}
@@ -64,17 +64,17 @@ func (s *Session) search(ctx context.Context) error {
 // endHoldIfFailed shortens a hold (a long step at one rate) that can no longer meet the objective,
 // to avoid a long overload. It is called throughout the step, and checks once a second.
 func (s *Session) endHoldIfFailed(step *result.Step, start, now time.Duration) {
-	if now < s.holdCheckAt {
+	if now < s.nextHoldCheckAt {
 		return
 	}
-	s.holdCheckAt = now + time.Second
+	s.nextHoldCheckAt = now + time.Second
 	elapsed := now - start
-	minDuration := s.plan.Hold / 10 // long enough for the usage counters to show the bottleneck
+	minDuration := s.plan.MinHoldTime / 10 // long enough for the usage counters to show the bottleneck
 	mayEnd := elapsed > minDuration && elapsed < step.Duration
 	if mayEnd && s.cannotMeetObjective(step) {
 		// End the step now, and cancel the puts and lookups that are not yet due.
 		step.Duration = elapsed
-		for _, schedule := range []*schedule{&s.producer.schedule, &s.producer.dueCursor, &s.lookups.schedule} {
+		for _, schedule := range []*schedule{&s.producer.sendCursor, &s.producer.dueCursor, &s.lookups.schedule} {
 			schedule.endAfter(elapsed)
 		}
 	}
@@ -85,8 +85,8 @@ func (s *Session) endHoldIfFailed(step *result.Step, start, now time.Duration) {
 // once more than 1 % of the step's planned operations have been too slow.
 func (s *Session) cannotMeetObjective(step *result.Step) bool {
 	slowCounts := &s.recorder.slowCounts
-	plannedPuts := s.producer.schedule.end
-	maxReads := plannedPuts * int64(s.plan.Workload.Batch*len(s.groups)) // if every group reads everything
+	plannedPuts := s.producer.sendCursor.totalOps
+	maxReads := plannedPuts * int64(s.plan.Workload.BatchSize*len(s.groups)) // if every group reads everything
 	// Append and dispatch each have their own p99 limit, so the higher count decides.
 	slowPuts := max(slowCounts[appendResponse], slowCounts[dispatch])
 	overOnePercent := func(part, total int64) bool { return 100*part > total }
@@ -102,30 +102,30 @@ const (
 	throughputMargin = 0.95 // of a hold to the throughput of an overloaded store
 )
 
-// nextHold chooses the rate of the next hold, which is a long step that tests whether a rate is
+// nextHoldRate chooses the rate of the next hold, which is a long step that tests whether a rate is
 // sustainable. The search moves up or down until one hold has passed and a higher one has failed,
-// and then narrows the gap between them. nextHold returns 0 when the search is complete.
-func nextHold(steps []result.Step) float64 {
+// and then narrows the gap between them. nextHoldRate returns 0 when the search is complete.
+func nextHoldRate(steps []result.Step) float64 {
 	const significantDigits = 3
 	riseFactor := 1.0 // grows with each hold that has passed
 	for _, s := range steps {
-		if s.Hold && s.Met {
+		if s.IsHold && s.MetObjective {
 			riseFactor *= riseRatio
 		}
 	}
 	var rate float64
 	// passed is the highest hold that met the objective, and failed is the lowest failed step above
 	// it. If no hold has passed, failed is the latest step.
-	passed, failed := result.Bracket(steps)
+	passed, failed := result.BracketHighestRate(steps)
 	switch {
-	case !steps[len(steps)-1].Hold: // there has been no hold yet
-		rate = firstHold(steps)
+	case !steps[len(steps)-1].IsHold: // there has been no hold yet
+		rate = firstHoldRate(steps)
 	case passed == nil: // every hold has failed: go down, by half at most
 		nearThroughput := max(throughputMargin*throughput(*failed), failed.Offered/2)
 		rate = min(fallRatio*failed.Offered, nearThroughput)
 	case failed == nil: // no higher rate has failed: go up
 		rate = passed.Offered * riseFactor
-	case !failed.Hold: // only a short step has failed, perhaps by one stall: go up to its rate
+	case !failed.IsHold: // only a short step has failed, perhaps by one stall: go up to its rate
 		return min(roundTo(passed.Offered*riseFactor, significantDigits), failed.Offered)
 	case failed.Offered > resolution*passed.Offered: // the gap is still wide: bisect it
 		midpoint := math.Sqrt(passed.Offered * failed.Offered)
@@ -136,16 +136,16 @@ func nextHold(steps []result.Step) float64 {
 	return roundTo(rate, significantDigits)
 }
 
-// firstHold returns the rate at which the search for the highest sustainable rate starts. It is
+// firstHoldRate returns the rate at which the search for the highest sustainable rate starts. It is
 // derived from ladder, the short steps before the search. The rate is a little above the highest
 // one that met the objective, but is capped just below the highest measured throughput.
-func firstHold(ladder []result.Step) float64 {
+func firstHoldRate(ladder []result.Step) float64 {
 	// The initial values are lower bounds, for a store that failed every step.
 	highestPassedRate := ladder[0].Offered / 2
 	highestThroughput := ladder[0].Offered / 20
 	for _, s := range ladder {
 		highestThroughput = max(highestThroughput, throughput(s))
-		if s.Met {
+		if s.MetObjective {
 			highestPassedRate = max(highestPassedRate, s.Offered)
 		}
 	}

@@ -18,7 +18,7 @@ func TestSearch_EndsJustBelowTheCapacity(t *testing.T) {
 			try := func(rate, limit float64, hold bool) bool {
 				got := min(rate, limit)
 				steps = append(steps, result.Step{
-					Load: result.Load{Offered: rate}, Hold: hold, Achieved: got, Dispatched: got, Met: rate <= limit,
+					Load: result.Load{Offered: rate}, IsHold: hold, Achieved: got, Dispatched: got, MetObjective: rate <= limit,
 				})
 				return rate <= limit
 			}
@@ -26,15 +26,15 @@ func TestSearch_EndsJustBelowTheCapacity(t *testing.T) {
 				rate *= 1.5
 			}
 			for range SearchTime(LeastHold) / LeastHold {
-				if rate := nextHold(steps); rate > 0 {
+				if rate := nextHoldRate(steps); rate > 0 {
 					try(rate, capacity, true)
 				}
 			}
-			held, _ := result.Bracket(steps)
-			unfinished := short >= 1 && nextHold(steps) != 0
+			held, _ := result.BracketHighestRate(steps)
+			unfinished := short >= 1 && nextHoldRate(steps) != 0
 			if held == nil || held.Offered < capacity/resolution || unfinished {
 				t.Fatalf("capacity %v, %v times that in short steps: held %+v, next %v",
-					capacity, short, held, nextHold(steps))
+					capacity, short, held, nextHoldRate(steps))
 			}
 		}
 	}
@@ -42,7 +42,7 @@ func TestSearch_EndsJustBelowTheCapacity(t *testing.T) {
 
 func TestHold_WritesThreeTimesTheMemoryWithinItsBounds(t *testing.T) {
 	p := tinyPlan(t, targettest.Store{}, nil)
-	p.Hold, p.MemoryLimit = LeastHold, int64(10_000*p.Workload.RecordBytes())
+	p.MinHoldTime, p.MemoryLimit = LeastHold, int64(10_000*p.Workload.RecordBytes())
 	for rate, want := range map[float64]time.Duration{1: time.Minute, 1000: 30 * time.Second, 1e6: LeastHold} {
 		if got := p.holdTime(rate); got != want {
 			t.Errorf("%v/s: got %v, want %v", rate, got, want)
@@ -60,10 +60,10 @@ func TestHold_EndsOnceItHasFailed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	hold := &result.Step{Load: result.Load{Duration: time.Minute, Offered: 200}, Hold: true}
-	step, err := s.perform(t.Context(), hold)
-	if run := s.Close(t.Context(), err); run.Status != result.OK || step.Met || step.Duration == time.Minute {
-		t.Errorf("got %s (%s), met %t after %v", run.Status, run.Error, step.Met, step.Duration)
+	hold := &result.Step{Load: result.Load{Duration: time.Minute, Offered: 200}, IsHold: true}
+	step, err := s.runStep(t.Context(), hold)
+	if run := s.Close(t.Context(), err); run.Status != result.OK || step.MetObjective || step.Duration == time.Minute {
+		t.Errorf("got %s (%s), met %t after %v", run.Status, run.Error, step.MetObjective, step.Duration)
 	}
 }
 
@@ -73,7 +73,7 @@ func TestBacklog_GrowsEvenIfEarlySamplesAreMissing(t *testing.T) {
 		Usage:   result.Usage{StoredBytes: 1 << 30},
 		Backlog: []result.Backlog{{At: 0}, {At: 50 * time.Second, Unflushed: 1 << 29}},
 	}
-	if !keptGrowing(&step, 16<<20) {
+	if !backlogKeptGrowing(&step, 16<<20) {
 		t.Error("a backlog that grew by half of the written bytes counts as steady")
 	}
 }
@@ -107,7 +107,7 @@ func TestBacklog_GrowsOnlyIfItsMinimumRises(t *testing.T) {
 					Undeleted:    bytes[3] / file * file,
 				})
 			}
-			if got := keptGrowing(&step, file); got != c.want {
+			if got := backlogKeptGrowing(&step, file); got != c.want {
 				t.Errorf("%s, part %d: got %t", name, part, got)
 			}
 		}

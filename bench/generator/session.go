@@ -29,7 +29,7 @@ type Session struct {
 	process       *target.Process // of the store; nil for a broker that was already running
 	isBroker      bool            // see broker.go
 	brokerAddress string          // at which the process is a broker, or ""
-	log           io.Writer
+	storeStderr   io.Writer
 	cgroup        *machine.Cgroup // nil without a memory limit
 	meter         *machine.Meter
 	stopPressure  func() ([]string, error)
@@ -47,15 +47,15 @@ type Session struct {
 	backlog   backlog
 	fillRate  float64 // messages per second
 
-	watch  watch
-	stream *stream    // nil until the warm-up is over
-	kept   result.Run // the periods if the plan has no Record; owned by stream until that is closed
+	watch       watch
+	stream      *stream    // nil until the warm-up is over
+	keptPeriods result.Run // the periods if the plan has no Record; owned by stream until that is closed
 
-	searchEnds    time.Duration // 0 until the search begins
-	holdCheckAt   time.Duration // when endHoldIfFailed is due
-	findDelayedAt time.Duration // when findDelayed is due
-	hasStatus     bool          // the store answers requests for its status
-	awaitsStatus  bool          // such a request is in flight
+	searchDeadline    time.Duration // 0 until the search begins
+	nextHoldCheckAt   time.Duration // when endHoldIfFailed is due
+	nextDelayedPollAt time.Duration // when pollForDelayed is due
+	supportsStatus    bool          // the store answers requests for its status
+	awaitsStatus      bool          // such a request is in flight
 }
 
 // A store answers frames. It is a target.Process or a remoting.Broker.
@@ -67,8 +67,8 @@ type store interface {
 
 // Every store gets these numbers of workers for reading.
 const (
-	tailWorkers = 4
-	oldWorkers  = 16
+	tailReadWorkers = 4
+	oldReadWorkers  = 16
 )
 
 // Start starts a store, fills its log and warms it up. The caller must call Close, unless Start
@@ -88,7 +88,7 @@ func Start(ctx context.Context, plan Plan) (*Session, error) {
 
 // start is like Start, but always returns a session that must be closed.
 func start(ctx context.Context, plan Plan) (*Session, error) {
-	s, err := open(ctx, plan)
+	s, err := openAndFill(ctx, plan)
 	if err != nil {
 		return s, err
 	}
@@ -100,30 +100,30 @@ func newSession(plan Plan) *Session {
 	plan.Timeout = cmp.Or(plan.Timeout, 30*time.Second)
 	w := &plan.Workload
 	s := &Session{
-		plan:     plan,
-		messages: w.Messages(plan.Seed),
-		origin:   time.Now(),
-		log:      io.Discard,
-		meter:    machine.NewMeter(plan.Dir, plan.Emulated),
+		plan:        plan,
+		messages:    w.Messages(plan.Seed),
+		origin:      time.Now(),
+		storeStderr: io.Discard,
+		meter:       machine.NewMeter(plan.Dir, plan.EmulatedDiskUsage),
 	}
 	s.run.Started = s.origin.UTC()
 	s.run.MemoryLimitBytes = plan.MemoryLimit
-	s.ledger.queues = make([]queue, w.Topics*w.Queues)
+	s.ledger.queues = make([]queue, w.Topics*w.QueuesPerTopic)
 	s.producer = newProducer(s)
 	s.lookups = lookups{Session: s, rng: rand.New(rand.NewPCG(plan.Seed, 0))}
 	s.retention = newRetention(s)
 	return s
 }
 
-// open starts a store and fills its log. It always returns a session that must be closed.
-func open(ctx context.Context, plan Plan) (s *Session, err error) {
+// openAndFill starts a store and fills its log. It always returns a session that must be closed.
+func openAndFill(ctx context.Context, plan Plan) (s *Session, err error) {
 	s = newSession(plan)
-	if plan.Log != "" {
-		log, err := os.Create(plan.Log)
+	if plan.StderrPath != "" {
+		log, err := os.Create(plan.StderrPath)
 		if err != nil {
 			return s, err
 		}
-		s.log = log
+		s.storeStderr = log
 	}
 	if plan.MemoryLimit > 0 {
 		s.cgroup, err = machine.NewCgroup(plan.MemoryLimit)
@@ -131,11 +131,11 @@ func open(ctx context.Context, plan Plan) (s *Session, err error) {
 			return s, err
 		}
 	}
-	s.progress("opening")
+	s.reportProgress("opening")
 	if err := s.launch(ctx); err != nil {
 		return s, err
 	}
-	s.progress("filling")
+	s.reportProgress("filling")
 	s.watch.fillBegan = s.now()
 	if err := s.fill(ctx); err != nil {
 		return s, fmt.Errorf("fill the log: %w", err)
@@ -143,8 +143,8 @@ func open(ctx context.Context, plan Plan) (s *Session, err error) {
 	return s, s.addAnonMemoryToLimit()
 }
 
-// note adds notes to the run, skipping duplicates.
-func (s *Session) note(notes ...string) {
+// addNotes adds notes to the run, skipping duplicates.
+func (s *Session) addNotes(notes ...string) {
 	for _, note := range notes {
 		if !slices.Contains(s.run.Notes, note) {
 			s.run.Notes = append(s.run.Notes, note)
@@ -156,7 +156,7 @@ func (s *Session) note(notes ...string) {
 // the measurement: it starts the planned disturbances (Plan.Pressure), calls Plan.Ready, and starts
 // recording.
 func (s *Session) warmUp(ctx context.Context, load result.Load) (err error) {
-	s.progress("warming up")
+	s.reportProgress("warming up")
 	s.startGroups()
 	if err := s.warmUpStep(ctx, load); err != nil {
 		return fmt.Errorf("warm up: %w", err)
@@ -170,7 +170,7 @@ func (s *Session) warmUp(ctx context.Context, load result.Load) (err error) {
 	if err != nil {
 		return err
 	}
-	s.retention.startReaders()
+	s.retention.startSlowReaders()
 	if s.plan.Ready != nil {
 		s.plan.Ready(s.Pid())
 	}
@@ -192,7 +192,7 @@ func (s *Session) warmUpStep(ctx context.Context, load result.Load) error {
 	return s.finishDeletions(ctx)
 }
 
-func (s *Session) progress(doing string) {
+func (s *Session) reportProgress(doing string) {
 	if s.plan.Progress != nil {
 		s.plan.Progress(doing)
 	}
@@ -223,17 +223,17 @@ func (s *Session) Close(ctx context.Context, err error) *result.Run {
 	// Release every resource even after an error, and keep the first error.
 	if s.stopPressure != nil {
 		notes, stopErr := s.stopPressure()
-		s.note(append(notes, s.retention.describeReaders()...)...)
+		s.addNotes(append(notes, s.retention.describeReaders()...)...)
 		err = cmp.Or(err, stopErr)
 	}
 	if s.store != nil {
 		err = s.stopStore(err)
 	}
-	killedForMemory := s.cgroup != nil && s.cgroup.Killed()
+	killedForMemory := s.cgroup != nil && s.cgroup.OOMKilled()
 	if s.cgroup != nil {
 		err = cmp.Or(err, s.cgroup.Remove())
 	}
-	if f, ok := s.log.(*os.File); ok {
+	if f, ok := s.storeStderr.(*os.File); ok {
 		err = cmp.Or(err, f.Close())
 	}
 	if s.stream != nil {
@@ -244,7 +244,7 @@ func (s *Session) Close(ctx context.Context, err error) *result.Run {
 
 // finalChecks checks that the store has every message once, and asks for its final status.
 func (s *Session) finalChecks(ctx context.Context) error {
-	if err := s.settle(ctx); err != nil {
+	if err := s.drainAndCheckCounts(ctx); err != nil {
 		return err
 	}
 	return s.askStatus(ctx)
@@ -265,11 +265,11 @@ func (s *Session) stopStore(sessionErr error) error {
 // finishRun completes the record of a run that has ended with err, which may be nil. A crash is
 // reported as OutOfMemory if the kernel killed the store for memory.
 func (s *Session) finishRun(err error, killedForMemory bool) *result.Run {
-	s.run.Intervals = s.kept.Intervals
-	s.run.Samples = s.kept.Samples
-	s.run.Rolls = s.kept.Rolls
-	s.run.Deletions = s.kept.Deletions
-	s.run.Status = status(err)
+	s.run.Intervals = s.keptPeriods.Intervals
+	s.run.Samples = s.keptPeriods.Samples
+	s.run.Rolls = s.keptPeriods.Rolls
+	s.run.Deletions = s.keptPeriods.Deletions
+	s.run.Status = statusOf(err)
 	if killedForMemory && s.run.Status == result.Crashed {
 		s.run.Status = result.OutOfMemory
 		err = fmt.Errorf("the kernel killed the store at its memory limit of %d MiB; raise it with --memory",
@@ -282,12 +282,12 @@ func (s *Session) finishRun(err error, killedForMemory bool) *result.Run {
 }
 
 var (
-	errHung  = errors.New("the store hangs")
-	errWrong = errors.New("wrong result")
+	errHung        = errors.New("the store hangs")
+	errWrongResult = errors.New("wrong result")
 )
 
-// status returns the status of a run that has ended with err.
-func status(err error) result.Status {
+// statusOf returns the status of a run that has ended with err.
+func statusOf(err error) result.Status {
 	switch {
 	case err == nil:
 		return result.OK
@@ -295,7 +295,7 @@ func status(err error) result.Status {
 		return result.Interrupted
 	case errors.Is(err, errHung):
 		return result.Hung
-	case errors.Is(err, errWrong), errors.Is(err, target.ErrProtocol):
+	case errors.Is(err, errWrongResult), errors.Is(err, target.ErrProtocol):
 		return result.Invalid
 	case errors.Is(err, target.ErrUnavailable):
 		return result.Unavailable

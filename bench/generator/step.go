@@ -16,22 +16,22 @@ import (
 // Step offers a load, waits for the outstanding answers, and evaluates the step. If the store dies
 // or hangs, the step is recorded as failed. An interrupted step leaves only its intervals.
 func (s *Session) Step(ctx context.Context, load result.Load) (result.Step, error) {
-	return s.perform(ctx, &result.Step{Load: load})
+	return s.runStep(ctx, &result.Step{Load: load})
 }
 
-// perform offers step.Load, waits for the outstanding answers, and fills in the results of step.
+// runStep offers step.Load, waits for the outstanding answers, and fills in the results of step.
 // Unless it is interrupted, it also adds the step to the run.
-func (s *Session) perform(ctx context.Context, step *result.Step) (result.Step, error) {
-	err := s.offer(ctx, step)
+func (s *Session) runStep(ctx context.Context, step *result.Step) (result.Step, error) {
+	err := s.offerLoad(ctx, step)
 	if err == nil {
-		err = s.drain(ctx, step)
+		err = s.drainStep(ctx, step)
 	}
-	if status(err) == result.Interrupted { // keep the intervals, but do not evaluate the step
+	if statusOf(err) == result.Interrupted { // keep the intervals, but do not evaluate the step
 		s.recorder.endInterval(s.now())
 		return *step, err
 	}
 	if err != nil { // after any other error, the step is still evaluated
-		step.Unfinished += max(s.abandon(s.now()), 1) // at least one, so that the step fails
+		step.Unfinished += max(s.abandonUnfinished(s.now()), 1) // at least one, so that the step fails
 	}
 	return s.evaluate(step), err
 }
@@ -44,7 +44,7 @@ func (s *Session) StepAndKill(ctx context.Context, load result.Load) (result.Ste
 		return result.Step{}, err
 	}
 	step := &result.Step{Load: load}
-	err := s.offer(ctx, step)
+	err := s.offerLoad(ctx, step)
 	if err != nil {
 		return *step, err
 	}
@@ -67,7 +67,7 @@ func (s *Session) StepAndKill(ctx context.Context, load result.Load) (result.Ste
 func (s *Session) forgetStore() {
 	for _, r := range s.requests.byID {
 		if r.op == target.OpPut {
-			s.ledger.queues[r.queue].uncertain += int64(s.plan.Workload.Batch)
+			s.ledger.queues[r.queue].uncertainMessages += int64(s.plan.Workload.BatchSize)
 		}
 	}
 	s.ledger.forgetUndispatched()
@@ -77,21 +77,21 @@ func (s *Session) forgetStore() {
 	s.groups = nil
 	s.producer.inFlightBytes = 0
 	s.lookups.inFlight = 0
-	s.retention.forget()
+	s.retention.resetAfterKill()
 }
 
-// offer sends the operations that are due during a step, and measures what the store has achieved
+// offerLoad sends the operations that are due during a step, and measures what the store has achieved
 // by its end.
-func (s *Session) offer(ctx context.Context, step *result.Step) error {
+func (s *Session) offerLoad(ctx context.Context, step *result.Step) error {
 	before := s.readTotals()
 	start := s.now()
 	s.beginStep(step, start)
 	err := s.loop(ctx, func(now time.Duration) (next time.Duration, done bool) {
-		if step.Hold {
+		if step.IsHold {
 			s.endHoldIfFailed(step, start, now)
 		}
 		end := start + step.Duration
-		next = s.act(now, duringStep)
+		next = s.sendDueRequests(now, duringStep)
 		return min(next, end), now >= end
 	})
 	// Measure even after an error, because a failed step is recorded too.
@@ -110,11 +110,11 @@ func (s *Session) beginStep(step *result.Step, start time.Duration) {
 	defaultInterval := min(load.Duration/6, time.Second)
 	interval := cmp.Or(s.plan.Interval, defaultInterval)
 	s.recorder.beginStep(len(s.run.Steps), start, interval, s.plan.Objective)
-	s.backlog = backlog{Session: s, every: max(sampleEvery, load.Duration/maxSamples)}
+	s.backlog = backlog{Session: s, sampleInterval: max(sampleEvery, load.Duration/maxSamples)}
 	s.watch.stepEnds = start + load.Duration
 	s.producer.begin(step, start)
 	const noBursts = 0
-	s.lookups.schedule = newSchedule(start, load.Duration, s.plan.Workload.Lookups, noBursts)
+	s.lookups.schedule = newSchedule(start, load.Duration, s.plan.Workload.LookupRate, noBursts)
 	for _, g := range s.groups {
 		g.begin(load, start)
 	}
@@ -130,8 +130,8 @@ type totals struct {
 func (s *Session) readTotals() totals {
 	return totals{
 		machine:      s.meter.Read(s.Pid()),
-		acknowledged: s.ledger.acknowledged,
-		dispatched:   s.ledger.visible,
+		acknowledged: s.ledger.ackedMessages,
+		dispatched:   s.ledger.visibleMessages,
 		logEnd:       s.retention.logEnd,
 	}
 }
@@ -173,32 +173,32 @@ const (
 	afterStep
 )
 
-// act sends all requests that are due, and returns the next due time. Puts, lookups, deletions and
+// sendDueRequests sends all requests that are due, and returns the next due time. Puts, lookups, deletions and
 // reads of new messages continue after a step, to complete its work. Everything else happens only
 // during the step.
-func (s *Session) act(now time.Duration, when phase) time.Duration {
-	next := min(s.producer.act(now), s.lookups.act(now), s.retention.act(now))
+func (s *Session) sendDueRequests(now time.Duration, when phase) time.Duration {
+	next := min(s.producer.sendDuePuts(now), s.lookups.sendDueQueries(now), s.retention.sendDueDelete(now))
 	for _, g := range s.groups {
 		if when == duringStep || g.tailing() {
-			next = min(next, g.act(now))
+			next = min(next, g.sendDueGets(now))
 		}
 	}
 	if when == duringStep {
-		next = min(next, s.retention.actReaders(now), s.backlog.act(now))
+		next = min(next, s.retention.driveSlowReaders(now), s.backlog.sampleIfDue(now))
 	}
 	return next
 }
 
-// drain completes the operations of a step that has ended. Operations that are still unsent after
+// drainStep completes the operations of a step that has ended. Operations that are still unsent after
 // another step duration (at least a second) are dropped and counted as unfinished.
-func (s *Session) drain(ctx context.Context, step *result.Step) error {
+func (s *Session) drainStep(ctx context.Context, step *result.Step) error {
 	sendDeadline := s.now() + max(step.Duration, time.Second)
 	return s.loop(ctx, func(now time.Duration) (next time.Duration, done bool) {
 		if now > sendDeadline {
 			step.Unfinished += s.abandonUnsent(now)
 		}
-		next = s.act(now, afterStep)
-		allSent := s.producer.schedule.done() && s.lookups.schedule.done()
+		next = s.sendDueRequests(now, afterStep)
+		allSent := s.producer.sendCursor.done() && s.lookups.schedule.done()
 		return next, allSent && s.idle()
 	})
 }
@@ -206,20 +206,20 @@ func (s *Session) drain(ctx context.Context, step *result.Step) error {
 // abandonUnsent drops the puts and lookups that are due but unsent, and returns their number. It
 // records the time that each has waited as its latency.
 func (s *Session) abandonUnsent(now time.Duration) (n int64) {
-	schedules := map[metric]*schedule{appendResponse: &s.producer.schedule, lookupResponse: &s.lookups.schedule}
+	schedules := map[metric]*schedule{appendResponse: &s.producer.sendCursor, lookupResponse: &s.lookups.schedule}
 	for metric, schedule := range schedules {
-		for ; schedule.due() <= now; schedule.next++ {
-			s.recorder.record(metric, now-schedule.due())
+		for ; schedule.nextDue() <= now; schedule.nextOp++ {
+			s.recorder.record(metric, now-schedule.nextDue())
 			n++
 		}
 	}
 	return n
 }
 
-// abandon gives up on the unfinished operations after the store has failed. So that they still
+// abandonUnfinished gives up on the unfinished operations after the store has failed. So that they still
 // appear in the statistics, it records the time that each has waited as its latency. It returns the
 // number of unfinished puts and lookups, whether sent or not.
-func (s *Session) abandon(now time.Duration) int64 {
+func (s *Session) abandonUnfinished(now time.Duration) int64 {
 	n := s.abandonUnsent(now)
 	metricOf := map[target.Op]metric{target.OpPut: appendResponse, target.OpQuery: lookupResponse}
 	for _, r := range s.requests.byID {
@@ -228,7 +228,7 @@ func (s *Session) abandon(now time.Duration) int64 {
 			n++
 		}
 	}
-	for _, due := range s.retention.pendingFiles {
+	for _, due := range s.retention.pendingDeletions {
 		s.recorder.record(destroyResponse, now-due)
 	}
 	return n
@@ -238,11 +238,11 @@ func (s *Session) abandon(now time.Duration) int64 {
 // run. A hold, which tests whether a rate is sustainable, also fails if its backlog kept growing.
 func (s *Session) evaluate(step *result.Step) result.Step {
 	step.Latency = s.recorder.summarize(s.now())
-	step.Missed = s.plan.Objective.Missed(step)
-	if step.Hold && len(step.Missed) == 0 && keptGrowing(step, int64(s.plan.Workload.File)) {
-		step.Missed = append(step.Missed, result.SteadyBacklog)
+	step.MissedCriteria = s.plan.Objective.Missed(step)
+	if step.IsHold && len(step.MissedCriteria) == 0 && backlogKeptGrowing(step, int64(s.plan.Workload.FileSize)) {
+		step.MissedCriteria = append(step.MissedCriteria, result.SteadyBacklog)
 	}
-	step.Met = len(step.Missed) == 0
+	step.MetObjective = len(step.MissedCriteria) == 0
 	s.run.Steps = append(s.run.Steps, *step)
 	return *step
 }
@@ -251,20 +251,20 @@ func (s *Session) evaluate(step *result.Step) result.Step {
 // step.
 func (s *Session) finishDeletions(ctx context.Context) error {
 	return s.loop(ctx, func(now time.Duration) (next time.Duration, done bool) {
-		next = s.act(now, afterStep)
+		next = s.sendDueRequests(now, afterStep)
 		return next, s.idle() && !s.retention.deleting()
 	})
 }
 
-// settle waits for the deletions and the delayed messages that are outstanding, and checks that
+// drainAndCheckCounts waits for the deletions and the delayed messages that are outstanding, and checks that
 // every queue has as many messages as were acknowledged. The deletions count toward the last step.
-func (s *Session) settle(ctx context.Context) error {
+func (s *Session) drainAndCheckCounts(ctx context.Context) error {
 	deadline := s.now() + s.plan.Timeout
 	err := s.loop(ctx, func(now time.Duration) (next time.Duration, done bool) {
-		s.retention.releaseReaders()
-		s.findDelayed(now)
-		next = s.act(now, afterStep)
-		awaitsDelayed := s.ledger.visible < s.ledger.acknowledged && now <= deadline
+		s.retention.releaseHeldRecords()
+		s.pollForDelayed(now)
+		next = s.sendDueRequests(now, afterStep)
+		awaitsDelayed := s.ledger.visibleMessages < s.ledger.ackedMessages && now <= deadline
 		return next, s.idle() && !s.retention.deleting() && !awaitsDelayed
 	})
 	// Even after an error, add the latencies recorded meanwhile to the last step.
@@ -281,9 +281,9 @@ func (s *Session) settle(ctx context.Context) error {
 // acknowledged messages. It may also have the uncertain ones, whose put failed or got no reply.
 func (s *Session) checkCounts() error {
 	for i := range s.ledger.queues {
-		if q := &s.ledger.queues[i]; q.visible < q.acknowledged || q.visible > q.acknowledged+q.uncertain {
+		if q := &s.ledger.queues[i]; q.visibleEnd < q.ackedMessages || q.visibleEnd > q.ackedMessages+q.uncertainMessages {
 			return fmt.Errorf("%w: queue %s has %d messages, but %d were acknowledged",
-				errWrong, s.queueName(i), q.visible, q.acknowledged)
+				errWrongResult, s.queueName(i), q.visibleEnd, q.ackedMessages)
 		}
 	}
 	return nil
@@ -292,17 +292,17 @@ func (s *Session) checkCounts() error {
 // ReadAll reads and checks every message that retention has not deleted, and returns their number.
 // The tailing groups then continue at the end of their queues.
 func (s *Session) ReadAll(ctx context.Context) (messages int64, err error) {
-	g := newCheckingGroup(s)
+	g := newReadAllGroup(s)
 	s.groups = []*group{g}
 	err = s.loop(ctx, func(now time.Duration) (next time.Duration, done bool) {
-		g.sendGets(oldWorkers)
+		g.sendGets(oldReadWorkers)
 		return never, s.requests.inFlight == 0
 	})
 	defer s.resumeAtQueueEnds() // deferred, because it overwrites the counts that checkCounts needs
 	if err != nil {
-		return g.received, err
+		return g.receivedMessages, err
 	}
-	return g.received, s.checkCounts()
+	return g.receivedMessages, s.checkCounts()
 }
 
 // resumeAtQueueEnds restarts the consumer groups after ReadAll, and makes the messages that ReadAll
@@ -311,9 +311,9 @@ func (s *Session) ReadAll(ctx context.Context) (messages int64, err error) {
 func (s *Session) resumeAtQueueEnds() {
 	for i := range s.ledger.queues {
 		q := &s.ledger.queues[i]
-		q.acknowledged = q.visible
-		q.uncertain = 0
+		q.ackedMessages = q.visibleEnd
+		q.uncertainMessages = 0
 	}
-	s.ledger.acknowledged = s.ledger.visible
+	s.ledger.ackedMessages = s.ledger.visibleMessages
 	s.startGroups()
 }

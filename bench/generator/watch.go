@@ -10,16 +10,16 @@ import (
 
 const (
 	snapshotEvery = 500 * time.Millisecond
-	recentTime    = 10 * time.Second
+	recentWindow  = 10 * time.Second
 )
 
 // A Snapshot says how a run is doing. It may be kept and read by any goroutine, but not modified.
 type Snapshot struct {
-	// Left is the time until the run ends if it performs all steps and holds, or 0 if that is not
+	// TimeLeft is the time until the run ends if it performs all steps and holds, or 0 if that is not
 	// known.
-	Left time.Duration
-	// Filled is the share of the log that is written, up to 1. It is 0 outside the fill.
-	Filled float64
+	TimeLeft time.Duration
+	// FilledShare is the share of the log that is written, up to 1. It is 0 outside the fill.
+	FilledShare float64
 
 	// Measuring says that the warm-up is over, and that the fields below are set.
 	Measuring bool
@@ -31,18 +31,18 @@ type Snapshot struct {
 
 // watch holds what a session needs for its snapshots.
 type watch struct {
-	at           time.Duration // of the previous snapshot
-	acknowledged int64         // at that time
-	fillBegan    time.Duration // 0 before the fill
-	stepEnds     time.Duration // of the latest step or the warm-up; 0 before that
-	recent       []result.Interval
+	lastSnapshotAt time.Duration // of the previous snapshot
+	ackedMessages  int64         // at that time
+	fillBegan      time.Duration // 0 before the fill
+	stepEnds       time.Duration // of the latest step or the warm-up; 0 before that
+	recent         []result.Interval
 }
 
 // takeSnapshot passes the run's progress to the plan's Watch, at most once per snapshotEvery.
 func (s *Session) takeSnapshot(now time.Duration) {
 	w := &s.watch
 	beforeFill := w.fillBegan == 0
-	if s.plan.Watch == nil || beforeFill || now-w.at < snapshotEvery {
+	if s.plan.Watch == nil || beforeFill || now-w.lastSnapshotAt < snapshotEvery {
 		return
 	}
 	var snapshot Snapshot
@@ -51,24 +51,24 @@ func (s *Session) takeSnapshot(now time.Duration) {
 	case w.stepEnds == 0: // the fill
 		snapshot = s.fillSnapshot(now - w.fillBegan)
 	case s.stream == nil: // the warm-up
-		snapshot.Left = stepLeft + s.plan.durationFromStep(0)
+		snapshot.TimeLeft = stepLeft + s.plan.durationFromStep(0)
 	default: // a measured step
 		snapshot = Snapshot{
-			Left:      stepLeft + s.plan.durationFromStep(s.recorder.step+1),
+			TimeLeft:  stepLeft + s.plan.durationFromStep(s.recorder.stepIndex+1),
 			Measuring: true,
-			Achieved:  float64(s.ledger.acknowledged-w.acknowledged) / (now - w.at).Seconds(),
+			Achieved:  float64(s.ledger.ackedMessages-w.ackedMessages) / (now - w.lastSnapshotAt).Seconds(),
 			Recent:    slices.Clone(w.recent),
 			Waiting:   s.longestWaits(now),
 		}
 	}
-	if s.searchEnds > 0 {
+	if s.searchDeadline > 0 {
 		// The search for the highest rate has begun, and the run ends with it. The search has no
-		// deadline at first (searchEnds == never), so cap the time at the search's budget.
-		searchLeft := max(s.searchEnds-now, 0)
-		snapshot.Left = min(searchLeft, SearchTime(s.plan.Hold))
+		// deadline at first (searchDeadline == never), so cap the time at the search's budget.
+		searchLeft := max(s.searchDeadline-now, 0)
+		snapshot.TimeLeft = min(searchLeft, SearchTime(s.plan.MinHoldTime))
 	}
-	w.at = now
-	w.acknowledged = s.ledger.acknowledged
+	w.lastSnapshotAt = now
+	w.ackedMessages = s.ledger.ackedMessages
 	s.plan.Watch(snapshot)
 }
 
@@ -76,17 +76,17 @@ func (s *Session) takeSnapshot(now time.Duration) {
 // estimates the time left only once enough of the log is filled.
 func (s *Session) fillSnapshot(elapsed time.Duration) Snapshot {
 	const leastForEstimate = 0.1
-	filled := min(float64(s.retention.logEnd)/float64(s.plan.Workload.Log), 1)
+	filled := min(float64(s.retention.logEnd)/float64(s.plan.Workload.LogSize), 1)
 	if filled < leastForEstimate {
-		return Snapshot{Filled: filled}
+		return Snapshot{FilledShare: filled}
 	}
 	fillLeft := time.Duration(float64(elapsed) * (1 - filled) / filled)
-	return Snapshot{Filled: filled, Left: fillLeft + s.plan.warmUpTime(s.plan.Steps[0]) + s.plan.durationFromStep(0)}
+	return Snapshot{FilledShare: filled, TimeLeft: fillLeft + s.plan.warmUpTime(s.plan.Steps[0]) + s.plan.durationFromStep(0)}
 }
 
 // durationFromStep returns the planned duration of p.Steps[step:] and of the search that follows.
 func (p *Plan) durationFromStep(step int) time.Duration {
-	sum := SearchTime(p.Hold)
+	sum := SearchTime(p.MinHoldTime)
 	for _, load := range p.Steps[min(step, len(p.Steps)):] {
 		sum += load.Duration
 	}
@@ -114,12 +114,12 @@ func (s *Session) longestWaits(now time.Duration) map[result.Metric]time.Duratio
 		}
 	}
 	for i := range s.ledger.queues {
-		if puts := s.ledger.queues[i].waiting; len(puts) > 0 {
-			keepLongest(dispatch, puts[0].answered)
+		if puts := s.ledger.queues[i].awaitingDispatch; len(puts) > 0 {
+			keepLongest(dispatch, puts[0].answeredAt)
 		}
 	}
-	for _, due := range s.retention.pendingFiles {
-		if due >= s.recorder.origin { // not in the warm-up
+	for _, due := range s.retention.pendingDeletions {
+		if due >= s.recorder.firstStepStart { // not in the warm-up
 			keepLongest(destroyResponse, due)
 		}
 	}
@@ -133,11 +133,11 @@ func (s *Session) longestWaits(now time.Duration) map[result.Metric]time.Duratio
 }
 
 // startStream starts recording in the background. From now on, the measurements of each finished
-// interval go to Plan.Record. If the plan has none, they are collected in s.kept for the result.
+// interval go to Plan.Record. If the plan has none, they are collected in s.keptPeriods for the result.
 func (s *Session) startStream() {
 	record := s.plan.Record
 	if record == nil {
-		record = func(_ *result.Run, p result.Period) { s.kept.Add(p) }
+		record = func(_ *result.Run, p result.Period) { s.keptPeriods.AddPeriod(p) }
 	}
 	s.stream = newStream(s.meter, record)
 	s.recorder.publish = s.publish
@@ -147,10 +147,10 @@ func (s *Session) startStream() {
 // background goroutines that record it.
 func (s *Session) publish(p result.Period) {
 	p.Offered = s.producer.step.Offered
-	p.Waiting = s.longestWaits(s.recorder.origin + p.End)
+	p.OldestWait = s.longestWaits(s.recorder.firstStepStart + p.End)
 
-	// Keep the latencies of the last recentTime for the progress snapshots.
-	isOld := func(in result.Interval) bool { return in.End <= p.End-recentTime }
+	// Keep the latencies of the last recentWindow for the progress snapshots.
+	isOld := func(in result.Interval) bool { return in.End <= p.End-recentWindow }
 	s.watch.recent = slices.DeleteFunc(s.watch.recent, isOld)
 	s.watch.recent = append(s.watch.recent, p.Intervals...)
 

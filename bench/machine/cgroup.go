@@ -25,10 +25,10 @@ type Cgroup struct {
 
 // A controller holds the names that differ between the versions of the memory controller.
 type controller struct {
-	limit  string
-	swap   string // writing 0 forbids swapping
-	events string // has the key oom_kill
-	anon   string // key in memory.stat
+	limitFile   string
+	swapFile    string // writing 0 forbids swapping
+	eventsFile  string // has the key oom_kill
+	anonStatKey string // key in memory.stat
 }
 
 var (
@@ -53,7 +53,7 @@ func CanLimitMemory() error {
 }
 
 func memoryLimitShortfall(reason, remedy string) error {
-	return result.Shortfall{What: "memory limit", Reason: reason, Remedy: remedy}
+	return result.Shortfall{Feature: "memory limit", Reason: reason, Remedy: remedy}
 }
 
 // canLimitMemory tries to create a cgroup. If that fails, it moves this process into a scope of the
@@ -148,7 +148,7 @@ func createCgroup(limitBytes int64) (*Cgroup, error) {
 // forbidSwap keeps the cgroup's processes from swapping. It does nothing if the kernel does not
 // account for swap, in which case the control file is missing.
 func (c *Cgroup) forbidSwap() error {
-	err := c.write(c.swap, 0)
+	err := c.write(c.swapFile, 0)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
@@ -159,7 +159,7 @@ func (c *Cgroup) forbidSwap() error {
 // cgroup is in use. Unlike a process ID, it means the same in every PID namespace.
 func newLockedDir(parent string) (*os.File, error) {
 	// Keep removeAbandoned away from the directory until it is locked.
-	lockedParent, err := Lock(parent, syscall.LOCK_SH)
+	lockedParent, err := LockDir(parent, syscall.LOCK_SH)
 	if err != nil {
 		return nil, err
 	}
@@ -168,13 +168,13 @@ func newLockedDir(parent string) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Lock(path, syscall.LOCK_EX)
+	return LockDir(path, syscall.LOCK_EX)
 }
 
 // removeAbandoned removes the lab's cgroups under parent that no process has locked. It ignores
 // errors, because the next call tries again.
 func removeAbandoned(parent string) {
-	lockedParent, err := Lock(parent, syscall.LOCK_EX)
+	lockedParent, err := LockDir(parent, syscall.LOCK_EX)
 	if err != nil {
 		return
 	}
@@ -184,7 +184,7 @@ func removeAbandoned(parent string) {
 		if !strings.HasPrefix(name, cgroupPrefix) {
 			continue
 		}
-		dir, err := Lock(filepath.Join(parent, name), syscall.LOCK_EX|syscall.LOCK_NB)
+		dir, err := LockDir(filepath.Join(parent, name), syscall.LOCK_EX|syscall.LOCK_NB)
 		if err != nil { // in use, or already removed
 			continue
 		}
@@ -192,8 +192,8 @@ func removeAbandoned(parent string) {
 	}
 }
 
-// Lock opens a directory and applies flock to it. Closing the file releases the lock.
-func Lock(path string, how int) (*os.File, error) {
+// LockDir opens a directory and applies flock to it. Closing the file releases the lock.
+func LockDir(path string, how int) (*os.File, error) {
 	dir, err := os.Open(path)
 	if err != nil {
 		return nil, err
@@ -214,7 +214,7 @@ const procsFile = "cgroup.procs"
 // SetLimit changes the limit. If the cgroup cannot shrink that far, version 1 of the controller
 // returns an error, and version 2 kills a process.
 func (c *Cgroup) SetLimit(bytes int64) error {
-	if err := c.write(c.limit, bytes); err != nil {
+	if err := c.write(c.limitFile, bytes); err != nil {
 		return fmt.Errorf("limit memory to %d bytes: %w", bytes, err)
 	}
 	return nil
@@ -226,13 +226,13 @@ func (c *Cgroup) AnonBytes() (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return int64(host.ValueOf(strings.Fields(string(text)), c.anon)), nil
+	return int64(host.ValueOf(strings.Fields(string(text)), c.anonStatKey)), nil
 }
 
-// Killed reports whether the kernel has killed a process of the cgroup for lack of memory. Call it
+// OOMKilled reports whether the kernel has killed a process of the cgroup for lack of memory. Call it
 // before Remove.
-func (c *Cgroup) Killed() bool {
-	return host.ValueOf(host.ReadWords(c.path(c.events)), "oom_kill") > 0
+func (c *Cgroup) OOMKilled() bool {
+	return host.ValueOf(host.ReadWords(c.path(c.eventsFile)), "oom_kill") > 0
 }
 
 // Remove kills the processes that are still in the cgroup, waits for them and removes the cgroup.

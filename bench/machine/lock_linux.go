@@ -29,9 +29,9 @@ func CanLock(fileBytes int64) error {
 		return nil // not caused by the limit; the store reports it if its own mlock fails
 	}
 	return result.Shortfall{
-		What:   "mlock",
-		Reason: fmt.Sprintf("needs %s, but ulimit -Hl is %s", human.Size(2*fileBytes), human.Size(limit.Max)),
-		Remedy: lockRemedy(limit.Max),
+		Feature: "mlock",
+		Reason:  fmt.Sprintf("needs %s, but ulimit -Hl is %s", human.Size(2*fileBytes), human.Size(limit.Max)),
+		Remedy:  lockRemedy(limit.Max),
 	}
 }
 

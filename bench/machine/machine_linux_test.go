@@ -101,9 +101,9 @@ func TestCgroup_KillsOnlyWhatExceedsItsLimit(t *testing.T) {
 		return n >= 30<<20
 	})
 	err := startIn(t, tight, "exec dd if=/dev/zero of=/dev/null bs=32M count=1").Wait()
-	if err == nil || !tight.Killed() || roomy.Killed() {
+	if err == nil || !tight.OOMKilled() || roomy.OOMKilled() {
 		t.Errorf("the process ended with %v; killed: %t and %t, want only the first",
-			err, tight.Killed(), roomy.Killed())
+			err, tight.OOMKilled(), roomy.OOMKilled())
 	}
 	must(t, roomy.Remove())
 	if err := waiting.Wait(); err == nil || exists(roomy.ProcsFile()) {
@@ -123,7 +123,7 @@ func TestNewCgroup_RemovesOnlyAbandonedOnes(t *testing.T) {
 }
 
 func TestPressure_PageWriterFillsTheCacheOfTheCgroup(t *testing.T) {
-	fillsTheCache(t, Pressure{PageWriter: 50e6, CPUHogs: 1})
+	fillsTheCache(t, Pressure{PageWriteRate: 50e6, CPUHogs: 1})
 }
 
 func TestPressure_PageReaderFillsTheCacheOfTheCgroup(t *testing.T) {
@@ -133,7 +133,7 @@ func TestPressure_PageReaderFillsTheCacheOfTheCgroup(t *testing.T) {
 	if host.VolumeOf(t.TempDir()).FileSystem == "tmpfs" {
 		t.Skip("files on tmpfs cannot be evicted")
 	}
-	fillsTheCache(t, Pressure{PageReader: 50e6, CPUHogs: 1})
+	fillsTheCache(t, Pressure{PageReadRate: 50e6, CPUHogs: 1})
 }
 
 func fillsTheCache(t *testing.T, p Pressure) {
@@ -186,7 +186,7 @@ func TestPressure_PageWriterReachesTheDiskEvenWithAmpleMemory(t *testing.T) {
 
 func TestPressure_ReportsAPageWriterThatDied(t *testing.T) {
 	c := newCgroup(t, 1<<30)
-	stop, err := Pressure{PageWriter: 1e6}.Start(t.TempDir(), c)
+	stop, err := Pressure{PageWriteRate: 1e6}.Start(t.TempDir(), c)
 	must(t, err)
 	must(t, c.Remove())
 	if notes, err := stop(); err == nil {
@@ -225,7 +225,7 @@ func TestPressure_EndsWhenItsOwnerIsKilled(t *testing.T) {
 
 func TestParsePressure_RoundTripsAndRejectsNonsense(t *testing.T) {
 	var all []string
-	for _, k := range Kinds {
+	for _, k := range PressureKinds {
 		all = append(all, k.Name+"="+k.Example)
 	}
 	for _, text := range []string{"", strings.Join(all, ",")} {

@@ -11,15 +11,15 @@ import (
 // A Meter reads the counters of the CPUs that this process may use and of the device under a
 // directory. It is safe for concurrent use.
 type Meter struct {
-	device   string // kernel name, or "" if the file system has none
-	quota    host.Quota
-	emulated func() result.DiskUsage
+	device        string // kernel name, or "" if the file system has none
+	quota         host.Quota
+	emulatedUsage func() result.DiskUsage
 }
 
 // NewMeter returns a meter for a store in dir. If dir is on an emulated disk, emulated returns the
 // disk's usage so far; otherwise it is nil.
 func NewMeter(dir string, emulated func() result.DiskUsage) *Meter {
-	return &Meter{device: host.VolumeOf(dir).Device, quota: host.CPUQuota(), emulated: emulated}
+	return &Meter{device: host.VolumeOf(dir).Device, quota: host.CPUQuota(), emulatedUsage: emulated}
 }
 
 // Counters is one reading of a Meter.
@@ -34,8 +34,8 @@ type Counters struct {
 func (m *Meter) Read(storePid int) Counters {
 	c := Counters{at: time.Now(), quotaCPUs: m.quota.CPUs, quotaUsed: m.quota.Used()}
 	m.read(&c, storePid)
-	if m.emulated != nil {
-		c.total.Emulated = m.emulated()
+	if m.emulatedUsage != nil {
+		c.total.Emulated = m.emulatedUsage()
 	}
 	return c
 }
@@ -61,12 +61,12 @@ func (c Counters) Since(before Counters) result.Usage {
 		MemoryStall:  max(end.MemoryStall-start.MemoryStall, 0),
 		IOStall:      max(end.IOStall-start.IOStall, 0),
 		Emulated: result.DiskUsage{
-			CPU:      max(end.Emulated.CPU-start.Emulated.CPU, 0),
-			Requests: max(end.Emulated.Requests-start.Emulated.Requests, 0),
-			Bytes:    max(end.Emulated.Bytes-start.Emulated.Bytes, 0),
-			Occupied: max(end.Emulated.Occupied-start.Emulated.Occupied, 0),
-			Modelled: max(end.Emulated.Modelled-start.Emulated.Modelled, 0),
-			Late:     max(end.Emulated.Late-start.Emulated.Late, 0),
+			CPU:          max(end.Emulated.CPU-start.Emulated.CPU, 0),
+			Requests:     max(end.Emulated.Requests-start.Emulated.Requests, 0),
+			Bytes:        max(end.Emulated.Bytes-start.Emulated.Bytes, 0),
+			Occupied:     max(end.Emulated.Occupied-start.Emulated.Occupied, 0),
+			ModelledTime: max(end.Emulated.ModelledTime-start.Emulated.ModelledTime, 0),
+			ExtraDelay:   max(end.Emulated.ExtraDelay-start.Emulated.ExtraDelay, 0),
 		},
 	}
 	if end.MajorFaults != nil && start.MajorFaults != nil { // nil without a store's process

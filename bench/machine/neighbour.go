@@ -15,8 +15,8 @@ import (
 
 // A neighbour is a competitor that writes or reads a file through the page cache.
 const (
-	neighbourBlock   = 256 << 10
-	maxNeighbourFile = 512 << 20
+	neighbourBlockBytes   = 256 << 10
+	maxNeighbourFileBytes = 512 << 20
 )
 
 // startNeighbour starts a page writer or a page reader with a fixed rate. Its file takes at most a
@@ -26,11 +26,11 @@ func startNeighbour(role, dir string, bytesPerSecond int64, cgroup *Cgroup) (*co
 	if err != nil {
 		return nil, fmt.Errorf("start a %s: %w", role, err)
 	}
-	fileBytes := int64(min(maxNeighbourFile, usage.Available/4))
-	fileBytes -= fileBytes % neighbourBlock
+	fileBytes := int64(min(maxNeighbourFileBytes, usage.Available/4))
+	fileBytes -= fileBytes % neighbourBlockBytes
 	if fileBytes == 0 {
 		return nil, fmt.Errorf("start a %s: %s has %s free, want at least %s",
-			role, dir, human.Size(usage.Available), human.Size(4*neighbourBlock))
+			role, dir, human.Size(usage.Available), human.Size(4*neighbourBlockBytes))
 	}
 	file, err := os.CreateTemp(dir, "neighbour-")
 	if err != nil {
@@ -49,7 +49,7 @@ func startNeighbour(role, dir string, bytesPerSecond int64, cgroup *Cgroup) (*co
 }
 
 func randomBlock() []byte {
-	block := make([]byte, neighbourBlock)
+	block := make([]byte, neighbourBlockBytes)
 	rand.Read(block)
 	return block
 }
@@ -57,7 +57,7 @@ func randomBlock() []byte {
 // fillUncached fills a file with random data, syncs it and evicts it from the page cache.
 func fillUncached(file *os.File, size int64) error {
 	block := randomBlock()
-	for offset := int64(0); offset < size; offset += neighbourBlock {
+	for offset := int64(0); offset < size; offset += neighbourBlockBytes {
 		if _, err := file.WriteAt(block, offset); err != nil {
 			return err
 		}
@@ -112,8 +112,8 @@ func passOverFile(
 			err = betweenPasses(file, fileBytes)
 		default:
 			_, err = transfer(file, block, offset)
-			offset += neighbourBlock
-			bytes += neighbourBlock
+			offset += neighbourBlockBytes
+			bytes += neighbourBlockBytes
 		}
 		if err != nil {
 			return bytes, err

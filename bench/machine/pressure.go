@@ -16,12 +16,12 @@ import (
 // applies the two rates and CPUHogs, and whoever starts the store applies the rest.
 type Pressure struct {
 	// HeldReaders is the number of readers that each hold a record of the oldest file for HoldFor.
-	HeldReaders int
-	HoldFor     time.Duration
-	PageWriter  int64 // bytes per second that are written to another file
-	PageReader  int64 // bytes per second that are read from another file
-	CPUHogs     int   // processes that only use CPU time
-	OpenFiles   int   // limit on the store's file descriptors
+	HeldReaders   int
+	HoldFor       time.Duration
+	PageWriteRate int64 // bytes per second that are written to another file
+	PageReadRate  int64 // bytes per second that are read from another file
+	CPUHogs       int   // processes that only use CPU time
+	MaxOpenFiles  int   // limit on the store's file descriptors
 }
 
 // A Kind is one type of pressure in the text form of a Pressure.
@@ -34,8 +34,8 @@ type Kind struct {
 	parse func(p *Pressure, argument string) error
 }
 
-// Kinds lists all types of pressure.
-var Kinds = []Kind{
+// PressureKinds lists all types of pressure.
+var PressureKinds = []Kind{
 	{
 		"held-readers",
 		"8/2s",
@@ -88,7 +88,7 @@ func ParsePressure(text string) (Pressure, error) {
 // parseItem parses one item "name=argument" into p. It rejects a name that is in earlierNames.
 func (p *Pressure) parseItem(name, argument string, earlierNames []string) error {
 	var validNames []string
-	for _, k := range Kinds {
+	for _, k := range PressureKinds {
 		validNames = append(validNames, k.Name)
 	}
 	i := slices.Index(validNames, name)
@@ -100,8 +100,8 @@ func (p *Pressure) parseItem(name, argument string, earlierNames []string) error
 	case slices.Contains(earlierNames, name):
 		return fmt.Errorf("pressure %s is listed twice", name)
 	}
-	if err := Kinds[i].parse(p, argument); err != nil {
-		return fmt.Errorf("pressure %s: got %q, want %w, as in %s=%s", name, argument, err, name, Kinds[i].Example)
+	if err := PressureKinds[i].parse(p, argument); err != nil {
+		return fmt.Errorf("pressure %s: got %q, want %w, as in %s=%s", name, argument, err, name, PressureKinds[i].Example)
 	}
 	return nil
 }
@@ -117,8 +117,12 @@ func (p *Pressure) parseHeldReaders(argument string) (err error) {
 	return err
 }
 
-func (p *Pressure) parsePageWriter(argument string) error { return parseRate(&p.PageWriter, argument) }
-func (p *Pressure) parsePageReader(argument string) error { return parseRate(&p.PageReader, argument) }
+func (p *Pressure) parsePageWriter(argument string) error {
+	return parseRate(&p.PageWriteRate, argument)
+}
+func (p *Pressure) parsePageReader(argument string) error {
+	return parseRate(&p.PageReadRate, argument)
+}
 
 // parseRate parses bytes per second into rate. The error describes the valid arguments.
 func parseRate(rate *int64, text string) (err error) {
@@ -130,7 +134,7 @@ func parseRate(rate *int64, text string) (err error) {
 }
 
 func (p *Pressure) parseOpenFiles(argument string) (err error) {
-	p.OpenFiles, err = parseCount(argument, 64, 1<<30)
+	p.MaxOpenFiles, err = parseCount(argument, 64, 1<<30)
 	return err
 }
 
@@ -157,9 +161,9 @@ func (p Pressure) String() string {
 		}
 	}
 	addIf(p.HeldReaders > 0, "held-readers=%d/%v", p.HeldReaders, p.HoldFor)
-	addIf(p.PageWriter > 0, "page-writer=%v/s", workload.Bytes(p.PageWriter))
-	addIf(p.PageReader > 0, "page-reader=%v/s", workload.Bytes(p.PageReader))
-	addIf(p.OpenFiles > 0, "open-files=%d", p.OpenFiles)
+	addIf(p.PageWriteRate > 0, "page-writer=%v/s", workload.Bytes(p.PageWriteRate))
+	addIf(p.PageReadRate > 0, "page-reader=%v/s", workload.Bytes(p.PageReadRate))
+	addIf(p.MaxOpenFiles > 0, "open-files=%d", p.MaxOpenFiles)
 	addIf(p.CPUHogs > 0, "cpu-hog=%d", p.CPUHogs)
 	return strings.Join(items, ",")
 }
@@ -169,7 +173,7 @@ func (p Pressure) String() string {
 // caller must call stop once, before removing the cgroup. stop returns notes on the rates reached,
 // and an error for each process that ended early.
 func (p Pressure) Start(dir string, cgroup *Cgroup) (stop func() (notes []string, err error), err error) {
-	c := &competition{rates: map[string]int64{pageReader: p.PageReader, pageWriter: p.PageWriter}}
+	c := &competition{requestedRates: map[string]int64{pageReader: p.PageReadRate, pageWriter: p.PageWriteRate}}
 	if err := c.start(dir, cgroup, p.CPUHogs); err != nil {
 		_, stopErr := c.stop()
 		return nil, errors.Join(err, stopErr)
@@ -179,7 +183,7 @@ func (p Pressure) Start(dir string, cgroup *Cgroup) (stop func() (notes []string
 
 // A competition holds the running processes of a Pressure.
 type competition struct {
-	rates            map[string]int64 // by role, in bytes per second
+	requestedRates   map[string]int64 // by role, in bytes per second
 	neighbours, hogs []*competitor
 }
 
@@ -187,10 +191,10 @@ type competition struct {
 // After an error, the caller must still stop the processes that have started.
 func (c *competition) start(dir string, cgroup *Cgroup, hogs int) error {
 	for _, role := range []string{pageReader, pageWriter} {
-		if c.rates[role] == 0 {
+		if c.requestedRates[role] == 0 {
 			continue
 		}
-		n, err := startNeighbour(role, dir, c.rates[role], cgroup)
+		n, err := startNeighbour(role, dir, c.requestedRates[role], cgroup)
 		if err != nil {
 			return err
 		}
@@ -215,7 +219,7 @@ func (c *competition) stop() (notes []string, err error) {
 		err = errors.Join(err, stopErr)
 		if stopErr == nil {
 			notes = append(notes, fmt.Sprintf("the %s reached %.1f MB/s of the requested %.1f MB/s",
-				n.role, bytesPerSecond/1e6, float64(c.rates[n.role])/1e6))
+				n.role, bytesPerSecond/1e6, float64(c.requestedRates[n.role])/1e6))
 		}
 	}
 	totalCPUs := 0.0

@@ -74,6 +74,6 @@ func (p Pressure) Disturbed(steps []result.Step) bool {
 		otherCPU += busyCPU - benchmarkCPU
 		totalCPU += u.TotalCPU
 	}
-	hasProcesses := p.CPUHogs != 0 || p.PageWriter != 0 || p.PageReader != 0
+	hasProcesses := p.CPUHogs != 0 || p.PageWriteRate != 0 || p.PageReadRate != 0
 	return !hasProcesses && totalCPU > 0 && otherCPU > totalCPU/5
 }

@@ -31,7 +31,7 @@ func colorsOf(names []string) map[string]string {
 // freeColor picks a color index for a name that has no reserved color. The hash of the name selects
 // one of the unreserved colors. If that one is taken, the next free one is used.
 func freeColor(name string, taken map[int]bool) int {
-	unreservedCount := chart.Colors - len(reservedNames)
+	unreservedCount := chart.ColorCount - len(reservedNames)
 	hash := int(crc32.ChecksumIEEE([]byte(name)) >> 1) // the shift keeps a 32-bit int positive
 	startOffset := hash % unreservedCount
 	for i := range unreservedCount {
@@ -41,7 +41,7 @@ func freeColor(name string, taken map[int]bool) int {
 		}
 	}
 	// All colors are taken. chart.Class draws higher indexes in the same colors with thinner lines.
-	color := chart.Colors
+	color := chart.ColorCount
 	for taken[color] {
 		color++
 	}

@@ -35,7 +35,7 @@ func details(t *compare.Table) []detail {
 		},
 		{
 			Title:       "All latencies",
-			Explanation: "All runs of a step together, so one slow run can lift a value. " + fewNote,
+			Explanation: "All runs of a step together, so one slow run can lift a value. " + tooFewNote,
 			Grid:        allLatenciesGrid(t),
 		},
 		{
@@ -46,7 +46,7 @@ func details(t *compare.Table) []detail {
 		},
 		{
 			Title:       "Runs",
-			Explanation: "A block runs every configuration once. Ratios compare the runs of the same block. " + fewNote,
+			Explanation: "A block runs every configuration once. Ratios compare the runs of the same block. " + tooFewNote,
 			Grid:        runGrid(t),
 		},
 	}
@@ -60,9 +60,9 @@ func stepsGrid(t *compare.Table) *grid {
 	}
 	return perStepGrid(t, names, func(s compare.Step) []string {
 		return []string{
-			rate(s.Achieved), byteRate(s.CatchUpOffered), byteRate(s.CatchUpAchieved),
-			chart.Count(s.FailedPuts), fmt.Sprint(s.Reached), formatMet(s),
-			criteriaList(s.Missed), formatRejections(s.Rejections),
+			formatRate(s.Achieved), formatByteRate(s.CatchUpOffered), formatByteRate(s.CatchUpAchieved),
+			chart.Count(s.FailedPuts), fmt.Sprint(s.RunsReached), formatMet(s),
+			criteriaList(s.MissedCriteria), formatRejections(s.Rejections),
 		}
 	})
 }
@@ -81,11 +81,11 @@ func resourcesGrid(t *compare.Table) *grid {
 		disk := maskIfUnknown(c.Unknown.Disk,
 			human.Size(int64(c.ReadBytes)), human.Size(int64(c.WrittenBytes)),
 			chart.Significant(1000*c.Reads, 3), chart.Significant(1000*c.Writes, 3),
-			percent(c.DeviceBusy))
-		cpus := maskIfUnknown(c.Unknown.CPU, percent(c.CPUBusy))
+			formatPercent(c.DeviceBusy))
+		cpus := maskIfUnknown(c.Unknown.CPU, formatPercent(c.CPUBusy))
 		stalls := maskIfUnknown(c.Unknown.Stalls,
-			percent(c.CPUStall), percent(c.MemoryStall), percent(c.IOStall))
-		return slices.Concat([]string{duration(c.StoreCPU)}, disk, cpus, stalls)
+			formatPercent(c.CPUStall), formatPercent(c.MemoryStall), formatPercent(c.IOStall))
+		return slices.Concat([]string{formatDuration(c.StoreCPU)}, disk, cpus, stalls)
 	})
 }
 
@@ -104,16 +104,16 @@ func overheadGrid(t *compare.Table) *grid {
 		lateness := s.Latency[result.Lateness]
 		emulator := chart.NoData
 		if t.Disk.Model != nil { // the disk is emulated
-			emulator = duration(s.Cost.EmulatorCPU)
+			emulator = formatDuration(s.Cost.EmulatorCPU)
 		}
 		return []string{
-			percentile(lateness, 50), p99(lateness), percentile(lateness, 100),
-			p99(s.Latency[result.Append]), duration(s.Cost.GeneratorCPU), emulator,
+			formatPercentile(lateness, 50), formatP99(lateness), formatPercentile(lateness, 100),
+			formatP99(s.Latency[result.Append]), formatDuration(s.Cost.GeneratorCPU), emulator,
 		}
 	})
 }
 
-func percent(share float64) string { return fmt.Sprintf("%.0f %%", 100*share) }
+func formatPercent(share float64) string { return fmt.Sprintf("%.0f %%", 100*share) }
 
 // perStepGrid returns a grid with a row for each step that each configuration reached. A row has
 // the configuration, the offered load, and the texts that cellsOf returns for columnNames.
@@ -121,8 +121,8 @@ func perStepGrid(t *compare.Table, columnNames []string, cellsOf func(compare.St
 	g := newGrid(append([]string{leftAligned + "configuration", "offered"}, columnNames...)...)
 	for i, row := range t.Rows {
 		for _, s := range row.Steps {
-			if s.Reached > 0 {
-				g.addConfig(t, i, append([]string{formatOffered(t, s.Load)}, cellsOf(s)...)...)
+			if s.RunsReached > 0 {
+				g.addConfigRow(t, i, append([]string{formatOffered(t, s.Load)}, cellsOf(s)...)...)
 			}
 		}
 	}
@@ -134,15 +134,15 @@ func perStepGrid(t *compare.Table, columnNames []string, cellsOf func(compare.St
 func allLatenciesGrid(t *compare.Table) *grid {
 	g := newGrid(leftAligned+"configuration", "offered", leftAligned+"metric", "p50", "p99", "p99.9", "max", "count")
 	for step, load := range t.Disk.Steps {
-		isCompared := slices.ContainsFunc(t.Latencies, func(c *compare.Comparison) bool { return c.Load == load })
+		isCompared := slices.ContainsFunc(t.Comparisons, func(c *compare.Comparison) bool { return c.Load == load })
 		if !isCompared {
 			continue
 		}
 		for _, m := range result.Metrics {
 			for i, row := range t.Rows {
 				if l := row.Steps[step].Latency[m]; l.Count > 0 {
-					g.addConfig(t, i, formatOffered(t, load), metricName(m),
-						percentile(l, 50), p99(l), percentile(l, 99.9), percentile(l, 100),
+					g.addConfigRow(t, i, formatOffered(t, load), metricName(m),
+						formatPercentile(l, 50), formatP99(l), formatPercentile(l, 99.9), formatPercentile(l, 100),
 						chart.Count(l.Count))
 				}
 			}
@@ -157,11 +157,11 @@ func runGrid(t *compare.Table) *grid {
 	g := newGrid(runColumns(t)...)
 	for i, row := range t.Rows {
 		for _, r := range row.Runs {
-			g.addConfig(t, i, runTexts(t, r)...)
+			g.addConfigRow(t, i, runTexts(t, r)...)
 		}
 		for _, f := range t.Failures {
 			if f.Config == row.Config && !f.Valid {
-				g.addConfig(t, i, fmt.Sprint(f.Block), joinNonEmpty("excluded", string(f.Status), f.Error))
+				g.addConfigRow(t, i, fmt.Sprint(f.Block), joinNonEmpty("excluded", string(f.Status), f.Error))
 			}
 		}
 	}
@@ -172,11 +172,11 @@ func runGrid(t *compare.Table) *grid {
 func runColumns(t *compare.Table) []string {
 	names := []string{leftAligned + "configuration", "block", leftAligned + "status", "memory limit"}
 	switch {
-	case !t.Ladder():
+	case !t.HasSeveralSteps():
 		for _, s := range compare.Statistics {
 			names = append(names, statisticName(s))
 		}
-	case t.Searched():
+	case t.HasRateSearch():
 		names = append(names, "highest rate", leftAligned+"holds")
 	}
 	return names
@@ -185,7 +185,7 @@ func runColumns(t *compare.Table) []string {
 // runTexts returns a run's cells in a runGrid. They match runColumns, without the configuration.
 func runTexts(t *compare.Table, r compare.RunRate) []string {
 	status := joinNonEmpty(string(r.Run.Status), r.Run.Error)
-	if r.Run.Busy {
+	if r.Run.MachineBusy {
 		status += ", busy machine"
 	}
 	memoryLimit := "none"
@@ -194,14 +194,14 @@ func runTexts(t *compare.Table, r compare.RunRate) []string {
 	}
 	texts := []string{fmt.Sprint(r.Block), status, memoryLimit}
 	switch {
-	case !t.Ladder():
+	case !t.HasSeveralSteps():
 		for _, s := range compare.Statistics {
 			latency := r.Run.Steps[0].Latency[s.Metric]
-			value := compare.Cell{Count: latency.Count, Value: latency.At(s.Percentile)}
-			texts = append(texts, cellValue(s, value))
+			value := compare.Cell{Count: latency.Count, Value: latency.Percentile(s.Percentile)}
+			texts = append(texts, formatLatency(s, value))
 		}
-	case t.Searched():
-		texts = append(texts, highestRate(r.Highest), strings.Join(describeHolds(r.Run), "; "))
+	case t.HasRateSearch():
+		texts = append(texts, formatHighestRate(r.HighestRate), strings.Join(describeHolds(r.Run), "; "))
 	}
 	return texts
 }

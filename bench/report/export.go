@@ -113,9 +113,9 @@ func newSingleRun(tables []*compare.Table) *singleRun {
 	}
 	run := runs[0]
 	single := &singleRun{Steps: run.Run.Steps}
-	if t.Searched() {
-		single.HighestRate = &run.Highest.Value
-		single.Bound = run.Highest.Bound
+	if t.HasRateSearch() {
+		single.HighestRate = &run.HighestRate.Value
+		single.Bound = run.HighestRate.Bound
 	}
 	return single
 }
@@ -144,7 +144,7 @@ func exportJSON(w io.Writer, tables []*compare.Table) error {
 		Tables:      tables,
 	}
 	for _, t := range tables {
-		for _, c := range t.Latencies {
+		for _, c := range t.Comparisons {
 			s.Latencies = append(s.Latencies, jsonLatencies(c)...)
 			s.Notes = append(s.Notes, latencyNotes(c)...)
 		}
@@ -177,8 +177,8 @@ func exportCSV(w io.Writer, tables []*compare.Table) error {
 // csvRecords returns a record for each step and metric in which a configuration has values.
 func csvRecords(d result.Disk, row compare.Row) (records [][]string) {
 	highest := ""
-	if row.Highest.Bound != "" { // Bound is empty if no highest rate was measured
-		highest = plainNumber(row.Highest.Value)
+	if row.HighestRate.Bound != "" { // Bound is empty if no highest rate was measured
+		highest = plainNumber(row.HighestRate.Value)
 	}
 	for i, s := range row.Steps {
 		for _, m := range result.Metrics {
@@ -187,10 +187,10 @@ func csvRecords(d result.Disk, row compare.Row) (records [][]string) {
 				continue
 			}
 			record := []string{
-				row.Config, d.String(), highest, string(row.Highest.Bound), strconv.Itoa(i + 1),
+				row.Config, d.String(), highest, string(row.HighestRate.Bound), strconv.Itoa(i + 1),
 				plainNumber(s.Offered), plainNumber(s.Achieved),
 				plainNumber(s.CatchUpOffered), plainNumber(s.CatchUpAchieved),
-				strconv.Itoa(s.Reached), strconv.Itoa(s.Met),
+				strconv.Itoa(s.RunsReached), strconv.Itoa(s.RunsMet),
 				string(m),
 			}
 			for _, n := range []int64{l.Count, int64(l.P50), int64(l.P99), int64(l.P999), int64(l.Max)} {
@@ -240,14 +240,14 @@ func writeBenchmarks(b *strings.Builder, row compare.Row) {
 	// In a benchmark line, a space would end the name and a slash would divide it.
 	config := strings.NewReplacer(" ", "_", "/", "_").Replace(oneLine(row.Config))
 	for _, r := range row.Runs {
-		if bound := r.Highest.Bound; bound != "" { // empty if no highest rate was measured
+		if bound := r.HighestRate.Bound; bound != "" { // empty if no highest rate was measured
 			if bound != compare.Exact {
 				fmt.Fprintf(b, "# the next rate is a bound (%s)\n", bound)
 			}
-			fmt.Fprintf(b, "BenchmarkHighestRate/config=%s 1 %s msgs/s\n", config, plainNumber(r.Highest.Value))
+			fmt.Fprintf(b, "BenchmarkHighestRate/config=%s 1 %s msgs/s\n", config, plainNumber(r.HighestRate.Value))
 		}
 		for i, s := range r.Run.Steps {
-			if s.Hold { // the remaining steps belong to the search for the highest rate
+			if s.IsHold { // the remaining steps belong to the search for the highest rate
 				break
 			}
 			fmt.Fprintf(b, "BenchmarkStep/config=%s/step=%d/offered=%s 1 %s\n",
@@ -263,7 +263,7 @@ func benchmarkValues(s result.Step) string {
 	for _, statistic := range append(slices.Clone(compare.Statistics), endToEnd) {
 		if l := s.Latency[statistic.Metric]; l.Count > 0 {
 			name := strings.ReplaceAll(metricName(statistic.Metric), " ", "-")
-			text += fmt.Sprintf(" %d %s-p%v-ns/op", l.At(statistic.Percentile), name, statistic.Percentile)
+			text += fmt.Sprintf(" %d %s-p%v-ns/op", l.Percentile(statistic.Percentile), name, statistic.Percentile)
 		}
 	}
 	return text
@@ -280,7 +280,7 @@ func exportSVG(w io.Writer, tables []*compare.Table) error {
 	var figures, loadFigures []chart.Figure
 	fileTitle := ""
 	for _, t := range tables {
-		for _, c := range t.Latencies {
+		for _, c := range t.Comparisons {
 			f := latencyFigure(c, configColors(t))
 			if fileTitle == "" {
 				fileTitle = latencyTitle(c)
@@ -290,7 +290,7 @@ func exportSVG(w io.Writer, tables []*compare.Table) error {
 			}
 			figures = append(figures, f)
 		}
-		if t.Ladder() {
+		if t.HasSeveralSteps() {
 			f := loadFigure(t)
 			f.Title = ratesTitle(t)
 			loadFigures = append(loadFigures, f)
@@ -308,8 +308,8 @@ func loadFigure(t *compare.Table) (f chart.Figure) {
 		suffix := ""
 		if len(row.Runs) == 0 {
 			suffix = ": no valid run"
-		} else if t.Searched() {
-			suffix = ": " + highestRate(row.Highest)
+		} else if t.HasRateSearch() {
+			suffix = ": " + formatHighestRate(row.HighestRate)
 		}
 		name := withDiskName(row.Config, t) + suffix
 		f.Legend = append(f.Legend, chart.Key{Name: name, Class: configColors(t)[row.Config]})

@@ -24,12 +24,12 @@ var threeStores = []model{{"plain", 31_000}, {"locked", 52_000}, {"tuned", 400_0
 // synthetic returns a study of the models on a ladder of seven steps, followed by two holds.
 func synthetic(blocks int, models ...model) *result.Result {
 	r := &result.Result{Study: result.Study{
-		Name:      "quick",
-		Command:   "loadgen",
-		Blocks:    blocks,
-		Hold:      time.Second,
-		Disks:     []result.Disk{{}},
-		Objective: result.DefaultObjective,
+		Name:         "quick",
+		Command:      "loadgen",
+		Blocks:       blocks,
+		HoldDuration: time.Second,
+		Disks:        []result.Disk{{}},
+		Objective:    result.DefaultObjective,
 		Machine: host.Facts{
 			OS:          "linux",
 			Arch:        "amd64",
@@ -64,7 +64,7 @@ func synthetic(blocks int, models ...model) *result.Result {
 
 // oneLoad keeps only the first step of a study.
 func oneLoad(r *result.Result) *result.Result {
-	r.Study.Disks[0].Steps, r.Study.Hold = r.Study.Disks[0].Steps[:1], 0
+	r.Study.Disks[0].Steps, r.Study.HoldDuration = r.Study.Disks[0].Steps[:1], 0
 	for _, run := range r.Runs {
 		run.Steps = run.Steps[:1]
 		run.Intervals = slices.DeleteFunc(run.Intervals, func(i result.Interval) bool { return i.Step > 0 })
@@ -129,18 +129,18 @@ func (m model) run(study *result.Study, block int, random *rand.Rand) *result.Ru
 			}
 			step.Latency[metric] = result.Summarize(all)
 		}
-		step.Missed = study.Objective.Missed(&step)
-		step.Met = len(step.Missed) == 0
+		step.MissedCriteria = study.Objective.Missed(&step)
+		step.MetObjective = len(step.MissedCriteria) == 0
 		if run.Steps = append(run.Steps, step); load.Offered > 1.25*capacity {
 			break
 		}
 	}
 	held, failed := run.Steps[0], run.Steps[len(run.Steps)-1]
-	held.Hold, held.Offered, held.Met, held.Missed = true, 0.95*capacity, true, nil
-	failed.Hold = true
+	held.IsHold, held.Offered, held.MetObjective, held.MissedCriteria = true, 0.95*capacity, true, nil
+	failed.IsHold = true
 	failed.Offered = capacity
-	failed.Met = false
-	failed.Missed = []result.Criterion{result.SteadyBacklog}
+	failed.MetObjective = false
+	failed.MissedCriteria = []result.Criterion{result.SteadyBacklog}
 	run.Steps = append(run.Steps, held, failed)
 	return run
 }

@@ -44,8 +44,8 @@ func newGrid(names ...string) *grid {
 	return g
 }
 
-// add appends a row and returns it. Missing cells at its end are empty.
-func (g *grid) add(texts ...string) []cell {
+// addRow appends a row and returns it. Missing cells at its end are empty.
+func (g *grid) addRow(texts ...string) []cell {
 	row := make([]cell, len(g.Columns))
 	for i, text := range texts {
 		row[i].Text = text
@@ -55,10 +55,10 @@ func (g *grid) add(texts ...string) []cell {
 }
 
 // addSeparator appends an empty row, which separates two groups of rows.
-func (g *grid) addSeparator() { g.add() }
+func (g *grid) addSeparator() { g.addRow() }
 
-// gap is the number of spaces between two columns.
-const gap = 2
+// columnGap is the number of spaces between two columns.
+const columnGap = 2
 
 // Legend explains the marks and terms that appear in the cells.
 func (g *grid) Legend() (terms []fact) {
@@ -90,7 +90,7 @@ func (g *grid) widths() []int {
 
 // width returns the width of the whole grid on a terminal.
 func (g *grid) width() int {
-	total := gap * (len(g.Columns) - 1)
+	total := columnGap * (len(g.Columns) - 1)
 	for _, w := range g.widths() {
 		total += w
 	}
@@ -157,7 +157,7 @@ func Tabulate(w io.Writer, title string, header []string, rows [][]string) error
 	g := newGrid(header...)
 	g.Columns[0].Left = true
 	for _, row := range rows {
-		g.add(row...)
+		g.addRow(row...)
 	}
 	return writeSections(w, append([]string{title}, Terminal{}.alignedLines(g)...))
 }

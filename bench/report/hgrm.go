@@ -50,9 +50,9 @@ type percentileFile struct {
 // configuration, the disk, the load if there are several, and the metric.
 func percentileFiles(t *compare.Table) (files []percentileFile) {
 	sanitizer := strings.NewReplacer(" ", "-", "/", "_")
-	for _, c := range t.Latencies {
+	for _, c := range t.Comparisons {
 		loadSuffix := ""
-		if t.Ladder() {
+		if t.HasSeveralSteps() {
 			loadSuffix = fmt.Sprintf(" at %.0f", c.Load.Offered)
 		}
 		for _, distribution := range c.Distributions {

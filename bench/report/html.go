@@ -78,7 +78,7 @@ type ratesSection struct {
 
 func (p *page) addLatencies(c *compare.Comparison, colors map[string]string) {
 	p.Latencies = append(p.Latencies, latencySection{
-		Title:  keepUnits(latencyTitle(c)),
+		Title:  bindUnitsToNumbers(latencyTitle(c)),
 		Method: howCompared(c),
 		Grid:   latencyGrid(c, showIntervals),
 		Notes:  latencyNotes(c),
@@ -103,14 +103,14 @@ func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) err
 		Facts:    studyFacts(first),
 	}
 	for _, t := range tables {
-		for _, c := range t.Latencies {
+		for _, c := range t.Comparisons {
 			p.addLatencies(c, configColors(t))
 		}
 		s := diskSection{On: diskSuffix(t), Details: details(t), RunNotes: t.RunNotes}
 		if !t.WithoutLogs {
 			s.Time = timelineGroups(t)
 		}
-		if t.Ladder() {
+		if t.HasSeveralSteps() {
 			s.Rates = newRatesSection(t)
 		}
 		p.Disks = append(p.Disks, s)
@@ -123,14 +123,14 @@ func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) err
 // which steps met the objective. Its chart is omitted without valid runs and their latency logs.
 func newRatesSection(t *compare.Table) *ratesSection {
 	s := &ratesSection{
-		Question: keepUnits(ratesTitle(t)),
+		Question: bindUnitsToNumbers(ratesTitle(t)),
 		Disk:     diskTitle(t),
-		Answer:   metGrid(t),
+		Answer:   stepOutcomesGrid(t),
 		Figure:   figure{Caption: ratesCaption},
 		Peak:     peakComparisons(t),
-		Evidence: limitEvidence(t),
+		Evidence: describeBottlenecks(t),
 	}
-	if t.Searched() {
+	if t.HasRateSearch() {
 		s.Answer = highestRatesGrid(t, showIntervals)
 		s.Figure.Caption += marksCaption
 	}

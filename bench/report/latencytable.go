@@ -22,11 +22,11 @@ func latencyTitle(c *compare.Comparison) string {
 	if c.Subject != "" {
 		title = oneLine(c.Subject) + ": latency"
 	}
-	title += " at " + chart.PerSecond(c.Load.Offered) + " appends/s" + c.Disk.Suffix()
-	hasMemoryLimit := c.MemoryBytes > 0
-	if hasMemoryLimit && c.MemoryBytes < c.Workload.LogBytes {
+	title += " at " + chart.PerSecond(c.Load.Offered) + " appends/s" + c.Disk.LabelSuffix()
+	hasMemoryLimit := c.MemoryLimitBytes > 0
+	if hasMemoryLimit && c.MemoryLimitBytes < c.Workload.LogBytes {
 		title += fmt.Sprintf(", with %s of log and %s of memory",
-			human.Size(c.Workload.LogBytes), human.Size(c.MemoryBytes))
+			human.Size(c.Workload.LogBytes), human.Size(c.MemoryLimitBytes))
 	}
 	return title
 }
@@ -55,9 +55,9 @@ func statisticName(s compare.Statistic) string {
 	return strings.TrimSpace(fmt.Sprintf("%s p%v", metricName(s.Metric), s.Percentile))
 }
 
-// cellValue formats the latency of a cell, or says why it has none. A latency that rests on too few
-// values gets the fewMark.
-func cellValue(s compare.Statistic, cell compare.Cell) string {
+// formatLatency formats the latency of a cell, or says why it has none. A latency that rests on too few
+// values gets the tooFewMark.
+func formatLatency(s compare.Statistic, cell compare.Cell) string {
 	switch {
 	case cell.Unsupported:
 		return notSupported
@@ -66,9 +66,9 @@ func cellValue(s compare.Statistic, cell compare.Cell) string {
 	case cell.Count == 0:
 		return chart.NoData
 	case cell.Count < s.MinValues():
-		return duration(cell.Value) + fewMark
+		return formatDuration(cell.Value) + tooFewMark
 	}
-	return duration(cell.Value)
+	return formatDuration(cell.Value)
 }
 
 // serviceLegend explains why a service time can be far below the other latencies.
@@ -103,62 +103,62 @@ func latencyGrid(c *compare.Comparison, withIntervals bool) *grid {
 	g.repeatedColumns = 2 // the row names and the baseline
 	for _, row := range c.Rows {
 		if isMainRow(row.Statistic) {
-			g.addLatency(c, row, withIntervals)
+			g.addLatencyRow(c, row, withIntervals)
 		}
 	}
 	if c.ByTag() { // the other two groups are unknown
-		g.addValues(c, "count", func(side int) string { return chart.Count(c.Rows[0].Cells[side].Count) })
-		g.addValues(c, "logs", func(side int) string { return fmt.Sprint(c.Sides[side].Runs) })
+		g.addValuesRow(c, "count", func(side int) string { return chart.Count(c.Rows[0].Cells[side].Count) })
+		g.addValuesRow(c, "logs", func(side int) string { return fmt.Sprint(c.Sides[side].RunCount) })
 		return g
 	}
 	g.addSeparator()
-	g.addValues(c, "longest append", func(side int) string { return longestAppend(c.Sides[side]) })
+	g.addValuesRow(c, "longest append", func(side int) string { return formatLongestAppend(c.Sides[side]) })
 	for _, row := range c.Rows {
 		if !isMainRow(row.Statistic) {
-			g.addLatency(c, row, withIntervals)
+			g.addLatencyRow(c, row, withIntervals)
 		}
 	}
 	g.addCounters(c)
 	return g
 }
 
-func longestAppend(s compare.Side) string {
+func formatLongestAppend(s compare.Side) string {
 	if s.LongestAppend == 0 {
 		return chart.NoData
 	}
-	return duration(s.LongestAppend)
+	return formatDuration(s.LongestAppend)
 }
 
 // atOnceText stands for a dispatch latency of 0.
 const atOnceText = "at once"
 
-// addLatency appends a row to a latencyGrid: the name of the statistic, and the value of each side.
+// addLatencyRow appends a row to a latencyGrid: the name of the statistic, and the value of each side.
 // Every value except the baseline's is followed by its verdict.
-func (g *grid) addLatency(c *compare.Comparison, row compare.LatencyRow, withIntervals bool) {
+func (g *grid) addLatencyRow(c *compare.Comparison, row compare.LatencyRow, withIntervals bool) {
 	name := nameCell(row.Statistic)
 	name.Text = rowName(c, row.Statistic)
 	cells := []cell{name}
 	for i, value := range row.Cells {
-		shown := cell{Text: cellValue(row.Statistic, value)}
+		shown := cell{Text: formatLatency(row.Statistic, value)}
 		dispatchedAtOnce := row.Metric == result.Dispatch && value.Count > 0 && value.Value == 0
 		if dispatchedAtOnce {
 			shown = cell{Text: atOnceText, Legend: []fact{{atOnceText, "readable before the append returned"}}}
 		}
 		cells = append(cells, shown)
 		if i > 0 {
-			cells = append(cells, latencyScale.format(value.Ratio, value.Verdict, withIntervals))
+			cells = append(cells, latencyScale.ratioCell(value.Ratio, value.Verdict, withIntervals))
 		}
 	}
 	g.Rows = append(g.Rows, cells)
 }
 
-// addValues appends a row without verdicts to a latencyGrid.
-func (g *grid) addValues(c *compare.Comparison, name string, value func(side int) string) {
+// addValuesRow appends a row without verdicts to a latencyGrid.
+func (g *grid) addValuesRow(c *compare.Comparison, name string, value func(side int) string) {
 	texts := []string{name, value(0)} // the baseline has no column of verdicts
 	for i := 1; i < len(c.Sides); i++ {
 		texts = append(texts, value(i), "") // the verdict stays empty
 	}
-	g.add(texts...)
+	g.addRow(texts...)
 }
 
 // A counterRow is a row of a latencyGrid that shows one of the Counters.
@@ -180,7 +180,7 @@ func counterRows(c *compare.Comparison) (knownRows []counterRow) {
 	}
 	if len(disturbedSides(c, compare.StolenTime)) > 0 {
 		stolen := func(v compare.Counters) *float64 { return v.StolenCPU }
-		candidates = append(candidates, counterRow{"CPU stolen by host", percent, stolen})
+		candidates = append(candidates, counterRow{"CPU stolen by host", formatPercent, stolen})
 	}
 	for _, row := range candidates {
 		isKnown := func(side compare.Side) bool { return row.value(side.Counters) != nil }
@@ -198,7 +198,7 @@ func (g *grid) addCounters(c *compare.Comparison) {
 		g.addSeparator()
 	}
 	for _, row := range rows {
-		g.addValues(c, row.name, func(side int) string {
+		g.addValuesRow(c, row.name, func(side int) string {
 			if value := row.value(c.Sides[side].Counters); value != nil {
 				return row.format(*value)
 			}
@@ -211,7 +211,7 @@ func (g *grid) addCounters(c *compare.Comparison) {
 // run.
 func howCompared(c *compare.Comparison) string {
 	const medians = "Each run has its own percentiles; the table shows their median."
-	hasSeveralRuns := slices.ContainsFunc(c.Sides, func(s compare.Side) bool { return s.Runs > 1 })
+	hasSeveralRuns := slices.ContainsFunc(c.Sides, func(s compare.Side) bool { return s.RunCount > 1 })
 	switch {
 	case !hasSeveralRuns:
 		return ""

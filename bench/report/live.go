@@ -20,7 +20,7 @@ type Live struct {
 // waiting for an answer. An operation with no values and no noticeable wait is omitted.
 func (l *Live) Lines(achieved float64, recent []result.Interval, waiting map[result.Metric]time.Duration) []string {
 	const noticeableWait = 200 * time.Millisecond
-	lines := []string{"achieved " + rate(achieved)}
+	lines := []string{"achieved " + formatRate(achieved)}
 	for _, m := range compare.Operations {
 		l.sum.Reset()
 		for _, interval := range recent {
@@ -30,10 +30,10 @@ func (l *Live) Lines(achieved float64, recent []result.Interval, waiting map[res
 		}
 		text := ""
 		if s := result.Summarize(&l.sum); s.Count > 0 {
-			text = fmt.Sprintf(" p99 %8s   max %8s  ", duration(s.P99), duration(s.Max))
+			text = fmt.Sprintf(" p99 %8s   max %8s  ", formatDuration(s.P99), formatDuration(s.Max))
 		}
 		if waiting[m] >= noticeableWait {
-			text += " waiting for " + duration(waiting[m])
+			text += " waiting for " + formatDuration(waiting[m])
 		}
 		if text != "" {
 			lines = append(lines, fmt.Sprintf("%-8s%s", metricName(m), text))

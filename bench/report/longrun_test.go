@@ -122,7 +122,7 @@ func TestReport_OfALongRunIsSmallAndShowsOneStall(t *testing.T) {
 		}
 	}
 	for name, text := range map[string]string{"answer": render(t, wide.Text, tables), "page": drawnOverTime(t, path)} {
-		if !strings.Contains(text, duration(longRunStall)) || !strings.Contains(text, chart.Elapsed(stallAt)) {
+		if !strings.Contains(text, formatDuration(longRunStall)) || !strings.Contains(text, chart.Elapsed(stallAt)) {
 			t.Errorf("the %s lacks the stall at %v", name, stallAt)
 		}
 	}

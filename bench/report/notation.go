@@ -25,14 +25,14 @@ const (
 	hideIntervals = false
 )
 
-// format returns the table cell for the outcome of a comparison:
+// ratioCell returns the table cell for the outcome of a comparison:
 //
 //   - "4.3× faster" for a clear difference
 //   - "same" or "~" (inconclusive) if there is none
 //   - "(4.3× faster)" if there is a ratio, but the data allows no verdict
 //
 // withInterval appends the confidence interval, if there are enough runs. ratio may be nil.
-func (s scale) format(ratio *compare.Ratio, verdict compare.Verdict, withInterval bool) cell {
+func (s scale) ratioCell(ratio *compare.Ratio, verdict compare.Verdict, withInterval bool) cell {
 	c := cell{Text: string(verdict)}
 	if verdict == compare.Better || verdict == compare.Worse {
 		c.Class = string(verdict) // colors the cell
@@ -48,13 +48,13 @@ func (s scale) format(ratio *compare.Ratio, verdict compare.Verdict, withInterva
 		c.Legend = []fact{{"same", "equal within 10 %"}}
 	case !showRatio: // the text remains the name of the verdict
 	case verdict == compare.Better || verdict == compare.Worse:
-		c.Text = s.estimate(ratio)
+		c.Text = s.formatEstimate(ratio)
 	default: // for example, too few runs
-		c.Text = "(" + s.estimate(ratio) + ")"
+		c.Text = "(" + s.formatEstimate(ratio) + ")"
 		c.Legend = []fact{{"( )", "only an estimate: " + whyNoVerdict(verdict)}}
 	}
-	if withInterval && showRatio && ratio.N >= compare.MinRuns {
-		c.Text += " [" + s.interval(ratio) + "]"
+	if withInterval && showRatio && ratio.SampleCount >= compare.MinRuns {
+		c.Text += " [" + s.formatInterval(ratio) + "]"
 		c.Legend = append(c.Legend, fact{"[ ]", "95 % confidence interval"})
 	}
 	return c
@@ -69,8 +69,8 @@ func whyNoVerdict(v compare.Verdict) string {
 	return "logs get a verdict for the p99 alone"
 }
 
-// estimate formats a ratio with its bound, such as "at least 2.2× higher".
-func (s scale) estimate(r *compare.Ratio) string {
+// formatEstimate formats a ratio with its bound, such as "at least 2.2× higher".
+func (s scale) formatEstimate(r *compare.Ratio) string {
 	// A ratio below 1 is shown inverted, which also inverts its bound: a latency ratio of
 	// "below 0.5" becomes "at least 2.0× faster".
 	shownAsAtLeast := compare.AtLeast
@@ -86,9 +86,9 @@ func (s scale) estimate(r *compare.Ratio) string {
 	return "at most " + s.formatRatio(r.Value)
 }
 
-// interval formats a confidence interval as "2.0–3.0×", or as "1.2× faster to 1.5× slower" if
+// formatInterval formats a confidence interval as "2.0–3.0×", or as "1.2× faster to 1.5× slower" if
 // it includes 1.
-func (s scale) interval(r *compare.Ratio) string {
+func (s scale) formatInterval(r *compare.Ratio) string {
 	switch {
 	case r.Low > 1:
 		return formatFactor(r.Low) + "–" + formatFactor(r.High) + "×"

@@ -43,7 +43,7 @@ func unequalWorkNotes(c *compare.Comparison) (notes []string) {
 	for _, side := range c.Sides {
 		var missingOperations []string
 		for _, m := range result.OptionalOperations {
-			supportsOperation := func(other compare.Side) bool { return other.Runs > 0 && other.Supports(m) }
+			supportsOperation := func(other compare.Side) bool { return other.RunCount > 0 && other.Supports(m) }
 			if !side.Supports(m) && slices.ContainsFunc(c.Sides, supportsOperation) {
 				missingOperations = append(missingOperations, metricName(m))
 			}
@@ -71,25 +71,25 @@ func disturbedSides(c *compare.Comparison, d compare.Disturbance) (names []strin
 func stallAndMissNotes(c *compare.Comparison) (notes []string) {
 	for _, s := range c.Sides {
 		for _, stall := range s.Stalls {
-			when := fmt.Sprintf("in run %d", stall.Run)
+			when := fmt.Sprintf("in run %d", stall.RunNumber)
 			if stall.At > 0 { // 0 means that the time is unknown
-				when = fmt.Sprintf("about %s into run %d", chart.Elapsed(stall.At), stall.Run)
+				when = fmt.Sprintf("about %s into run %d", chart.Elapsed(stall.At), stall.RunNumber)
 			}
 			notes = append(notes, fmt.Sprintf("%s: one %s took %s, %s.",
-				sideName(s), metricName(stall.Metric), duration(stall.Length), when))
+				sideName(s), metricName(stall.Metric), formatDuration(stall.Length), when))
 		}
-		missedRuns := s.Runs - s.Met
-		if s.Runs > 0 && missedRuns >= s.Met {
-			limits := missedLimits(s.Objective, s.Missed)
+		missedRuns := s.RunCount - s.RunsMet
+		if s.RunCount > 0 && missedRuns >= s.RunsMet {
+			limits := describeMissed(s.Objective, s.MissedCriteria)
 			notes = append(notes, fmt.Sprintf("%s achieved %s, and missed the objective in %d of %s%s.",
-				sideName(s), rate(s.Achieved), missedRuns, human.Count(s.Runs, "run"), limits))
+				sideName(s), formatRate(s.Achieved), missedRuns, human.Count(s.RunCount, "run"), limits))
 		}
 	}
 	return notes
 }
 
-// missedLimits returns text such as " (append p99 above 50 ms)", or "" if no criterion is known.
-func missedLimits(o result.Objective, missed []result.Criterion) string {
+// describeMissed returns text such as " (append p99 above 50 ms)", or "" if no criterion is known.
+func describeMissed(o result.Objective, missed []result.Criterion) string {
 	if len(missed) == 0 {
 		return ""
 	}
@@ -98,11 +98,11 @@ func missedLimits(o result.Objective, missed []result.Criterion) string {
 		limit := c.String()
 		switch c {
 		case result.PutLatency:
-			limit += " above " + chart.RoundDuration(float64(o.Put))
+			limit += " above " + chart.RoundDuration(float64(o.PutP99))
 		case result.EndToEndLatency:
-			limit += " above " + chart.RoundDuration(float64(o.EndToEnd))
+			limit += " above " + chart.RoundDuration(float64(o.EndToEndP99))
 		case result.PutRate, result.CatchUpRate:
-			limit += " below " + percent(result.RateShare) + " of that offered"
+			limit += " below " + formatPercent(result.MinAchievedShare) + " of that offered"
 		}
 		limits = append(limits, limit)
 	}
@@ -116,21 +116,21 @@ func tooFewValuesNote(c *compare.Comparison, row compare.LatencyRow) string {
 	lowestCount := neededCount
 	for i, cell := range row.Cells {
 		unavailable := cell.Unmeasured || cell.Unsupported
-		if !unavailable && c.Sides[i].Runs > 0 {
+		if !unavailable && c.Sides[i].RunCount > 0 {
 			lowestCount = min(lowestCount, cell.Count)
 		}
 	}
 	if lowestCount == neededCount { // no side has fewer than it needs
 		return ""
 	}
-	return fmt.Sprintf("%s %s has %s of the %s values that it needs; %s.", fewMark, rowName(c, row.Statistic),
-		chart.Count(lowestCount), chart.Count(neededCount), howToGetMore(c, row.Statistic, lowestCount))
+	return fmt.Sprintf("%s %s has %s of the %s values that it needs; %s.", tooFewMark, rowName(c, row.Statistic),
+		chart.Count(lowestCount), chart.Count(neededCount), moreValuesAdvice(c, row.Statistic, lowestCount))
 }
 
-// howToGetMore tells the user how to collect enough values for a percentile that has only count of
+// moreValuesAdvice tells the user how to collect enough values for a percentile that has only count of
 // them. If count is positive, a longer run is enough. If it is 0, the operation never happened, and
 // the advice says how to trigger it.
-func howToGetMore(c *compare.Comparison, s compare.Statistic, count int64) string {
+func moreValuesAdvice(c *compare.Comparison, s compare.Statistic, count int64) string {
 	const generalAdvice = "longer or more runs would provide them"
 	const margin = 1.1 // aims at 10 % more values than needed
 	stepSeconds := c.Load.Duration.Seconds()

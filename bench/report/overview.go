@@ -46,7 +46,7 @@ func overviewNotes(tables []*compare.Table) (notes []string) {
 	var stolenConditions, lateConditions []string
 	for _, t := range tables {
 		name := t.Disk.Condition.Name
-		for _, c := range t.Latencies {
+		for _, c := range t.Comparisons {
 			notes = result.AppendNew(notes, unequalWorkNotes(c)...)
 			notes = result.AppendNew(notes, prefixed("In "+name+", ", stallAndMissNotes(c))...)
 			if len(disturbedSides(c, compare.StolenTime)) > 0 {
@@ -106,7 +106,7 @@ func techniquesOverview(tables []*compare.Table, withIntervals bool) *overview {
 			verdictCell(effect.Gain, withIntervals),
 			costStatistic,
 			costVerdict,
-			longestAppends(effect.Intended),
+			longestAppendsCell(effect.Intended),
 		})
 	}
 	return &overview{Title: "Latency with each technique vs without it", Grid: g}
@@ -137,7 +137,7 @@ func matrixOverview(tables []*compare.Table, withIntervals bool) *overview {
 	g := newGrid(append(names, leftAligned+"longest append")...)
 	var comparedConfigs []string
 	for _, t := range tables {
-		for _, c := range t.Latencies {
+		for _, c := range t.Comparisons {
 			if len(c.Sides) < 2 || c.Technique != nil { // techniques have their own overview
 				continue
 			}
@@ -147,7 +147,7 @@ func matrixOverview(tables []*compare.Table, withIntervals bool) *overview {
 			for _, i := range statisticIndexes {
 				cells = append(cells, verdictCell(c.Rows[i], withIntervals))
 			}
-			g.Rows = append(g.Rows, append(cells, longestAppends(c)))
+			g.Rows = append(g.Rows, append(cells, longestAppendsCell(c)))
 		}
 	}
 	if len(comparedConfigs) != 1 { // one title would not describe all rows
@@ -159,12 +159,12 @@ func matrixOverview(tables []*compare.Table, withIntervals bool) *overview {
 // verdictCell formats the verdict of a row that compares one configuration with the baseline.
 func verdictCell(row compare.LatencyRow, withInterval bool) cell {
 	compared := row.Cells[1] // the baseline is at index 0
-	return latencyScale.format(compared.Ratio, cmp.Or(compared.Verdict, compare.NoVerdict), withInterval)
+	return latencyScale.ratioCell(compared.Ratio, cmp.Or(compared.Verdict, compare.NoVerdict), withInterval)
 }
 
-// longestAppends shows the longest append of the compared configuration and that of the baseline,
+// longestAppendsCell shows the longest append of the compared configuration and that of the baseline,
 // such as "2.10 ms vs 340 ms".
-func longestAppends(c *compare.Comparison) cell {
+func longestAppendsCell(c *compare.Comparison) cell {
 	baseline, compared := c.Sides[0], c.Sides[1]
-	return cell{Text: longestAppend(compared) + " vs " + longestAppend(baseline)}
+	return cell{Text: formatLongestAppend(compared) + " vs " + formatLongestAppend(baseline)}
 }

@@ -54,7 +54,7 @@ func partialTitle(run *result.Run) string {
 func partialNote(run *result.Run) string {
 	last := run.Steps[len(run.Steps)-1]
 	return fmt.Sprintf("It has not finished, so it enters no verdict. In step %d, it achieved %s of %s.",
-		len(run.Steps), rate(last.Achieved), rate(last.Offered))
+		len(run.Steps), formatRate(last.Achieved), formatRate(last.Offered))
 }
 
 // partialGrid returns a row for each operation that was measured in the last step of a run.
@@ -69,11 +69,11 @@ func partialGrid(run *result.Run) *grid {
 		}
 		p99Text := ""
 		if s.Count >= minCountForP99 {
-			p99Text = duration(s.P99)
+			p99Text = formatDuration(s.P99)
 		}
 		maxAt := compare.TimeOfMax(run, lastStep, m)
-		g.add(metricName(m), chart.Count(s.Count),
-			duration(s.P50), p99Text, duration(s.Max), chart.Elapsed(maxAt))
+		g.addRow(metricName(m), chart.Count(s.Count),
+			formatDuration(s.P50), p99Text, formatDuration(s.Max), chart.Elapsed(maxAt))
 	}
 	return g
 }

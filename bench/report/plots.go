@@ -24,8 +24,8 @@ func loadPlots(t *compare.Table) []chart.Plot {
 		}
 	}
 	return chart.AlignPlots(
-		loadPlot(t, "Append p99", result.Append, t.Study.Objective.Put),
-		loadPlot(t, metricTitles[deliveryMetric]+" p99", deliveryMetric, t.Study.Objective.EndToEnd),
+		loadPlot(t, "Append p99", result.Append, t.Study.Objective.PutP99),
+		loadPlot(t, metricTitles[deliveryMetric]+" p99", deliveryMetric, t.Study.Objective.EndToEndP99),
 	)
 }
 
@@ -44,7 +44,7 @@ func loadPlot(t *compare.Table, title string, m result.Metric, objective time.Du
 		Axis:      chart.Load,
 		XLabel:    "offered load, messages per second",
 		Objective: float64(objective),
-		DiskLimit: t.DiskLimit,
+		DiskLimit: t.DiskRateLimit,
 	}
 	for _, row := range t.Rows {
 		p.Series = append(p.Series, loadSeries(t, row, m))
@@ -55,11 +55,11 @@ func loadPlot(t *compare.Table, title string, m result.Metric, objective time.Du
 // loadSeries returns a configuration's p99 in each step, with a mark at its highest rate.
 func loadSeries(t *compare.Table, row compare.Row, m result.Metric) chart.Series {
 	series := chart.Series{Class: configColors(t)[row.Config]}
-	if row.Highest.Bound != compare.Below { // Below means that no rate was held
+	if row.HighestRate.Bound != compare.Below { // Below means that no rate was held
 		series.Mark = chart.Mark{
-			X:       row.Highest.Value,
-			AtLeast: row.Highest.Bound == compare.AtLeast,
-			Tip:     row.Config + ": " + highestRate(row.Highest),
+			X:       row.HighestRate.Value,
+			AtLeast: row.HighestRate.Bound == compare.AtLeast,
+			Tip:     row.Config + ": " + formatHighestRate(row.HighestRate),
 		}
 	}
 	for _, s := range row.Steps {
@@ -67,14 +67,14 @@ func loadSeries(t *compare.Table, row compare.Row, m result.Metric) chart.Series
 		if l.Count == 0 {
 			continue
 		}
-		runs := fmt.Sprintf("%d of %s", s.Reached, human.Count(len(row.Runs), "run"))
+		runs := fmt.Sprintf("%d of %s", s.RunsReached, human.Count(len(row.Runs), "run"))
 		series.Points = append(series.Points, chart.Point{
 			X:         s.Offered,
 			Y:         float64(l.P99),
 			Low:       float64(l.LowestP99),
 			High:      float64(l.HighestP99),
-			Uncertain: s.Reached < len(row.Runs) || l.TooFew(99),
-			Tip:       fmt.Sprintf("%s at %s: p99 %s (%s)", row.Config, formatOffered(t, s.Load), p99(l), runs),
+			Uncertain: s.RunsReached < len(row.Runs) || l.TooFewValuesFor(99),
+			Tip:       fmt.Sprintf("%s at %s: p99 %s (%s)", row.Config, formatOffered(t, s.Load), formatP99(l), runs),
 		})
 	}
 	slices.SortStableFunc(series.Points, func(a, b chart.Point) int { return cmp.Compare(a.X, b.X) })
@@ -111,17 +111,17 @@ const latencyCaption = "All runs together. A curve is dotted where it has too fe
 func percentilePoints(name string, l compare.Latency) (points []chart.Point) {
 	const pointsPerDecade = 10
 	const p99Point = 2 * pointsPerDecade // p99 is one in 100, or two decades
-	latencyAt := l.Values.Ascend()
+	latencyAt := l.Values.AscendingPercentiles()
 	count := float64(l.Count)
 	for i := 1.0; math.Pow(10, i/pointsPerDecade) < count; i++ {
 		oneIn := math.Pow(10, i/pointsPerDecade)
 		percent := 100 - 100/oneIn
-		p := chart.Point{X: oneIn, Y: float64(latencyAt(percent)), Uncertain: l.TooFew(percent)}
+		p := chart.Point{X: oneIn, Y: float64(latencyAt(percent)), Uncertain: l.TooFewValuesFor(percent)}
 		if i == p99Point {
-			p.Tip = name + ": p99 of all runs " + p99(l)
+			p.Tip = name + ": p99 of all runs " + formatP99(l)
 		}
 		points = append(points, p)
 	}
-	maximum := chart.Point{X: count, Y: float64(l.Max), Uncertain: true, Tip: name + ": max " + duration(l.Max)}
+	maximum := chart.Point{X: count, Y: float64(l.Max), Uncertain: true, Tip: name + ": max " + formatDuration(l.Max)}
 	return append(points, maximum)
 }

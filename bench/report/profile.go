@@ -21,13 +21,13 @@ const profileMessages = 1e6
 // time then has 25 samples, with a standard error of 5.
 const minSamples = 500
 
-// runProfile reads a profile and scales it to the cost of one million messages, so that the
+// readScaledProfile reads a profile and scales it to the cost of one million messages, so that the
 // profiles of runs with different lengths and loads can be subtracted. It also sets the comments
 // that pprof shows above every view: the scale, a description of the run under the given name (such
 // as "A"), and a warning if there are too few samples.
 //
 // The path is the directory of a profiled run, or that of a result with only one such run.
-func runProfile(name, path string, kind profile.Kind) (*pprof.Profile, error) {
+func readScaledProfile(name, path string, kind profile.Kind) (*pprof.Profile, error) {
 	dir, err := findProfile(path, kind)
 	if err != nil {
 		return nil, err

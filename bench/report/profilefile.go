@@ -31,12 +31,12 @@ func Profile(name, path string, kind profile.Kind) (p *pprof.Profile, scaled boo
 	}
 	_, err = os.Stat(filepath.Join(path, textfile.StallsFile))
 	if isStallsDir := err == nil; isStallsDir {
-		p, err = stallsProfile(name, path)
+		p, err = mergeStallsProfiles(name, path)
 		return p, false, err
 	}
-	p, err = runProfile(name, path, kind)
+	p, err = readScaledProfile(name, path, kind)
 	if err != nil {
-		if wrongKind := textfile.Mistaken(path, textfile.ResultDir); wrongKind != nil {
+		if wrongKind := textfile.WrongKindError(path, textfile.ResultDir); wrongKind != nil {
 			return nil, false, wrongKind // says what the directory is instead
 		}
 		return nil, false, err
@@ -51,7 +51,7 @@ func readProfile(path string) (*pprof.Profile, error) {
 	}
 	p, err := pprof.ParseData(data)
 	if err != nil {
-		if wrongKind := textfile.Mistaken(path, textfile.Profile); wrongKind != nil {
+		if wrongKind := textfile.WrongKindError(path, textfile.Profile); wrongKind != nil {
 			return nil, wrongKind // says what the file is instead
 		}
 		return nil, fmt.Errorf("profile %s: %w", path, err)
@@ -59,9 +59,9 @@ func readProfile(path string) (*pprof.Profile, error) {
 	return p, nil
 }
 
-// stallsProfile merges the profiles of all configurations in dir, and adds the label "config".
+// mergeStallsProfiles merges the profiles of all configurations in dir, and adds the label "config".
 // name, such as "A", stands for dir in the comments of the merged profile.
-func stallsProfile(name, dir string) (*pprof.Profile, error) {
+func mergeStallsProfiles(name, dir string) (*pprof.Profile, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, err

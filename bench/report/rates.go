@@ -9,9 +9,9 @@ import (
 	"commitlab/bench/report/chart"
 )
 
-// addConfig appends a row that starts with the name of the i-th configuration, in its color.
-func (g *grid) addConfig(t *compare.Table, i int, texts ...string) []cell {
-	row := g.add(append([]string{t.Rows[i].Config}, texts...)...)
+// addConfigRow appends a row that starts with the name of the i-th configuration, in its color.
+func (g *grid) addConfigRow(t *compare.Table, i int, texts ...string) []cell {
+	row := g.addRow(append([]string{t.Rows[i].Config}, texts...)...)
 	// The CSS class "key" puts a colored square before the name.
 	row[0].Class = "key " + configColors(t)[t.Rows[i].Config]
 	return row
@@ -22,7 +22,7 @@ func (g *grid) addConfig(t *compare.Table, i int, texts ...string) []cell {
 // with the study's first disk.
 func highestRatesGrid(t *compare.Table, withIntervals bool) *grid {
 	comparesConfigs := len(t.Rows) > 1
-	hasDiskLimit := t.DiskLimit > 0
+	hasDiskLimit := t.DiskRateLimit > 0
 	comparesDisks := slices.ContainsFunc(t.Rows, func(row compare.Row) bool { return row.DiskVerdict != "" })
 	names := []string{leftAligned + "configuration", "highest rate"}
 	if comparesConfigs {
@@ -37,46 +37,46 @@ func highestRatesGrid(t *compare.Table, withIntervals bool) *grid {
 	g := newGrid(append(names, leftAligned+"limited by")...)
 	for i, row := range t.Rows {
 		if len(row.Runs) == 0 {
-			g.addConfig(t, i, "no valid run")
+			g.addConfigRow(t, i, "no valid run")
 			continue
 		}
-		cells := []cell{{Text: highestRate(row.Highest)}}
+		cells := []cell{{Text: formatHighestRate(row.HighestRate)}}
 		if comparesConfigs {
-			cells = append(cells, rateScale.format(row.Ratio, row.Verdict, withIntervals))
+			cells = append(cells, rateScale.ratioCell(row.Ratio, row.Verdict, withIntervals))
 		}
 		if hasDiskLimit {
-			cells = append(cells, cell{Text: shareOf(row.Highest, t.DiskLimit)})
+			cells = append(cells, cell{Text: formatShareOf(row.HighestRate, t.DiskRateLimit)})
 		}
 		if comparesDisks {
-			cells = append(cells, rateScale.format(row.DiskRatio, row.DiskVerdict, withIntervals))
+			cells = append(cells, rateScale.ratioCell(row.DiskRatio, row.DiskVerdict, withIntervals))
 		}
-		cells = append(cells, cell{Text: string(row.Limit.Resource)})
-		gridRow := g.addConfig(t, i)
+		cells = append(cells, cell{Text: string(row.Bottleneck.Resource)})
+		gridRow := g.addConfigRow(t, i)
 		copy(gridRow[1:], cells) // after the name of the configuration
 	}
 	return g
 }
 
-// metGrid says in which steps each configuration met the objective, and lists the two criteria that
+// stepOutcomesGrid says in which steps each configuration met the objective, and lists the two criteria that
 // it missed most often.
-func metGrid(t *compare.Table) *grid {
+func stepOutcomesGrid(t *compare.Table) *grid {
 	names := []string{"achieved", leftAligned + "met", leftAligned + "missed"}
 	return perStepGrid(t, names, func(s compare.Step) []string {
-		topCriteria := s.Missed[:min(len(s.Missed), 2)]
-		return []string{rate(s.Achieved), formatMet(s), criteriaList(topCriteria)}
+		topCriteria := s.MissedCriteria[:min(len(s.MissedCriteria), 2)]
+		return []string{formatRate(s.Achieved), formatMet(s), criteriaList(topCriteria)}
 	})
 }
 
-// shareOf formats a rate as a percentage of another.
-func shareOf(r compare.Rate, whole float64) string {
+// formatShareOf formats a rate as a percentage of another.
+func formatShareOf(r compare.Rate, whole float64) string {
 	share := r.Value / whole
 	switch r.Bound {
 	case compare.AtLeast:
-		return "≥ " + percent(share)
+		return "≥ " + formatPercent(share)
 	case compare.Below:
-		return "< " + percent(max(share, 0.01)) // avoids "< 0 %"
+		return "< " + formatPercent(max(share, 0.01)) // avoids "< 0 %"
 	}
-	return percent(share)
+	return formatPercent(share)
 }
 
 // diskTitle describes the disk of a table. It is empty if the study has only the real disk.
@@ -97,8 +97,8 @@ func diskTitle(t *compare.Table) string {
 		seek = "seek " + model.Seek.String()
 	}
 	limit := "; the workload exceeds the disk at any append rate"
-	if t.DiskLimit > 0 {
-		limit = "; the disk's limit is " + highestRate(compare.Rate{Value: t.DiskLimit, Bound: compare.Exact})
+	if t.DiskRateLimit > 0 {
+		limit = "; the disk's limit is " + formatHighestRate(compare.Rate{Value: t.DiskRateLimit, Bound: compare.Exact})
 	}
 	mibPerSecond := model.BytesPerSecond / (1 << 20)
 	throughput := strconv.FormatFloat(mibPerSecond, 'g', 4, 64) + " MiB/s"

@@ -117,10 +117,10 @@ func mainTable(withIntervals bool) func(*testing.T, []*compare.Table) string {
 		if o := newOverview(tables, withIntervals); o != nil {
 			return markdown(o.Grid)
 		}
-		if tables[0].Searched() {
+		if tables[0].HasRateSearch() {
 			return markdown(highestRatesGrid(tables[0], withIntervals))
 		}
-		return markdown(latencyGrid(tables[0].Latencies[0], withIntervals))
+		return markdown(latencyGrid(tables[0].Comparisons[0], withIntervals))
 	}
 }
 

@@ -60,7 +60,7 @@ func TestReport_AnswersOneLoadWithLatenciesAlone(t *testing.T) {
 		t.Skip("renders a large study; run without -short")
 	}
 	r := oneLoad(synthetic(9, threeStores...))
-	r.Runs[0].Busy, r.Runs[1].Busy = true, true
+	r.Runs[0].MachineBusy, r.Runs[1].MachineBusy = true, true
 	tables := analyze(t, r)
 	text, encoded := render(t, wide.Text, tables), export(t, "json", tables)
 	if strings.Count(text, latencyScale.below) < len(compare.Statistics) {
@@ -84,7 +84,7 @@ func TestReport_AnswersOneLoadWithLatenciesAlone(t *testing.T) {
 	}
 	for _, l := range got.Latencies {
 		compared := l.Low > 0 && l.Low <= l.Ratio && l.Ratio <= l.High && l.Verdict != ""
-		if compared == (l.Config == "plain") || !strings.Contains(text, duration(time.Duration(l.Value))) {
+		if compared == (l.Config == "plain") || !strings.Contains(text, formatDuration(time.Duration(l.Value))) {
 			t.Errorf("%+v has the wrong fields, or another value than the text", l)
 		}
 	}
@@ -92,21 +92,21 @@ func TestReport_AnswersOneLoadWithLatenciesAlone(t *testing.T) {
 
 func TestReport_HasNoHighestRateWithoutHolds(t *testing.T) {
 	r := synthetic(1, threeStores...)
-	r.Study.Hold = 0
+	r.Study.HoldDuration = 0
 	tables := analyze(t, r)
 	text := render(t, wide.Text, tables)
 	all := text + html(t, tables) + export(t, "json", tables)
-	if regexp.MustCompile(`(?i)highest.(put )?rate`).MatchString(all) || !strings.Contains(text, rate(160e3)) {
+	if regexp.MustCompile(`(?i)highest.(put )?rate`).MatchString(all) || !strings.Contains(text, formatRate(160e3)) {
 		t.Errorf("want every step and no highest rate, got:\n%s", text)
 	}
 }
 
 func TestReport_ComparesTheHighestRateWithThePeak(t *testing.T) {
 	r := synthetic(1, threeStores[0])
-	r.Study.Workload.Peak = analyze(t, r)[0].Rows[0].Highest.Value / 2.5
+	r.Study.Workload.PeakRate = analyze(t, r)[0].Rows[0].HighestRate.Value / 2.5
 	tables := analyze(t, r)
 	text := render(t, wide.Text, tables)
-	if !strings.Contains(text, percent(2.5)) || !strings.Contains(html(t, tables), percent(2.5)) {
+	if !strings.Contains(text, formatPercent(2.5)) || !strings.Contains(html(t, tables), formatPercent(2.5)) {
 		t.Errorf("the share is missing from the text or the page:\n%s", text)
 	}
 }
@@ -133,7 +133,7 @@ func TestPercentileTables_EndAtTheMaximum(t *testing.T) {
 	tables := analyze(t, oneLoad(synthetic(1, threeStores[0])))
 	paths, err := WritePercentileTables(t.TempDir(), tables)
 	must(t, err)
-	for i, d := range tables[0].Latencies[0].Distributions {
+	for i, d := range tables[0].Comparisons[0].Distributions {
 		rows := regexp.MustCompile(`(?m)^ *([\d.]+) +1\.0+ +(\d+)`).FindAllStringSubmatch(readFile(t, paths[i]), -1)
 		if len(rows) == 0 {
 			t.Fatalf("%s has no row for 100 %%", paths[i])
@@ -150,7 +150,7 @@ func TestPercentileTables_EndAtTheMaximum(t *testing.T) {
 func TestText_PrintsTheAchievedRate(t *testing.T) {
 	for _, models := range [][]model{{{"slow", 4000}}, {{"slow", 4000}, {"fast", 1e5}}} {
 		r := synthetic(1, models...)
-		text, want := render(t, wide.Text, analyze(t, r)), rate(r.Runs[0].Steps[0].Achieved)
+		text, want := render(t, wide.Text, analyze(t, r)), formatRate(r.Runs[0].Steps[0].Achieved)
 		if !strings.Contains(text, want) {
 			t.Errorf("%s is missing:\n%s", want, text)
 		}
@@ -175,9 +175,9 @@ func TestReport_GivesEachStatisticOneValue(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := tables[0].Latencies[0]
+	c := tables[0].Comparisons[0]
 	for i, row := range tables[0].Rows {
-		l, highest, median := c.Distributions[0].Sides[i], highestRate(row.Highest), duration(c.Rows[0].Cells[i].Value)
+		l, highest, median := c.Distributions[0].Sides[i], formatHighestRate(row.HighestRate), formatDuration(c.Rows[0].Cells[i].Value)
 		hasHighest := strings.Contains(text, highest) && strings.Contains(page, highest)
 		hasMedian := strings.Contains(text, median) && strings.Contains(page, median)
 		if !hasHighest || !hasMedian || !strings.Contains(svg, highest) {
@@ -198,11 +198,11 @@ func TestReport_GivesEachStatisticOneValue(t *testing.T) {
 func TestReport_ShowsEveryDisk(t *testing.T) {
 	tables := analyze(t, withDisk(synthetic(1, threeStores...)))
 	text, page := render(t, wide.Text, tables), html(t, tables)
-	share := percent(tables[1].Rows[0].Highest.Value / tables[1].DiskLimit)
+	share := formatPercent(tables[1].Rows[0].HighestRate.Value / tables[1].DiskRateLimit)
 	for _, want := range []string{
-		highestRate(compare.Rate{Value: tables[1].DiskLimit, Bound: compare.Exact}),
+		formatHighestRate(compare.Rate{Value: tables[1].DiskRateLimit, Bound: compare.Exact}),
 		share,
-		rateScale.estimate(tables[1].Rows[0].DiskRatio),
+		rateScale.formatEstimate(tables[1].Rows[0].DiskRatio),
 	} {
 		if !strings.Contains(text, want) || !strings.Contains(page, want) {
 			t.Errorf("%q is missing from the text or the page:\n%s", want, text)
@@ -218,18 +218,18 @@ func TestReport_ShowsEveryDisk(t *testing.T) {
 func TestWording_MarksBounds(t *testing.T) {
 	inf := math.Inf(1)
 	ratio := func(r *compare.Ratio) string {
-		r.N = compare.MinRuns
-		return rateScale.format(r, compare.Better, true).Text
+		r.SampleCount = compare.MinRuns
+		return rateScale.ratioCell(r, compare.Better, true).Text
 	}
 	for got, want := range map[string]string{
-		highestRate(compare.Rate{Value: 41_237, Bound: compare.Exact}):               "41,200/s",
-		highestRate(compare.Rate{Value: 5000, Bound: compare.AtLeast}):               "at least 5,000/s",
-		highestRate(compare.Rate{Value: 500, Bound: compare.Below}):                  "below 500/s",
+		formatHighestRate(compare.Rate{Value: 41_237, Bound: compare.Exact}):         "41,200/s",
+		formatHighestRate(compare.Rate{Value: 5000, Bound: compare.AtLeast}):         "at least 5,000/s",
+		formatHighestRate(compare.Rate{Value: 500, Bound: compare.Below}):            "below 500/s",
 		ratio(&compare.Ratio{Value: 3, Bound: compare.AtLeast, Low: 2.5, High: inf}): "at least 3.0× higher [2.5–∞×]",
 		ratio(&compare.Ratio{Value: 0.5, Bound: compare.Below, High: 0.6}):           "at least 2.0× lower [1.7–∞×]",
-		rateScale.estimate(&compare.Ratio{Value: 0.5, Bound: compare.AtLeast}):       "at most 2.0× lower",
-		rateScale.interval(&compare.Ratio{Low: 0.5, High: 1.02}):                     "2.0× lower to 1.02× higher",
-		p99(compare.Latency{Summary: result.Summary{Count: 10, P99: 1000}}):          "1.00 µs*",
+		rateScale.formatEstimate(&compare.Ratio{Value: 0.5, Bound: compare.AtLeast}): "at most 2.0× lower",
+		rateScale.formatInterval(&compare.Ratio{Low: 0.5, High: 1.02}):               "2.0× lower to 1.02× higher",
+		formatP99(compare.Latency{Summary: result.Summary{Count: 10, P99: 1000}}):    "1.00 µs*",
 	} {
 		if got != want {
 			t.Errorf("got %q, want %q", got, want)
@@ -250,11 +250,11 @@ func TestExport_JSONOfOneRunHasItsRateAndSteps(t *testing.T) {
 	if err := json.Unmarshal([]byte(export(t, "json", tables)), &got); err != nil {
 		t.Fatal(err)
 	}
-	if got.HighestRate != tables[0].Rows[0].Highest.Value || len(got.Steps) != len(r.Runs[0].Steps) {
+	if got.HighestRate != tables[0].Rows[0].HighestRate.Value || len(got.Steps) != len(r.Runs[0].Steps) {
 		t.Fatalf("got %+v", got)
 	}
 	for i, want := range r.Runs[0].Steps {
-		if s := got.Steps[i]; s.Offered != want.Offered || s.Achieved != want.Achieved || s.Met != want.Met {
+		if s := got.Steps[i]; s.Offered != want.Offered || s.Achieved != want.Achieved || s.Met != want.MetObjective {
 			t.Errorf("step %d is %+v, want %+v", i, s, want)
 		}
 	}
@@ -282,14 +282,14 @@ func TestReport_SaysOnceWhatWasNotInEffect(t *testing.T) {
 		t.Skip("renders a large study; run without -short")
 	}
 	r := oneLoad(synthetic(9, threeStores...))
-	r.Study.Configs[1].Needs = []string{"mlock"}
+	r.Study.Configs[1].RequiredFeatures = []string{"mlock"}
 	for _, run := range r.Runs {
 		run.Steps[0].Usage.Unknown.Stalls, run.MemoryLimitBytes = true, 0
 		if run.Config != "plain" {
-			run.NotInEffect = []result.Shortfall{{What: "huge pages", Reason: "first reason"}}
+			run.NotInEffect = []result.Shortfall{{Feature: "huge pages", Reason: "first reason"}}
 		}
 	}
-	r.Runs[1].NotInEffect = append(r.Runs[1].NotInEffect, result.Shortfall{What: "mlock", Reason: "second reason"})
+	r.Runs[1].NotInEffect = append(r.Runs[1].NotInEffect, result.Shortfall{Feature: "mlock", Reason: "second reason"})
 	tables := analyze(t, r)
 	text, encoded := render(t, wide.Text, tables), export(t, "json", tables)
 	for _, got := range []string{text, html(t, tables), encoded} {
@@ -299,7 +299,7 @@ func TestReport_SaysOnceWhatWasNotInEffect(t *testing.T) {
 			}
 		}
 	}
-	for _, row := range tables[0].Latencies[0].Rows {
+	for _, row := range tables[0].Comparisons[0].Rows {
 		if row.Cells[1].Verdict != compare.NoVerdict || row.Cells[2].Verdict != compare.Better {
 			t.Errorf("%v: got %s and %s, want a verdict only for tuned",
 				row.Statistic, row.Cells[1].Verdict, row.Cells[2].Verdict)

@@ -17,7 +17,7 @@ import (
 
 // completeBlocks returns the number of blocks that have been run on every disk.
 func completeBlocks(tables []*compare.Table) int {
-	return slices.MinFunc(tables, func(a, b *compare.Table) int { return a.Blocks - b.Blocks }).Blocks
+	return slices.MinFunc(tables, func(a, b *compare.Table) int { return a.CompleteBlocks - b.CompleteBlocks }).CompleteBlocks
 }
 
 // describeMethod says how much was measured, and where.
@@ -66,13 +66,13 @@ func describeLength(t *compare.Table) string {
 	if longest != shortest {
 		text += " to " + chart.RoundDuration(float64(longest))
 	}
-	if t.Ladder() {
+	if t.HasSeveralSteps() {
 		text = "in steps of " + text
 	} else {
 		text += " long"
 	}
-	if t.Searched() {
-		text += " and holds of at least " + chart.RoundDuration(float64(t.Study.Hold))
+	if t.HasRateSearch() {
+		text += " and holds of at least " + chart.RoundDuration(float64(t.Study.HoldDuration))
 	}
 	return text
 }

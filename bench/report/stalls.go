@@ -21,12 +21,12 @@ type Traced struct {
 	Failure     string      // why Explanation is nil, or why the run ended early
 }
 
-// wallClock is the layout of the times of a watched process.
-const wallClock = "2006-01-02 15:04:05.000"
+// wallClockLayout is the layout of the times of a watched process.
+const wallClockLayout = "2006-01-02 15:04:05.000"
 
 var (
-	stallsOver  = "stalls of over " + chart.RoundDuration(float64(explain.Threshold))
-	causesTitle = "Time lost in " + stallsOver + ", per second"
+	stallsOverThreshold = "stalls of over " + chart.RoundDuration(float64(explain.Threshold))
+	causesTitle         = "Time lost in " + stallsOverThreshold + ", per second"
 )
 
 // Stalls writes the short answer of loadgen explain: the time lost to each cause, the longest
@@ -46,9 +46,9 @@ func (out Terminal) Stalls(w io.Writer, traced []Traced) error {
 	for _, t := range usableTraces {
 		a.addLongestStalls(t, notableStalls(t.Explanation, stallsPerTrace))
 	}
-	if shares := namedShares(usableTraces); len(shares) > 0 {
-		title := a.prose("Share of the slow calls' time that has a named cause")
-		a.sections = append(a.sections, append(title, a.definitions(shares)...))
+	if shares := explainedShares(usableTraces); len(shares) > 0 {
+		title := a.wrapSentences("Share of the slow calls' time that has a named cause")
+		a.sections = append(a.sections, append(title, a.definitionLines(shares)...))
 	}
 	a.addProse(traceNotes(traced)...)
 	a.addProse(slices.Concat(traceConditions(usableTraces), causesLegend(groups))...)
@@ -78,12 +78,12 @@ func causesGrid(traced []Traced, groups []causeGroup) *grid {
 		for _, r := range group.rows {
 			texts := []string{operation, Shorten(r.label, widestCause)}
 			for _, l := range r.losses {
-				texts = append(texts, l.rate())
+				texts = append(texts, l.perSecondText())
 			}
 			if len(traced) == 1 {
-				texts = append(texts, duration(r.losses[0].total), r.losses[0].longestText())
+				texts = append(texts, formatDuration(r.losses[0].total), r.losses[0].longestText())
 			}
-			g.add(texts...)
+			g.addRow(texts...)
 			operation = "" // only the first row of a group shows it
 		}
 	}
@@ -157,10 +157,10 @@ func (a *answer) addLongestStalls(t Traced, stalls []explain.Stall) {
 	const rightAligned = ""
 	g := newGrid(rightAligned, rightAligned, leftAligned, rightAligned)
 	for _, s := range stalls {
-		g.add("", t.formatStart(s), printable(s.Operation), duration(s.Duration)) // the empty cell indents
+		g.addRow("", t.formatStart(s), printable(s.Operation), formatDuration(s.Duration)) // the empty cell indents
 	}
-	causeIndent := g.width() + gap
-	lines := a.prose(t.longestTitle())
+	causeIndent := g.width() + columnGap
+	lines := a.wrapSentences(t.longestTitle())
 	for i, prefix := range a.alignedLines(g)[1:] { // line 0 holds the empty headings
 		lines = append(lines, a.stallLines(prefix, causeOf(stalls[i]), causeIndent)...)
 	}
@@ -173,7 +173,7 @@ func (out Terminal) stallLines(prefix, cause string, causeIndent int) (lines []s
 	const minCauseWidth = 20
 	causeWidth := out.Columns - causeIndent
 	if causeWidth < minCauseWidth {
-		return out.prose(prefix + ": " + cause)
+		return out.wrapSentences(prefix + ": " + cause)
 	}
 	for _, part := range wrapLines(cause, causeWidth) {
 		lines = append(lines, pad(prefix, causeIndent, alignLeft)+Shorten(part, causeWidth))
@@ -202,7 +202,7 @@ func (t Traced) formatStart(s explain.Stall) string {
 	}
 	start := t.Explanation.Start
 	zone := time.FixedZone(start.Zone()) // ignores a change of daylight saving time during the trace
-	return start.Add(s.At).In(zone).Format(wallClock)
+	return start.Add(s.At).In(zone).Format(wallClockLayout)
 }
 
 // startOffset returns the start of a stall, counted from the first step of the run. A stall before
@@ -215,9 +215,9 @@ func (t Traced) startOffset(s explain.Stall) time.Duration {
 	return max(stallStart.Sub(t.Run.Started), 0)
 }
 
-// namedShares says how well each trace explains the slow calls. A value such as "append 93 %" means
+// explainedShares says how well each trace explains the slow calls. A value such as "append 93 %" means
 // that a specific cause was found for 93 % of the time of the slow appends.
-func namedShares(traced []Traced) (all []fact) {
+func explainedShares(traced []Traced) (all []fact) {
 	for _, t := range traced {
 		var shares []string
 		for _, operation := range storeOperations {
@@ -251,7 +251,7 @@ func traceNotes(traced []Traced) (notes []string) {
 			continue
 		}
 		if len(e.Totals) == 0 {
-			add("no " + stallsOver)
+			add("no " + stallsOverThreshold)
 		}
 		if e.LostEvents > 0 {
 			add(chart.Count(int64(e.LostEvents)) + " events were lost, so some stalls may be missing")
@@ -268,7 +268,7 @@ func traceConditions(traced []Traced) (sentences []string) {
 	var conditions []string
 	namesByCondition := map[string][]string{}
 	for _, t := range traced {
-		c := t.condition()
+		c := t.describeLengthAndLoad()
 		conditions = result.AppendNew(conditions, c)
 		namesByCondition[c] = append(namesByCondition[c], t.name())
 	}
@@ -278,14 +278,14 @@ func traceConditions(traced []Traced) (sentences []string) {
 	return sentences
 }
 
-// condition describes how long and under which load a trace was recorded, such as "10.0 s at 5,000
+// describeLengthAndLoad describes how long and under which load a trace was recorded, such as "10.0 s at 5,000
 // appends/s". A process that was traced outside of a run has no known load, and gets its start time
 // instead.
-func (t Traced) condition() string {
+func (t Traced) describeLengthAndLoad() string {
 	length := chart.Elapsed(t.Explanation.Duration)
 	switch {
 	case t.Run == nil:
-		return length + ", from " + t.Explanation.Start.Format(wallClock+" MST")
+		return length + ", from " + t.Explanation.Start.Format(wallClockLayout+" MST")
 	case len(t.Run.Steps) == 0:
 		return length
 	case len(t.Run.Steps) == 1:

@@ -51,7 +51,7 @@ func StallsHTML(w io.Writer, title string, traced []Traced) error {
 		Title:  causesTitle,
 		Before: slices.Concat([]string{title}, traceConditions(usableTraces), causesLegend(groups)),
 		Notes:  traceNotes(traced),
-		Shares: namedShares(usableTraces),
+		Shares: explainedShares(usableTraces),
 	}
 	var names []string
 	for _, t := range usableTraces {
@@ -67,15 +67,15 @@ func StallsHTML(w io.Writer, title string, traced []Traced) error {
 	}
 	chart.AlignTimelines(timelines...)
 	for _, group := range groups {
-		p.Operations = append(p.Operations, newOperationBars(group, barScale(group, groups), p.Legend))
+		p.Operations = append(p.Operations, newOperationBars(group, lossOfFullBar(group, groups), p.Legend))
 	}
 	return pageTemplate.Execute(w, page{Name: title, Stalls: p})
 }
 
-// barScale returns the loss that a full-length bar stands for in a group's chart. Normally that is
+// lossOfFullBar returns the loss that a full-length bar stands for in a group's chart. Normally that is
 // the highest loss in all groups. Each operation of the store is instead scaled to its own highest
 // loss, because many concurrent lookups would dwarf the appends.
-func barScale(group causeGroup, all []causeGroup) (highestMsPerSecond float64) {
+func lossOfFullBar(group causeGroup, all []causeGroup) (highestMsPerSecond float64) {
 	sameScale := all
 	if slices.Contains(storeOperations, group.operation) {
 		sameScale = []causeGroup{group}
@@ -97,10 +97,10 @@ func newOperationBars(group causeGroup, fullBarLoss float64, traces []chart.Key)
 	for _, r := range group.rows {
 		cause := causeBars{Name: r.label}
 		for i, l := range r.losses {
-			b := bar{Class: traces[i].Class, Text: l.rate(), Tip: traces[i].Name}
+			b := bar{Class: traces[i].Class, Text: l.perSecondText(), Tip: traces[i].Name}
 			if l.total > 0 {
 				b.Share = l.msPerSecond / fullBarLoss
-				b.Tip += fmt.Sprintf(": total %s, longest %s", duration(l.total), l.longestText())
+				b.Tip += fmt.Sprintf(": total %s, longest %s", formatDuration(l.total), l.longestText())
 			}
 			cause.Bars = append(cause.Bars, b)
 		}
@@ -148,7 +148,7 @@ func stallsLane(t Traced, notable []explain.Stall) chart.Lane {
 			Value: float64(s.Duration),
 			Label: stallNumber(s, notable),
 			Tip: fmt.Sprintf("%s, %s, %s: %s",
-				t.formatStart(s), printable(s.Operation), duration(s.Duration), causeOf(s)),
+				t.formatStart(s), printable(s.Operation), formatDuration(s.Duration), causeOf(s)),
 		})
 	}
 	return lane
@@ -158,8 +158,8 @@ func stallsLane(t Traced, notable []explain.Stall) chart.Lane {
 func stallsGrid(t Traced, stalls, notable []explain.Stall) *grid {
 	g := newGrid("#", "start", leftAligned+"where", "length", leftAligned+"cause")
 	for _, s := range stalls {
-		g.add(stallNumber(s, notable), t.formatStart(s), printable(s.Operation),
-			duration(s.Duration), causeOf(s))
+		g.addRow(stallNumber(s, notable), t.formatStart(s), printable(s.Operation),
+			formatDuration(s.Duration), causeOf(s))
 	}
 	return g
 }

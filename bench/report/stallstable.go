@@ -48,8 +48,8 @@ func (l loss) plus(other loss) loss {
 	return loss{l.total + other.total, max(l.longest, other.longest), l.msPerSecond + other.msPerSecond}
 }
 
-// rate formats the loss per second. It is always in milliseconds, so that a column is easy to scan.
-func (l loss) rate() string {
+// perSecondText formats the loss per second. It is always in milliseconds, so that a column is easy to scan.
+func (l loss) perSecondText() string {
 	switch {
 	case l.total == 0:
 		return chart.NoData
@@ -66,7 +66,7 @@ func (l loss) longestText() string {
 	if l.longest == 0 {
 		return chart.NoData
 	}
-	return duration(l.longest)
+	return formatDuration(l.longest)
 }
 
 // overall returns the loss of all traces together.

@@ -14,12 +14,12 @@ func techniques() *result.Result {
 	models := []model{{"tuned", 400_000}, {"removed", 60_000}, {"plain", 200_000}, {"added", 20_000}}
 	r := oneLoad(synthetic(1, models...))
 	r.Study.Configs[1].Technique = &result.Technique{
-		Name:        "huge pages",
-		Needs:       "huge pages",
-		Helps:       result.Append,
-		RemovedFrom: "tuned",
+		Name:            "huge pages",
+		RequiredFeature: "huge pages",
+		TargetMetric:    result.Append,
+		RemovedFrom:     "tuned",
 	}
-	r.Study.Configs[3].Technique = &result.Technique{Name: "mlock", Helps: result.Destroy, AddedTo: "plain"}
+	r.Study.Configs[3].Technique = &result.Technique{Name: "mlock", TargetMetric: result.Destroy, AddedTo: "plain"}
 	return r
 }
 
@@ -29,8 +29,8 @@ func TestTechniques_DivideWithByWithoutIfTheyWereInEffect(t *testing.T) {
 		"huge pages": compare.NoVerdict,
 	} {
 		r := techniques()
-		r.Runs[0].NotInEffect = []result.Shortfall{{What: missing}}
-		c := analyze(t, r)[0].Latencies
+		r.Runs[0].NotInEffect = []result.Shortfall{{Feature: missing}}
+		c := analyze(t, r)[0].Comparisons
 		removed, added := c[1].Rows[0].Cells[1], c[2].Rows[0].Cells[1]
 		if removed.Verdict != want || removed.Ratio.Value >= 1 || added.Ratio.Value <= 1 {
 			t.Errorf("without %s: got %s, %+v and %+v; want %s, and ratios below and above 1",
@@ -58,7 +58,7 @@ func TestOverview_ShowsTheGainOfATechniqueNextToItsCost(t *testing.T) {
 	r := inConditions(
 		oneLoad(synthetic(6, model{"plain", 400_000}, model{"added", 20_000})),
 		oneLoad(synthetic(6, model{"plain", 20_000}, model{"added", 400_000})))
-	r.Study.Configs[1].Technique = &result.Technique{Name: "mlock", Helps: result.Append, AddedTo: "plain"}
+	r.Study.Configs[1].Technique = &result.Technique{Name: "mlock", TargetMetric: result.Append, AddedTo: "plain"}
 	rows := newOverview(analyze(t, r), false).Grid.Rows
 	if len(rows) != 1 || rows[0][1].Text != "1" || rows[0][3].Class != "better" || rows[0][5].Class != "worse" {
 		t.Errorf("got %v, want a gain in the second condition and a cost", rows)
@@ -67,7 +67,7 @@ func TestOverview_ShowsTheGainOfATechniqueNextToItsCost(t *testing.T) {
 
 func TestOverview_ShowsACostThatIsInconclusive(t *testing.T) {
 	r := inConditions(oneLoad(synthetic(6, model{"plain", 400_000}, model{"added", 400_000})))
-	r.Study.Configs[1].Technique = &result.Technique{Name: "mlock", Helps: result.Append, AddedTo: "plain"}
+	r.Study.Configs[1].Technique = &result.Technique{Name: "mlock", TargetMetric: result.Append, AddedTo: "plain"}
 	tables := analyze(t, r)
 	rows := compare.Effects(tables)[0].Intended.Rows
 	for i := range rows {

@@ -11,9 +11,9 @@ import (
 
 // A Terminal says how the short answer is laid out.
 type Terminal struct {
-	Columns   int  // must be positive; only a single word, such as a path, can exceed it
-	Color     bool // highlight the verdicts with ANSI escape sequences
-	Intervals bool // show the confidence intervals
+	Columns       int  // must be positive; only a single word, such as a path, can exceed it
+	Color         bool // highlight the verdicts with ANSI escape sequences
+	ShowIntervals bool // show the confidence intervals
 }
 
 // TerminalOf returns the layout that suits w. A file or pipe gets no color, and the width in
@@ -35,8 +35,8 @@ func TerminalOf(w io.Writer) Terminal {
 	return out
 }
 
-// prose wraps sentences to the terminal's width. Each starts a new line; empty ones are skipped.
-func (out Terminal) prose(sentences ...string) (lines []string) {
+// wrapSentences wraps sentences to the terminal's width. Each starts a new line; empty ones are skipped.
+func (out Terminal) wrapSentences(sentences ...string) (lines []string) {
 	for _, s := range sentences {
 		if s != "" {
 			lines = append(lines, strings.Split(wrap(oneLine(s), out.Columns), "\n")...)
@@ -45,28 +45,28 @@ func (out Terminal) prose(sentences ...string) (lines []string) {
 	return lines
 }
 
-// definitions returns a list of terms, with their meanings aligned in a second column. If the names
+// definitionLines returns a list of terms, with their meanings aligned in a second column. If the names
 // would take more than a third of the width, each term is written as "name: meaning" instead.
-func (out Terminal) definitions(terms []fact) (lines []string) {
+func (out Terminal) definitionLines(terms []fact) (lines []string) {
 	nameWidth := 0
 	for _, f := range terms {
 		nameWidth = max(nameWidth, textWidth(f.Name))
 	}
 	for _, f := range terms {
-		if nameWidth+gap > out.Columns/3 {
+		if nameWidth+columnGap > out.Columns/3 {
 			name := Shorten(f.Name, out.Columns-len(":"))
-			lines = append(lines, out.prose(name+": "+f.Value)...)
+			lines = append(lines, out.wrapSentences(name+": "+f.Value)...)
 			continue
 		}
-		line := pad(f.Name, nameWidth+gap, alignLeft) + oneLine(f.Value)
+		line := pad(f.Name, nameWidth+columnGap, alignLeft) + oneLine(f.Value)
 		lines = append(lines, strings.Split(wrap(line, out.Columns), "\n")...)
 	}
 	return lines
 }
 
-// table returns the lines of a grid. Columns for which there is no room continue in further tables.
+// tableLines returns the lines of a grid. Columns for which there is no room continue in further tables.
 // If even those would be too wide, each row becomes a list.
-func (out Terminal) table(g *grid) []string {
+func (out Terminal) tableLines(g *grid) []string {
 	var sections [][]string
 	for _, part := range g.split(out.Columns) {
 		if part.width() > out.Columns {
@@ -86,7 +86,7 @@ func (out Terminal) alignedLines(g *grid) (lines []string) {
 			padded := pad(c.Text, widths[i], g.Columns[i].Left)
 			texts = append(texts, out.highlight(padded, c))
 		}
-		line := strings.Join(texts, strings.Repeat(" ", gap))
+		line := strings.Join(texts, strings.Repeat(" ", columnGap))
 		lines = append(lines, strings.TrimRight(line, " "))
 	}
 	return lines

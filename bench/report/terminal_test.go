@@ -28,7 +28,7 @@ func TestText_FitsTheTerminalAndKeepsEveryValue(t *testing.T) {
 	} {
 		tables := analyze(t, r)
 		values := regexp.MustCompile(`[\d.]+( [µm]s|×)`).FindAllString(render(t, wide.Text, tables), -1)
-		for _, out := range []Terminal{{Columns: 80}, {Columns: 50}, {Columns: 50, Intervals: true}} {
+		for _, out := range []Terminal{{Columns: 80}, {Columns: 50}, {Columns: 50, ShowIntervals: true}} {
 			text := render(t, out.Text, tables)
 			for line := range strings.SplitSeq(text+render(t, out.Provisional, tables), "\n") {
 				tooLong := textWidth(line) > out.Columns && len(strings.Fields(line)) > 1
@@ -71,14 +71,14 @@ func TestReport_ShowsAStallThatThePercentilesHide(t *testing.T) {
 		late := slices.IndexFunc(run.Intervals, func(in result.Interval) bool { return in.Metric == m && in.Start > 0 })
 		in := run.Intervals[late]
 		in.Values.Record(int64(length), 1)
-		run.Steps[0].Latency[m] = result.Summarize(run.Merged(0, m))
+		run.Steps[0].Latency[m] = result.Summarize(run.MergedDist(0, m))
 
 		tables := analyze(t, r)
-		want := []compare.Stall{{Metric: m, Length: length, Run: run.Block, At: (in.Start + in.End) / 2}}
-		if got := tables[0].Latencies[0].Sides[0].Stalls; !slices.Equal(got, want) {
+		want := []compare.Stall{{Metric: m, Length: length, RunNumber: run.Block, At: (in.Start + in.End) / 2}}
+		if got := tables[0].Comparisons[0].Sides[0].Stalls; !slices.Equal(got, want) {
 			t.Errorf("got the stalls %+v, want %+v", got, want)
 		}
-		if text := render(t, wide.Text, tables); !strings.Contains(text, duration(length)) {
+		if text := render(t, wide.Text, tables); !strings.Contains(text, formatDuration(length)) {
 			t.Errorf("the stall of %s is missing:\n%s", m, text)
 		}
 	}
@@ -98,9 +98,9 @@ func TestText_DistinguishesStolenTimeFromALateGenerator(t *testing.T) {
 		}
 		text := render(t, wide.Text, analyze(t, r))
 		for part, want := range map[string]bool{
-			stolenNote:        c.want == stolenNote,
-			percent(c.stolen): c.want == stolenNote,
-			lateNote:          c.want == lateNote,
+			stolenNote:              c.want == stolenNote,
+			formatPercent(c.stolen): c.want == stolenNote,
+			lateNote:                c.want == lateNote,
 		} {
 			if strings.Contains(text, part) != want {
 				t.Errorf("%+v: want %q: %v, got\n%s", c, part, want, text)
@@ -112,7 +112,7 @@ func TestText_DistinguishesStolenTimeFromALateGenerator(t *testing.T) {
 func TestReport_DescribesConfigurationsAndMissedLimits(t *testing.T) {
 	r := oneLoad(synthetic(1, model{"slow", 4000}))
 	r.Study.Configs[0].Doc = "a slow store"
-	r.Study.Objective.Put = 43 * time.Millisecond
+	r.Study.Objective.PutP99 = 43 * time.Millisecond
 	tables := analyze(t, r)
 	for _, got := range []string{render(t, wide.Text, tables), html(t, tables)} {
 		if !strings.Contains(got, "a slow store") || !strings.Contains(got, " 43 ms") {

@@ -19,21 +19,21 @@ type answer struct {
 }
 
 func (a *answer) addProse(sentences ...string) {
-	a.sections = append(a.sections, a.prose(sentences...))
+	a.sections = append(a.sections, a.wrapSentences(sentences...))
 }
 
 func (a *answer) addTable(g *grid) {
-	a.sections = append(a.sections, a.table(g))
+	a.sections = append(a.sections, a.tableLines(g))
 	a.legend = result.AppendNew(a.legend, g.Legend()...)
 }
 
 func (a *answer) addDefinitions(terms []fact) {
-	a.sections = append(a.sections, a.definitions(terms))
+	a.sections = append(a.sections, a.definitionLines(terms))
 }
 
 func (a *answer) addLatencies(c *compare.Comparison) {
 	a.addProse(latencyTitle(c))
-	a.addTable(latencyGrid(c, a.Intervals))
+	a.addTable(latencyGrid(c, a.ShowIntervals))
 }
 
 // Text writes the summary of a study for a terminal: the results, the warnings, the legend and the
@@ -42,7 +42,7 @@ func (a *answer) addLatencies(c *compare.Comparison) {
 func (out Terminal) Text(w io.Writer, tables []*compare.Table) error {
 	a := &answer{Terminal: out}
 	var setup []string
-	if o := newOverview(tables, out.Intervals); o != nil {
+	if o := newOverview(tables, out.ShowIntervals); o != nil {
 		a.addProse(o.Title)
 		a.addTable(o.Grid)
 		a.addProse(o.Notes...)
@@ -60,12 +60,12 @@ func (out Terminal) Text(w io.Writer, tables []*compare.Table) error {
 // measured.
 func (a *answer) addDisks(tables []*compare.Table) (setup []string) {
 	setup = []string{describeWorkload(tables[0]), describeMethod(tables)}
-	if tables[0].Ladder() {
+	if tables[0].HasSeveralSteps() {
 		a.addProse(ratesTitle(tables[0]))
 	}
 	for _, t := range tables {
 		a.addRates(t)
-		for _, c := range t.Latencies {
+		for _, c := range t.Comparisons {
 			a.addLatencies(c)
 			a.addProse(latencyNotes(c)...)
 			setup = result.AppendNew(setup, howCompared(c))
@@ -79,17 +79,17 @@ func (a *answer) addDisks(tables []*compare.Table) (setup []string) {
 func (a *answer) addRates(t *compare.Table) {
 	a.addProse(diskTitle(t))
 	showStepDetails := len(t.Rows) == 1 && !t.WithoutLogs
-	if t.Searched() {
-		a.addTable(highestRatesGrid(t, a.Intervals))
-		a.addProse(slices.Concat(peakComparisons(t), limitEvidence(t))...)
-	} else if t.Ladder() && !showStepDetails {
-		a.addTable(metGrid(t))
+	if t.HasRateSearch() {
+		a.addTable(highestRatesGrid(t, a.ShowIntervals))
+		a.addProse(slices.Concat(peakComparisons(t), describeBottlenecks(t))...)
+	} else if t.HasSeveralSteps() && !showStepDetails {
+		a.addTable(stepOutcomesGrid(t))
 	}
 	if !showStepDetails {
 		return
 	}
 	row := t.Rows[0]
-	if t.Ladder() {
+	if t.HasSeveralSteps() {
 		a.addSteps(t, row)
 	}
 	if len(row.Runs) == 1 {
@@ -105,11 +105,11 @@ func (out Terminal) Provisional(w io.Writer, tables []*compare.Table) error {
 	a.addProse(fmt.Sprintf("Provisional result after %d of %s:", completeBlocks(tables), blocks))
 	if o := newOverview(tables, hideIntervals); o != nil {
 		a.addTable(o.Grid)
-	} else if tables[0].Searched() {
+	} else if tables[0].HasRateSearch() {
 		a.addTable(provisionalRates(tables))
 	} else {
 		for _, t := range tables {
-			for _, c := range t.Latencies {
+			for _, c := range t.Comparisons {
 				a.addLatencies(c)
 			}
 		}
@@ -121,7 +121,7 @@ func (out Terminal) Provisional(w io.Writer, tables []*compare.Table) error {
 // Passed writes that the regression check g has passed, followed by the caveats of that check.
 func (out Terminal) Passed(w io.Writer, g compare.Gate, f *compare.Findings) error {
 	summary := fmt.Sprintf("No regression of over %g %% was found in %s.", g.Percent, human.Count(f.Passed, "value"))
-	return writeSections(w, out.prose(append([]string{summary}, f.Caveats...)...))
+	return writeSections(w, out.wrapSentences(append([]string{summary}, f.Caveats...)...))
 }
 
 func provisionalRates(tables []*compare.Table) *grid {
@@ -129,7 +129,7 @@ func provisionalRates(tables []*compare.Table) *grid {
 	for _, t := range tables {
 		for _, row := range t.Rows {
 			if len(row.Runs) > 0 {
-				g.add(withDiskName(row.Config, t), highestRate(row.Highest), string(row.Limit.Resource))
+				g.addRow(withDiskName(row.Config, t), formatHighestRate(row.HighestRate), string(row.Bottleneck.Resource))
 			}
 		}
 	}
@@ -142,14 +142,14 @@ func (a *answer) addSteps(t *compare.Table, row compare.Row) {
 	const maxSteps = 14
 	g := newGrid("offered", "achieved", "append", "dispatch", "lookup", "end-to-end", leftAligned+"met")
 	for _, s := range row.Steps {
-		if s.Reached == 0 {
+		if s.RunsReached == 0 {
 			continue
 		}
-		texts := []string{formatOffered(t, s.Load), rate(s.Achieved)}
+		texts := []string{formatOffered(t, s.Load), formatRate(s.Achieved)}
 		for _, m := range []result.Metric{result.Append, result.Dispatch, result.Lookup, result.EndToEnd} {
 			texts = append(texts, p99OrReason(row, m, s.Latency[m]))
 		}
-		g.add(append(texts, stepOutcome(s))...)
+		g.addRow(append(texts, stepOutcome(s))...)
 	}
 	title := "Rate and p99 latencies of each step"
 	if omitted := len(g.Rows) - maxSteps; omitted > 0 {
@@ -158,9 +158,9 @@ func (a *answer) addSteps(t *compare.Table, row compare.Row) {
 	}
 	a.addProse(title)
 	a.addTable(g)
-	hasFewMark := func(c cell) bool { return strings.HasSuffix(c.Text, fewMark) }
+	hasFewMark := func(c cell) bool { return strings.HasSuffix(c.Text, tooFewMark) }
 	if slices.ContainsFunc(slices.Concat(g.Rows...), hasFewMark) {
-		a.addProse(fewNote)
+		a.addProse(tooFewNote)
 	}
 }
 
@@ -171,8 +171,8 @@ func stepOutcome(s compare.Step) string {
 	if reasons := s.Rejections.Reasons(); len(reasons) > 0 {
 		return formatMet(s) + ": " + Shorten(oneLine(reasons[0]), widestReason)
 	}
-	if len(s.Missed) > 0 {
-		return formatMet(s) + ": " + s.Missed[0].String()
+	if len(s.MissedCriteria) > 0 {
+		return formatMet(s) + ": " + s.MissedCriteria[0].String()
 	}
 	return formatMet(s)
 }

@@ -48,7 +48,7 @@ func notableTimelines(t *compare.Table, row *compare.Row) (group []*chart.Timeli
 		add(worst, ": worst")
 	}
 	for _, r := range row.Runs {
-		if r.Run != median && r.Run != worst && t.Stalled(r.Run) {
+		if r.Run != median && r.Run != worst && t.HasStallIn(r.Run) {
 			add(r.Run, ": another stall")
 		}
 	}

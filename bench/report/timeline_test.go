@@ -16,7 +16,7 @@ import (
 func addOperations(run *result.Run, m result.Metric, length time.Duration, n int64) {
 	first := slices.IndexFunc(run.Intervals, func(in result.Interval) bool { return in.Metric == m })
 	run.Intervals[first].Values.Record(int64(length), n)
-	run.Steps[0].Latency[m] = result.Summarize(run.Merged(0, m))
+	run.Steps[0].Latency[m] = result.Summarize(run.MergedDist(0, m))
 }
 
 // drawnOverTime returns the page in a file from its first timeline to its last.
@@ -35,7 +35,7 @@ func TestHTML_DrawsTheStallOfEachOperationInAnyRun(t *testing.T) {
 	path := filepath.Join(t.TempDir(), PageFile)
 	must(t, WriteHTML(path, analyze(t, r)))
 	for i, m := range compare.Operations {
-		if !strings.Contains(drawnOverTime(t, path), duration(length(i))) {
+		if !strings.Contains(drawnOverTime(t, path), formatDuration(length(i))) {
 			t.Errorf("the stall of %s is not drawn", m)
 		}
 	}

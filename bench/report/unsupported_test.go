@@ -11,9 +11,9 @@ func TestLatencies_ShowWhatAStoreDoesNotSupport(t *testing.T) {
 	for i, wantNotes := range []int{1, 0} { // the work is equal again once both lack lookups
 		r.Runs[i].Store.Unsupported = []result.Metric{result.Lookup}
 		delete(r.Runs[i].Steps[0].Latency, result.Lookup)
-		c := analyze(t, r)[0].Latencies[0]
+		c := analyze(t, r)[0].Comparisons[0]
 		for _, row := range c.Rows {
-			got := cellValue(row.Statistic, row.Cells[i])
+			got := formatLatency(row.Statistic, row.Cells[i])
 			if (got == notSupported) != (row.Metric == result.Lookup) {
 				t.Errorf("%s: got %q", row.Metric, got)
 			}

@@ -13,10 +13,10 @@ import (
 	"commitlab/bench/result"
 )
 
-// fewMark follows a percentile that rests on too few values, and fewNote explains it.
+// tooFewMark follows a percentile that rests on too few values, and tooFewNote explains it.
 const (
-	fewMark = "*"
-	fewNote = fewMark + " too few values to estimate this percentile"
+	tooFewMark = "*"
+	tooFewNote = tooFewMark + " too few values to estimate this percentile"
 )
 
 // ratesTitle returns the heading for the rates of a study with several steps. It states the
@@ -24,24 +24,24 @@ const (
 func ratesTitle(t *compare.Table) string {
 	o := t.Study.Objective
 	subject := "Steps"
-	if t.Searched() {
+	if t.HasRateSearch() {
 		subject = "Highest append rate held"
 	}
 	return fmt.Sprintf("%s with append p99 ≤ %s and end-to-end p99 ≤ %s",
-		subject, chart.RoundDuration(float64(o.Put)), chart.RoundDuration(float64(o.EndToEnd)))
+		subject, chart.RoundDuration(float64(o.PutP99)), chart.RoundDuration(float64(o.EndToEndP99)))
 }
 
 func metricName(m result.Metric) string {
 	return strings.NewReplacer("_", "-", ".", " ").Replace(string(m))
 }
 
-func rate(perSecond float64) string { return chart.PerSecond(perSecond) + "/s" }
+func formatRate(perSecond float64) string { return chart.PerSecond(perSecond) + "/s" }
 
-func byteRate(perSecond float64) string { return chart.Significant(perSecond/1e6, 3) + " MB/s" }
+func formatByteRate(perSecond float64) string { return chart.Significant(perSecond/1e6, 3) + " MB/s" }
 
-// highestRate formats the highest rate that a store sustained, with three significant digits.
+// formatHighestRate formats the highest rate that a store sustained, with three significant digits.
 // Examples are "81,200/s" and, if only a bound is known, "at least 81,200/s".
-func highestRate(r compare.Rate) string {
+func formatHighestRate(r compare.Rate) string {
 	switch {
 	case r.Value == 0 && r.Bound == compare.AtLeast: // "at least 0" says nothing
 		return "unknown"
@@ -49,47 +49,47 @@ func highestRate(r compare.Rate) string {
 		return "none"
 	}
 	thirdDigitUnit := math.Pow(10, math.Floor(math.Log10(r.Value))-2) // 100 for 81,234
-	text := rate(math.Round(r.Value/thirdDigitUnit) * thirdDigitUnit)
+	text := formatRate(math.Round(r.Value/thirdDigitUnit) * thirdDigitUnit)
 	if r.Bound == compare.Exact {
 		return text
 	}
 	return string(r.Bound) + " " + text
 }
 
-func duration(d time.Duration) string { return chart.Duration(float64(d)) }
+func formatDuration(d time.Duration) string { return chart.Duration(float64(d)) }
 
-// percentile formats the percentile 50, 99, 99.9 or 100 of l.
-func percentile(l compare.Latency, percent float64) string {
-	value := compare.Cell{Count: l.Count, Value: l.At(percent)}
-	return cellValue(compare.Statistic{Percentile: percent}, value)
+// formatPercentile formats the percentile 50, 99, 99.9 or 100 of l.
+func formatPercentile(l compare.Latency, percent float64) string {
+	value := compare.Cell{Count: l.Count, Value: l.Percentile(percent)}
+	return formatLatency(compare.Statistic{Percentile: percent}, value)
 }
 
-func p99(l compare.Latency) string { return percentile(l, 99) }
+func formatP99(l compare.Latency) string { return formatPercentile(l, 99) }
 
 // formatOffered formats the append rate of a load. It adds the catch-up rate if the steps of the
 // table have different catch-up rates.
 func formatOffered(t *compare.Table, load result.Load) string {
 	for _, other := range t.Disk.Steps {
 		if other.CatchUpOffered != load.CatchUpOffered {
-			return rate(load.Offered) + ", " + byteRate(load.CatchUpOffered)
+			return formatRate(load.Offered) + ", " + formatByteRate(load.CatchUpOffered)
 		}
 	}
-	return rate(load.Offered)
+	return formatRate(load.Offered)
 }
 
 // describeHolds returns a line with the outcome of each hold of a run. A hold is a long step that
 // tests whether the store can sustain a rate.
 func describeHolds(run *result.Run) (lines []string) {
 	for _, s := range run.Steps {
-		if !s.Hold {
+		if !s.IsHold {
 			continue
 		}
-		if s.Met {
-			lines = append(lines, fmt.Sprintf("%s held for %s", rate(s.Offered), duration(s.Duration)))
+		if s.MetObjective {
+			lines = append(lines, fmt.Sprintf("%s held for %s", formatRate(s.Offered), formatDuration(s.Duration)))
 		} else {
-			reasons := joinNonEmpty(criteriaList(s.Missed), formatRejections(s.Rejections))
+			reasons := joinNonEmpty(criteriaList(s.MissedCriteria), formatRejections(s.Rejections))
 			lines = append(lines, fmt.Sprintf("%s failed after %s (%s)",
-				rate(s.Offered), duration(s.Duration), reasons))
+				formatRate(s.Offered), formatDuration(s.Duration), reasons))
 		}
 	}
 	return lines
@@ -98,11 +98,11 @@ func describeHolds(run *result.Run) (lines []string) {
 // peakComparisons returns a sentence for each configuration that gives its highest rate as a share
 // of the workload's peak rate. It returns nil if the workload has no peak rate.
 func peakComparisons(t *compare.Table) (sentences []string) {
-	peak := t.Study.Workload.Peak
+	peak := t.Study.Workload.PeakRate
 	for _, row := range t.Rows {
-		if peak > 0 && row.Highest.Value > 0 {
+		if peak > 0 && row.HighestRate.Value > 0 {
 			sentences = append(sentences, fmt.Sprintf("%s: the highest rate is %s of your peak rate of %s",
-				row.Config, shareOf(row.Highest, peak), rate(peak)))
+				row.Config, formatShareOf(row.HighestRate, peak), formatRate(peak)))
 		}
 	}
 	return sentences
@@ -111,13 +111,13 @@ func peakComparisons(t *compare.Table) (sentences []string) {
 // formatMet says whether a step met the objective: "yes" if it did in every run that reached the
 // step, "no" if in none, and otherwise a count such as "2 of 5".
 func formatMet(s compare.Step) string {
-	switch s.Met {
+	switch s.RunsMet {
 	case 0:
 		return "no"
-	case s.Reached:
+	case s.RunsReached:
 		return "yes"
 	}
-	return fmt.Sprintf("%d of %d", s.Met, s.Reached)
+	return fmt.Sprintf("%d of %d", s.RunsMet, s.RunsReached)
 }
 
 func criteriaList(criteria []result.Criterion) string {
@@ -128,14 +128,14 @@ func criteriaList(criteria []result.Criterion) string {
 	return strings.Join(names, ", ")
 }
 
-// limitEvidence explains why each configuration could not sustain a higher rate. A sentence gives
+// describeBottlenecks explains why each configuration could not sustain a higher rate. A sentence gives
 // the two criteria of the objective that were missed most often, and the evidence for the
 // bottleneck, such as "CPUs 97 % busy".
-func limitEvidence(t *compare.Table) (sentences []string) {
+func describeBottlenecks(t *compare.Table) (sentences []string) {
 	for _, row := range t.Rows {
-		if limit := row.Limit; limit.Evidence != "" { // empty if no limit was reached
-			topCriteria := limit.Missed[:min(len(limit.Missed), 2)]
-			missed := missedLimits(t.Study.Objective, topCriteria)
+		if limit := row.Bottleneck; limit.Evidence != "" { // empty if no limit was reached
+			topCriteria := limit.MissedCriteria[:min(len(limit.MissedCriteria), 2)]
+			missed := describeMissed(t.Study.Objective, topCriteria)
 			sentences = append(sentences, fmt.Sprintf("%s missed the objective%s: %s",
 				row.Config, missed, limit.Evidence))
 		}
@@ -166,7 +166,7 @@ func p99OrReason(row compare.Row, m result.Metric, l compare.Latency) string {
 	if slices.Contains(row.Store.Unmeasured, m) {
 		return notMeasured
 	}
-	return p99(l)
+	return formatP99(l)
 }
 
 func withDiskName(text string, t *compare.Table) string { return text + diskSuffix(t) }
@@ -174,8 +174,8 @@ func withDiskName(text string, t *compare.Table) string { return text + diskSuff
 // diskSuffix returns words such as " on gp3", or "" if the study has only the real disk.
 func diskSuffix(t *compare.Table) string {
 	switch {
-	case t.Disk.Suffix() != "":
-		return t.Disk.Suffix()
+	case t.Disk.LabelSuffix() != "":
+		return t.Disk.LabelSuffix()
 	case len(t.Study.Disks) > 1:
 		return " on the real disk"
 	}

@@ -43,7 +43,7 @@ func hangingIndent(line string, width int) (startByte, indentWidth int) {
 	lastGapByte := strings.LastIndex(line, "  ")
 	hasColumns := lastGapByte >= leadingSpaces // the indentation does not count as a gap
 	if hasColumns {
-		startByte = lastGapByte + gap
+		startByte = lastGapByte + columnGap
 		indentWidth = textWidth(line[:startByte])
 		if indentWidth <= width/2 {
 			return startByte, indentWidth
@@ -55,12 +55,14 @@ func hangingIndent(line string, width int) (startByte, indentWidth int) {
 // wrapLines splits text at spaces into lines of at most width columns, unless a word is longer.
 // No-break spaces keep each number with its unit, and become ordinary spaces again afterwards.
 func wrapLines(text string, width int) []string {
-	wrapped := wordwrap.WrapString(keepUnits(text), uint(max(width, 1)))
+	wrapped := wordwrap.WrapString(bindUnitsToNumbers(text), uint(max(width, 1)))
 	return strings.Split(strings.ReplaceAll(wrapped, "\u00a0", " "), "\n")
 }
 
-// keepUnits joins each number to its unit with a no-break space.
-func keepUnits(text string) string { return numberAndUnit.ReplaceAllString(text, "$1\u00a0$2") }
+// bindUnitsToNumbers joins each number to its unit with a no-break space.
+func bindUnitsToNumbers(text string) string {
+	return numberAndUnit.ReplaceAllString(text, "$1\u00a0$2")
+}
 
 // numberAndUnit matches the space between a number and its unit, where a line must not break.
 var numberAndUnit = regexp.MustCompile(`([0-9]) (%|(?:[nµm]?s|[KMGT]?i?B)\b)`)

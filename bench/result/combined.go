@@ -21,11 +21,11 @@ import (
 // Such a comment stands for the last LINES lines of its tag, which Read then skips. It loses
 // neither a value nor the time of the maximum.
 const (
-	combinedComment = "#Combined: "
-	combineFrom     = 10 * time.Minute
-	// A sum that starts at the time t of a run is at most t/timeResolution long. That is at
+	combinedPrefix = "#Combined: "
+	combineAfter   = 10 * time.Minute
+	// A sum that starts at the time t of a run is at most t/sumLengthDivisor long. That is at
 	// most about two pixels of a chart, whenever the run ends.
-	timeResolution = 200
+	sumLengthDivisor = 200
 )
 
 // An intervalEncoder encodes the intervals of one log, and their sums. The zero value is ready to
@@ -38,12 +38,12 @@ type intervalEncoder struct {
 // An intervalSum combines successive intervals of one step and metric.
 type intervalSum struct {
 	Interval
-	lines int
+	lineCount int
 }
 
 // encode returns a log line for each interval that has values.
 //
-// A long log is slow to decode. From the time combineFrom on, encode therefore also merges
+// A long log is slow to decode. From the time combineAfter on, encode therefore also merges
 // successive intervals of each metric into a sum, which e keeps between calls. A complete sum is
 // written as a #Combined comment, which a reader can decode instead of the individual lines.
 func (e *intervalEncoder) encode(intervals []Interval) (text []byte) {
@@ -52,12 +52,12 @@ func (e *intervalEncoder) encode(intervals []Interval) (text []byte) {
 			continue
 		}
 		// Deletions are not summed: they are few, and the report shows the length of each.
-		if interval.Start >= combineFrom && interval.Metric != Destroy {
+		if interval.Start >= combineAfter && interval.Metric != Destroy {
 			sum := e.sumOf(interval.Metric)
 			if sum.endsBefore(interval) {
-				text = fmt.Appendf(text, "%s%d %d ", combinedComment, sum.lines, sum.Peak)
+				text = fmt.Appendf(text, "%s%d %d ", combinedPrefix, sum.lineCount, sum.MergedMaxAt)
 				text = appendInterval(text, &e.histograms, sum.Interval)
-				sum.lines = 0 // starts a new sum
+				sum.lineCount = 0 // starts a new sum
 			}
 			sum.add(interval)
 		}
@@ -80,34 +80,34 @@ func (e *intervalEncoder) sumOf(m Metric) *intervalSum {
 // endsBefore reports whether next must start a new sum, because it belongs to another step or would
 // make s cover too much time.
 func (s *intervalSum) endsBefore(next Interval) bool {
-	if s.lines == 0 {
+	if s.lineCount == 0 {
 		return false // s is empty, so next becomes its first interval
 	}
 	// The limit grows during a run: it is 3 s after 10 minutes, and 18 s after an hour.
-	maxLength := s.Start / timeResolution
+	maxLength := s.Start / sumLengthDivisor
 	tooLong := next.End-s.Start > maxLength
 	return next.Step != s.Step || tooLong
 }
 
-// add merges an interval into the sum, and keeps track of the time of the maximum. If s.lines is 0,
+// add merges an interval into the sum, and keeps track of the time of the maximum. If s.lineCount is 0,
 // the interval starts a new sum.
 func (s *intervalSum) add(in Interval) {
-	if s.lines == 0 {
+	if s.lineCount == 0 {
 		s.Step, s.Start = in.Step, in.Start
 		s.Values.Reset()
 	}
-	if s.lines == 0 || in.Values.Max() > s.Values.Max() {
-		s.Peak = in.MaxAt()
+	if s.lineCount == 0 || in.Values.Max() > s.Values.Max() {
+		s.MergedMaxAt = in.MaxAt()
 	}
 	s.End = in.End
 	s.Values.Add(in.Values)
-	s.lines++
+	s.lineCount++
 }
 
 // cutCombined splits a comment "#Combined: LINES PEAK_NS REST" into its three parts. Any other line
 // is returned whole as rest, with a lineCount of 0.
 func cutCombined(line []byte) (lineCount int, peak time.Duration, rest []byte) {
-	rest, found := bytes.CutPrefix(line, []byte(combinedComment))
+	rest, found := bytes.CutPrefix(line, []byte(combinedPrefix))
 	if !found {
 		return 0, 0, line
 	}
@@ -131,7 +131,7 @@ func readCondensed(path string) (text []byte, size int, crc uint32, err error) {
 	}
 	defer f.Close()
 	log := bufio.NewReaderSize(f, 256<<10)
-	c := condenser{replaceable: map[string][]int{}}
+	c := condenser{unsummedLines: map[string][]int{}}
 	for {
 		line, err := log.ReadBytes('\n')
 		atEnd := err == io.EOF // line still holds any text after the last newline
@@ -150,8 +150,8 @@ func readCondensed(path string) (text []byte, size int, crc uint32, err error) {
 // A condenser collects the lines of a log. A sum takes the place of the first of its lines, which
 // keeps the intervals in order. The others become empty, which keeps the line numbers.
 type condenser struct {
-	lines       [][]byte
-	replaceable map[string][]int // for each tag, the indexes of its lines since the last sum
+	lines         [][]byte
+	unsummedLines map[string][]int // for each tag, the indexes of its lines since the last sum
 }
 
 var emptyLine = []byte("\n")
@@ -163,22 +163,22 @@ func (c *condenser) add(line []byte) {
 	tag, _, _ := bytes.Cut(rest, []byte(",")) // such as "Tag=step1.append"
 	isSum := summedLines > 0
 	if isSum && !isTorn(line) {
-		c.replace(string(tag), summedLines, line)
+		c.replaceWithSum(string(tag), summedLines, line)
 		c.lines = append(c.lines, emptyLine) // keeps the numbers of the later lines
 		return
 	}
 	isSingleInterval := !isSum && bytes.HasPrefix(tag, []byte("Tag="))
 	if isSingleInterval { // remember its index, because a later sum may replace it
-		c.replaceable[string(tag)] = append(c.replaceable[string(tag)], len(c.lines))
+		c.unsummedLines[string(tag)] = append(c.unsummedLines[string(tag)], len(c.lines))
 	}
 	c.lines = append(c.lines, line)
 }
 
-// replace replaces the last count lines of a tag with sum, the line that combines their histograms.
+// replaceWithSum replaces the last count lines of a tag with sum, the line that combines their histograms.
 // The first line becomes sum, and the others become empty. It does nothing if the tag has fewer
 // than count replaceable lines.
-func (c *condenser) replace(tag string, count int, sum []byte) {
-	indexes := c.replaceable[tag]
+func (c *condenser) replaceWithSum(tag string, count int, sum []byte) {
+	indexes := c.unsummedLines[tag]
 	if count > len(indexes) {
 		return
 	}
@@ -187,7 +187,7 @@ func (c *condenser) replace(tag string, count int, sum []byte) {
 	for _, i := range summedIndexes[1:] {
 		c.lines[i] = emptyLine
 	}
-	c.replaceable[tag] = indexes[:0] // the next sum can replace only later lines
+	c.unsummedLines[tag] = indexes[:0] // the next sum can replace only later lines
 }
 
 // isTorn reports whether a line was only partly written. A kill can leave a line without its

@@ -46,7 +46,7 @@ func Create(parent string, s Study) (*Dir, error) {
 	if s.Started.IsZero() {
 		s.Started = time.Now()
 	}
-	if err := errors.Join(checkName("study", s.Name), s.check()); err != nil {
+	if err := errors.Join(checkName("study", s.Name), s.validate()); err != nil {
 		return nil, err
 	}
 	path, err := MakeDir(parent, s.Started, s.Name)

@@ -23,9 +23,9 @@ func (d Disk) String() string { return cmp.Or(d.Name, RealDisk) }
 // Key distinguishes d from the other disks of its study.
 func (d Disk) Key() string { return cmp.Or(d.Condition.Name, d.Name) }
 
-// Suffix returns the words that say where a configuration ran, such as " on gp3". It is empty for
+// LabelSuffix returns the words that say where a configuration ran, such as " on gp3". It is empty for
 // the real disk.
-func (d Disk) Suffix() string {
+func (d Disk) LabelSuffix() string {
 	switch {
 	case d.Condition.Name != "":
 		return " in condition " + d.Condition.Name
@@ -44,26 +44,26 @@ type Condition struct {
 	TryRate  float64  `json:"try_rate,omitempty"`
 }
 
-// Has reports whether a configuration runs on d. All do, unless d has a condition.
-func (d Disk) Has(config string) bool {
+// RunsConfig reports whether a configuration runs on d. All do, unless d has a condition.
+func (d Disk) RunsConfig(config string) bool {
 	return d.Condition.Name == "" || slices.Contains(d.Condition.Configs, config)
 }
 
-// On returns a copy of the study with the settings that apply to the runs on d. A disk may have a
+// ForDisk returns a copy of the study with the settings that apply to the runs on d. A disk may have a
 // condition, which overrides some settings and selects a subset of the configurations.
-func (s Study) On(d Disk) Study {
+func (s Study) ForDisk(d Disk) Study {
 	if d.Condition.Name == "" {
 		return s
 	}
 	s.Workload = d.Condition.Workload
 	s.Pressure = d.Condition.Pressure
 	s.TryRate = d.Condition.TryRate
-	s.Configs = slices.DeleteFunc(slices.Clone(s.Configs), func(c Config) bool { return !d.Has(c.Name) })
+	s.Configs = slices.DeleteFunc(slices.Clone(s.Configs), func(c Config) bool { return !d.RunsConfig(c.Name) })
 	return s
 }
 
-// RequestBytes is the size of the largest request. A larger one counts as several.
-const RequestBytes = 256 << 10
+// MaxRequestBytes is the size of the largest request. A larger one counts as several.
+const MaxRequestBytes = 256 << 10
 
 // A DiskModel holds the limits of an emulated disk. Reads and writes share them.
 type DiskModel struct {
@@ -86,8 +86,8 @@ type DiskUsage struct {
 	Bytes    int64 `json:"bytes"`
 	// Occupied is the time for which the disk had no capacity left for another request.
 	Occupied time.Duration `json:"occupied_ns"`
-	// Modelled sums the response times that the model gave the requests, waiting included.
+	// ModelledTime sums the response times that the model gave the requests, waiting included.
 	// ExtraDelay sums the times by which the emulator answered later than that.
-	Modelled time.Duration `json:"modelled_ns"`
-	Late     time.Duration `json:"late_ns"`
+	ModelledTime time.Duration `json:"modelled_ns"`
+	ExtraDelay   time.Duration `json:"late_ns"`
 }

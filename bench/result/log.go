@@ -91,8 +91,8 @@ func toDuration(amount float64, unit time.Duration) time.Duration {
 
 // These comments of a log identify it as the lab's, and record the load of each step.
 const (
-	ownComment  = "#[Values are in nanoseconds. Times count from the start of the first step.]\n"
-	stepComment = "#[Step %d: offered %f puts/s and a catch-up of %f B/s, achieved %f puts/s, objective met: %t ]\n"
+	labLogComment     = "#[Values are in nanoseconds. Times count from the start of the first step.]\n"
+	stepCommentFormat = "#[Step %d: offered %f puts/s and a catch-up of %f B/s, achieved %f puts/s, objective met: %t ]\n"
 )
 
 // UnitComment is the comment with which the logs of the Go benchmarks give their unit.
@@ -100,9 +100,9 @@ const UnitComment = "Values are in nanoseconds."
 
 // A LogHeader holds what the comments of an interval log say about its run.
 type LogHeader struct {
-	Own bool // if so, the log is in nanoseconds, and ParseTag accepts its tags
-	// Nanoseconds says that the log declares that unit, as those of runs and Go benchmarks do.
-	Nanoseconds bool
+	WrittenByLab bool // if so, the log is in nanoseconds, and ParseTag accepts its tags
+	// InNanoseconds says that the log declares that unit, as those of runs and Go benchmarks do.
+	InNanoseconds bool
 	// Steps has only the offered rates, Achieved and MetObjective. Earlier versions logged none.
 	Steps []Step
 	// Partial says that the log ends within a step, because its run was stopped or is still going
@@ -117,14 +117,14 @@ func ReadLogHeader(text []byte) (h LogHeader) {
 		if !bytes.HasPrefix(raw, []byte("#")) {
 			continue
 		}
-		// ownComment and stepComment end in exactly one newline, so the line must too.
+		// labLogComment and stepCommentFormat end in exactly one newline, so the line must too.
 		line := strings.TrimSpace(string(raw)) + "\n"
-		if line == ownComment {
-			h.Own = true
-			h.Nanoseconds = true
+		if line == labLogComment {
+			h.WrittenByLab = true
+			h.InNanoseconds = true
 		}
 		if strings.Trim(line, "# \n") == UnitComment {
-			h.Nanoseconds = true
+			h.InNanoseconds = true
 		}
 		number, step, err := parseStepComment(line)
 		isNextStep := err == nil && number == len(h.Steps)+1
@@ -132,20 +132,20 @@ func ReadLogHeader(text []byte) (h LogHeader) {
 			h.Steps = append(h.Steps, step)
 		}
 	}
-	h.Partial = h.Own && endsInUnfinishedStep(text, len(h.Steps))
+	h.Partial = h.WrittenByLab && endsInUnfinishedStep(text, len(h.Steps))
 	return h
 }
 
 // endsInUnfinishedStep reports whether the last period in a log comes after its finished steps.
 func endsInUnfinishedStep(log []byte, finishedSteps int) (unfinished bool) {
 	// A partly written comment just ends the scan, so the error is ignored.
-	_ = scanComments(log, periodComment, func(p Period) { unfinished = p.Step >= finishedSteps })
+	_ = scanComments(log, periodPrefix, func(p Period) { unfinished = p.Step >= finishedSteps })
 	return unfinished
 }
 
 // parseStepComment parses a line that encodeSteps wrote. The number counts from 1.
 func parseStepComment(line string) (number int, s Step, err error) {
-	_, err = fmt.Sscanf(line, stepComment, &number, &s.Offered, &s.CatchUpOffered, &s.Achieved, &s.Met)
+	_, err = fmt.Sscanf(line, stepCommentFormat, &number, &s.Offered, &s.CatchUpOffered, &s.Achieved, &s.MetObjective)
 	return number, s, err
 }
 
@@ -162,7 +162,7 @@ func ParseTag(tag string) (step int, m Metric, err error) {
 
 // encodeHeader returns the start of a run's interval log.
 func encodeHeader(r *Run) []byte {
-	text := []byte("#[Histogram log format version 1.3]\n" + ownComment)
+	text := []byte("#[Histogram log format version 1.3]\n" + labLogComment)
 	text = append(text, encodeSteps(r.Steps, 0)...)
 	return fmt.Appendf(text, `#[StartTime: %.3f (seconds since epoch), %s]
 "StartTimestamp","Interval_Length","Interval_Max","Interval_Compressed_Histogram"
@@ -172,10 +172,10 @@ func encodeHeader(r *Run) []byte {
 // encodeSteps returns a comment line with the load and the outcome of each of steps[from:].
 func encodeSteps(steps []Step, from int) (text []byte) {
 	// Print one decimal. The constant cannot have %.1f, because Sscanf uses it too.
-	format := strings.ReplaceAll(stepComment, "%f", "%.1f")
+	format := strings.ReplaceAll(stepCommentFormat, "%f", "%.1f")
 	for i, s := range steps[from:] {
 		stepNumber := from + i + 1
-		text = fmt.Appendf(text, format, stepNumber, s.Offered, s.CatchUpOffered, s.Achieved, s.Met)
+		text = fmt.Appendf(text, format, stepNumber, s.Offered, s.CatchUpOffered, s.Achieved, s.MetObjective)
 	}
 	return text
 }
@@ -203,7 +203,7 @@ func decodeLog(text []byte) (intervals []Interval, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", lineNumber, err)
 		}
-		interval.Peak = peak // 0 unless the line is a sum
+		interval.MergedMaxAt = peak // 0 unless the line is a sum
 		intervals = append(intervals, interval)
 	}
 	return intervals, nil

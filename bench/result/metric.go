@@ -43,8 +43,8 @@ type Summary struct {
 	Max   time.Duration `json:"max_ns"`
 }
 
-// At returns the percentile 50, 99, 99.9 or 100.
-func (s Summary) At(percentile float64) time.Duration {
+// Percentile returns the percentile 50, 99, 99.9 or 100.
+func (s Summary) Percentile(percentile float64) time.Duration {
 	return map[float64]time.Duration{50: s.P50, 99: s.P99, 99.9: s.P999, 100: s.Max}[percentile]
 }
 
@@ -63,16 +63,16 @@ type Interval struct {
 	Metric     Metric
 	Start, End time.Duration // from the start of the first step
 	Values     *hist.Dist
-	// Peak is the value of MaxAt if several intervals were combined, and otherwise 0.
-	Peak time.Duration
+	// MergedMaxAt is the value of MaxAt if several intervals were combined, and otherwise 0.
+	MergedMaxAt time.Duration
 }
 
 // MaxAt estimates when the longest operation of i ended. The exact time is not recorded, so it
 // returns the middle of the interval. If i was merged from shorter intervals, it returns the middle
 // of the one that had that operation.
 func (i Interval) MaxAt() time.Duration {
-	if i.Peak != 0 {
-		return i.Peak
+	if i.MergedMaxAt != 0 {
+		return i.MergedMaxAt
 	}
 	return (i.Start + i.End) / 2
 }

@@ -6,12 +6,12 @@ import (
 
 // An Objective holds the latency limits that a step must meet.
 type Objective struct {
-	Put      time.Duration `json:"put_p99_ns"`
-	EndToEnd time.Duration `json:"end_to_end_p99_ns"`
+	PutP99      time.Duration `json:"put_p99_ns"`
+	EndToEndP99 time.Duration `json:"end_to_end_p99_ns"`
 }
 
 // DefaultObjective is the objective of a study that sets none.
-var DefaultObjective = Objective{Put: 50 * time.Millisecond, EndToEnd: 200 * time.Millisecond}
+var DefaultObjective = Objective{PutP99: 50 * time.Millisecond, EndToEndP99: 200 * time.Millisecond}
 
 // A Criterion is one part of meeting an objective.
 type Criterion string
@@ -45,8 +45,8 @@ func (c Criterion) String() string {
 	return string(c)
 }
 
-// RateShare is the part of an offered rate that must be achieved.
-const RateShare = 0.9
+// MinAchievedShare is the part of an offered rate that must be achieved.
+const MinAchievedShare = 0.9
 
 // Missed returns the criteria that a step does not meet.
 func (o Objective) Missed(s *Step) (missed []Criterion) {
@@ -55,12 +55,12 @@ func (o Objective) Missed(s *Step) (missed []Criterion) {
 			missed = append(missed, c)
 		}
 	}
-	check(PutLatency, s.Latency[Append].P99 <= o.Put)
+	check(PutLatency, s.Latency[Append].P99 <= o.PutP99)
 	// A workload without a tailing group has only the dispatch latency.
-	check(EndToEndLatency, max(s.Latency[EndToEnd].P99, s.Latency[Dispatch].P99) <= o.EndToEnd)
+	check(EndToEndLatency, max(s.Latency[EndToEnd].P99, s.Latency[Dispatch].P99) <= o.EndToEndP99)
 	check(NoFailedPut, s.FailedPuts == 0)
-	check(PutRate, s.Achieved >= RateShare*s.Offered)
-	check(CatchUpRate, s.CatchUpAchieved >= RateShare*s.CatchUpOffered)
+	check(PutRate, s.Achieved >= MinAchievedShare*s.Offered)
+	check(CatchUpRate, s.CatchUpAchieved >= MinAchievedShare*s.CatchUpOffered)
 	check(Completion, s.Unfinished == 0)
 	return missed
 }

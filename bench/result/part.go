@@ -35,7 +35,7 @@ func ReadPart(path string) (*Result, error) {
 // narrowTo reduces s to the disk and the configuration of run. It also drops the entries of
 // s.NotInEffect that concern only other configurations.
 func (s *Study) narrowTo(run *Run) {
-	s.Disks = []Disk{s.Disks[s.DiskOf(run)]}
+	s.Disks = []Disk{s.Disks[s.DiskIndex(run)]}
 	s.Configs = slices.DeleteFunc(s.Configs, func(c Config) bool { return c.Name != run.Config })
 	s.Configs[0].Technique = nil // the configuration to compare it with has been removed
 	s.NotInEffect = slices.DeleteFunc(s.NotInEffect, func(missing Shortfall) bool {

@@ -17,8 +17,8 @@ type Period struct {
 	Start    time.Duration `json:"start_ns"`
 	End      time.Duration `json:"end_ns"`
 	Messages int64         `json:"messages"` // acknowledged
-	// Waiting holds how long the oldest unanswered operation of each kind had waited at the end.
-	Waiting map[Metric]time.Duration `json:"waiting_ns,omitempty"`
+	// OldestWait holds how long the oldest unanswered operation of each kind had waited at the end.
+	OldestWait map[Metric]time.Duration `json:"waiting_ns,omitempty"`
 
 	Samples   []Sample        `json:"samples,omitempty"`
 	Unknown   Unknown         `json:"unknown,omitzero"` // of the counters in Samples
@@ -27,8 +27,8 @@ type Period struct {
 	Intervals []Interval      `json:"-"`
 }
 
-// Add appends the intervals, samples, rolls and deletions of a period to those of r.
-func (r *Run) Add(p Period) {
+// AddPeriod appends the intervals, samples, rolls and deletions of a period to those of r.
+func (r *Run) AddPeriod(p Period) {
 	r.Intervals = append(r.Intervals, p.Intervals...)
 	r.Samples = append(r.Samples, p.Samples...)
 	r.Rolls = append(r.Rolls, p.Rolls...)
@@ -47,8 +47,8 @@ func (r *Run) Partial() bool { return r.Status == Interrupted && len(r.Intervals
 
 // These prefixes start the comments of a log that hold JSON.
 const (
-	runComment    = "#Run: " // the Run, as it was known in its first period
-	periodComment = "#Period: "
+	runPrefix    = "#Run: " // the Run, as it was known in its first period
+	periodPrefix = "#Period: "
 )
 
 func encodeComment(prefix string, v any) ([]byte, error) {
@@ -88,8 +88,8 @@ func (r *Run) addLog(log []byte) (err error) {
 	// These two are needed only for an interrupted run.
 	var lastPeriod Period
 	stepTotals := map[int]Step{}
-	err = scanComments(log, periodComment, func(p Period) {
-		r.Add(p)
+	err = scanComments(log, periodPrefix, func(p Period) {
+		r.AddPeriod(p)
 		step := stepTotals[p.Step]
 		step.Offered = p.Offered
 		step.Duration += p.End - p.Start
@@ -104,7 +104,7 @@ func (r *Run) addLog(log []byte) (err error) {
 	if r.Status != Interrupted {
 		return nil
 	}
-	r.addWaiting(lastPeriod)
+	r.addUnansweredWaits(lastPeriod)
 	return r.addMissingSteps(stepTotals)
 }
 
@@ -127,11 +127,11 @@ func (r *Run) addMissingSteps(stepTotals map[int]Step) error {
 	return nil
 }
 
-// addWaiting records, for each metric, how long the oldest unanswered operation had waited when the
+// addUnansweredWaits records, for each metric, how long the oldest unanswered operation had waited when the
 // run ended. Otherwise a run that was stopped because its store froze would not show the freeze.
-func (r *Run) addWaiting(lastPeriod Period) {
+func (r *Run) addUnansweredWaits(lastPeriod Period) {
 	for _, m := range Metrics {
-		if waited := lastPeriod.Waiting[m]; waited > 0 {
+		if waited := lastPeriod.OldestWait[m]; waited > 0 {
 			var d hist.Dist
 			d.Record(int64(waited), 1)
 			waiting := Interval{
@@ -145,7 +145,7 @@ func (r *Run) addWaiting(lastPeriod Period) {
 func (r *Run) summarize(step int) map[Metric]Summary {
 	summaries := map[Metric]Summary{}
 	for _, m := range Metrics {
-		if d := r.Merged(step, m); d.Count() > 0 {
+		if d := r.MergedDist(step, m); d.Count() > 0 {
 			summaries[m] = Summarize(d)
 		}
 	}

@@ -60,7 +60,7 @@ func ReadStudy(dir string) (s Study, err error) {
 	path := filepath.Join(dir, StudyFile)
 	text, err := os.ReadFile(path)
 	if err != nil {
-		if wrongKind := textfile.Mistaken(dir, textfile.ResultDir); wrongKind != nil {
+		if wrongKind := textfile.WrongKindError(dir, textfile.ResultDir); wrongKind != nil {
 			return s, wrongKind // says what dir is instead
 		}
 		return s, fmt.Errorf("%s is not a result directory: %w", dir, err)
@@ -83,7 +83,7 @@ func (s *Study) decode(text []byte) error {
 	case err != nil:
 		return err
 	}
-	return s.check()
+	return s.validate()
 }
 
 // mergeShard returns an error unless other is a shard of the same study as s. It then adds the
@@ -101,7 +101,7 @@ func (s *Study) mergeShard(other Study) error {
 		differingPart = "workload"
 	case s.Pressure != other.Pressure:
 		differingPart = "pressure"
-	case !reflect.DeepEqual(s.Disks, other.Disks) || s.Hold != other.Hold:
+	case !reflect.DeepEqual(s.Disks, other.Disks) || s.HoldDuration != other.HoldDuration:
 		differingPart = "disks, conditions or steps"
 	case s.Objective != other.Objective:
 		differingPart = "objective"
@@ -240,7 +240,7 @@ func readUnfinished(path, configDir string, block int) (run *Run, err error) {
 	}
 	text = intactLines(text)
 	// There is no run.json, but a comment in the log has the Run as it was in its first period.
-	if err := scanComments(text, runComment, func(r Run) { run = &r }); err != nil {
+	if err := scanComments(text, runPrefix, func(r Run) { run = &r }); err != nil {
 		return nil, fmt.Errorf("read %s: %w", path, err)
 	}
 	if run == nil { // the log ends before its first period

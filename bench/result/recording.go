@@ -18,7 +18,7 @@ type Recording struct {
 	encoder intervalEncoder
 
 	stepsWritten int // number of steps whose outcome is in the log
-	bytes        int
+	bytesWritten int
 	crc          uint32
 	err          error // of the first write that failed
 }
@@ -50,12 +50,12 @@ func (d *Dir) Record(config, diskKey string, block int) (*Recording, error) {
 // The log is not synced, because that would disturb a store on the same volume. After an error,
 // nothing more is written.
 func (w *Recording) Add(runSoFar *Run, p Period) error {
-	isFirstPeriod := w.bytes == 0
+	isFirstPeriod := w.bytesWritten == 0
 	w.writeNewSteps(runSoFar)
 	if isFirstPeriod {
-		w.writeComment(runComment, runSoFar)
+		w.writeComment(runPrefix, runSoFar)
 	}
-	w.writeComment(periodComment, p)
+	w.writeComment(periodPrefix, p)
 	w.write(w.encoder.encode(p.Intervals))
 	return w.err
 }
@@ -65,14 +65,14 @@ func (w *Recording) Add(runSoFar *Run, p Period) error {
 func (w *Recording) Finish(r *Run) error {
 	w.writeNewSteps(r)
 	if len(r.Samples) > 0 || len(r.Rolls) > 0 {
-		w.writeComment(periodComment, Period{Samples: r.Samples, Rolls: r.Rolls})
+		w.writeComment(periodPrefix, Period{Samples: r.Samples, Rolls: r.Rolls})
 	}
 	w.write(w.encoder.encode(r.Intervals))
 	// The writes keep their first error in w.err. It takes precedence over an error of the sync.
 	if err := cmp.Or(w.err, w.log.Sync()); err != nil {
 		return fmt.Errorf("save a run: %w", err)
 	}
-	return writeJSON(filepath.Join(w.dir, runFile), storedRun{*r, w.bytes, w.crc})
+	return writeJSON(filepath.Join(w.dir, runFile), storedRun{*r, w.bytesWritten, w.crc})
 }
 
 // Close closes the log.
@@ -81,7 +81,7 @@ func (w *Recording) Close() error { return w.log.Close() }
 // writeNewSteps writes the outcomes of the steps that are not yet in the log. An empty log gets the
 // whole header, which includes those outcomes.
 func (w *Recording) writeNewSteps(r *Run) {
-	if w.bytes == 0 {
+	if w.bytesWritten == 0 {
 		w.write(encodeHeader(r))
 	} else {
 		w.write(encodeSteps(r.Steps, w.stepsWritten))
@@ -102,6 +102,6 @@ func (w *Recording) write(text []byte) {
 		return
 	}
 	_, w.err = w.log.Write(text)
-	w.bytes += len(text)
+	w.bytesWritten += len(text)
 	w.crc = crc32.Update(w.crc, crc32.IEEETable, text)
 }

@@ -19,7 +19,7 @@ func record(t *testing.T, d *Dir) (*Recording, *Run) {
 		Samples: []Sample{{ReadBytes: 1}}, Rolls: []time.Duration{1}, Deletions: []time.Duration{2},
 	}))
 	waiting := map[Metric]time.Duration{Append: time.Minute}
-	must(t, w.Add(run, Period{Start: time.Second, End: 2 * time.Second, Waiting: waiting}))
+	must(t, w.Add(run, Period{Start: time.Second, End: 2 * time.Second, OldestWait: waiting}))
 	return w, run
 }
 
@@ -52,7 +52,7 @@ func TestRead_ShowsAStoppedRunAsPartialAndResumeRepeatsIt(t *testing.T) {
 func TestRead_AcceptsAnUnfinishedLogThatEndsAnywhere(t *testing.T) {
 	d := create(t, testStudy())
 	w, _ := record(t, d)
-	for size := int64(w.bytes); size >= 0; size -= 13 {
+	for size := int64(w.bytesWritten); size >= 0; size -= 13 {
 		must(t, w.log.Truncate(size))
 		if _, err := Read(d.Path()); err != nil {
 			t.Fatalf("%d bytes: %v", size, err)

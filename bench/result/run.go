@@ -26,8 +26,8 @@ type Run struct {
 	Notes []string `json:"notes,omitempty"`
 	// NotInEffect lists the techniques that the store was asked for, but could not use.
 	NotInEffect []Shortfall `json:"not_in_effect,omitempty"`
-	// Busy says that other work used the machine just before or during the run.
-	Busy bool `json:"busy,omitempty"`
+	// MachineBusy says that other work used the machine just before or during the run.
+	MachineBusy bool `json:"busy,omitempty"`
 
 	// Steps holds the steps that were begun, in the order of Disk.Steps. A ladder stops early once
 	// the store is overloaded. The holds follow, if the study has them.
@@ -52,9 +52,9 @@ func (r *Run) Valid() bool {
 	return usableStatus && len(r.Steps) > 0
 }
 
-// Merged returns a new distribution with all values of a metric in one step, given by its index in
+// MergedDist returns a new distribution with all values of a metric in one step, given by its index in
 // Steps, or in all steps if step is -1.
-func (r *Run) Merged(step int, m Metric) *hist.Dist {
+func (r *Run) MergedDist(step int, m Metric) *hist.Dist {
 	sum := new(hist.Dist)
 	for _, interval := range r.Intervals {
 		inStep := step == -1 || interval.Step == step

@@ -12,13 +12,13 @@ type Shortfall struct {
 	// Configs lists the configurations concerned. It is empty if the shortfall concerns the
 	// machine, and in the record of a run.
 	Configs []string `json:"configs,omitempty"`
-	What    string   `json:"what"` // a noun, such as "mlock" or "memory limit"
+	Feature string   `json:"what"` // a noun, such as "mlock" or "memory limit"
 	Reason  string   `json:"reason"`
 	Remedy  string   `json:"remedy"`
 }
 
 // Error returns the shortfall in one line, without the configurations.
-func (s Shortfall) Error() string { return "no " + s.What + ": " + s.Reason + "; " + s.Remedy }
+func (s Shortfall) Error() string { return "no " + s.Feature + ": " + s.Reason + "; " + s.Remedy }
 
 // Line is like Error, but starts with the configurations.
 func (s Shortfall) Line() string {
@@ -32,7 +32,7 @@ func (s Shortfall) Line() string {
 // effect.
 func (r *Run) RanWithout(techniques ...string) bool {
 	for _, shortfall := range r.NotInEffect {
-		if slices.Contains(techniques, shortfall.What) {
+		if slices.Contains(techniques, shortfall.Feature) {
 			return true
 		}
 	}
@@ -55,7 +55,7 @@ func (u Unknown) Or(other Unknown) Unknown {
 func (u Unknown) Shortfalls() (all []Shortfall) {
 	add := func(unknown bool, what, reason, remedy string) {
 		if unknown {
-			all = append(all, Shortfall{What: what, Reason: reason, Remedy: remedy})
+			all = append(all, Shortfall{Feature: what, Reason: reason, Remedy: remedy})
 		}
 	}
 	add(u.CPU, "CPU counters", "/proc/stat has no times for these CPUs", "run outside this sandbox")
@@ -64,9 +64,9 @@ func (u Unknown) Shortfalls() (all []Shortfall) {
 	return all
 }
 
-// Marshal encodes the struct v as JSON. For each kind of counter that u marks as unknown, it sets
+// MarshalWithNulls encodes the struct v as JSON. For each kind of counter that u marks as unknown, it sets
 // the keys in the matching list to null.
-func (u Unknown) Marshal(v any, cpuKeys, diskKeys, stallKeys []string) ([]byte, error) {
+func (u Unknown) MarshalWithNulls(v any, cpuKeys, diskKeys, stallKeys []string) ([]byte, error) {
 	text, err := json.Marshal(v)
 	if err != nil {
 		return nil, err

@@ -16,9 +16,9 @@ type Load struct {
 // A Step is the outcome of one Load. An operation belongs to the step in which it was due.
 type Step struct {
 	Load
-	// Hold marks a long step from a settled store, whose backlog must not keep growing. It ends
+	// IsHold marks a long step from a settled store, whose backlog must not keep growing. It ends
 	// early, with a shorter Duration, once it cannot meet the objective.
-	Hold bool `json:"hold,omitempty"`
+	IsHold bool `json:"hold,omitempty"`
 	// Achieved is the rate of messages that were acknowledged during the step, and Dispatched the
 	// rate of those that became readable. Both are per second. A broker shows no dispatch, so there
 	// a message counts as readable once it is acknowledged.
@@ -35,8 +35,8 @@ type Step struct {
 	// are in the histograms with the time that they had waited.
 	Unfinished int64 `json:"unfinished"`
 
-	Met    bool        `json:"met"`
-	Missed []Criterion `json:"missed,omitempty"`
+	MetObjective   bool        `json:"met"`
+	MissedCriteria []Criterion `json:"missed,omitempty"`
 
 	// Latency summarizes the step's intervals. A metric without values is omitted.
 	Latency map[Metric]Summary `json:"latency"`
@@ -55,19 +55,19 @@ type Backlog struct {
 	Undeleted    int64 `json:"undeleted,omitempty"` // files that are due
 }
 
-// Bracket returns the steps just below and just above a run's highest sustainable rate. The run
+// BracketHighestRate returns the steps just below and just above a run's highest sustainable rate. The run
 // searches for that rate with long steps, called holds. Either result may be nil.
 //
 //   - held is the hold with the highest rate that met the objective.
 //   - failed is the step with the next higher rate that missed it.
-func Bracket(steps []Step) (held, failed *Step) {
+func BracketHighestRate(steps []Step) (held, failed *Step) {
 	held = highestHeld(steps)
 	if held != nil {
 		return held, lowestFailedAbove(steps, held.Offered)
 	}
 	// No hold met the objective, so the search kept lowering the rate. Its last step is the bound.
 	last := len(steps) - 1
-	if last < 0 || steps[last].Met {
+	if last < 0 || steps[last].MetObjective {
 		return nil, nil
 	}
 	return nil, &steps[last]
@@ -77,7 +77,7 @@ func Bracket(steps []Step) (held, failed *Step) {
 // considers only holds, the long steps that test whether a rate can be sustained.
 func highestHeld(steps []Step) (highest *Step) {
 	for i, s := range steps {
-		if !s.Hold || !s.Met {
+		if !s.IsHold || !s.MetObjective {
 			continue
 		}
 		if highest == nil || s.Offered > highest.Offered {
@@ -91,7 +91,7 @@ func highestHeld(steps []Step) (highest *Step) {
 // several such steps, it returns the last.
 func lowestFailedAbove(steps []Step, rate float64) (lowest *Step) {
 	for i, s := range steps {
-		if s.Met || s.Offered <= rate {
+		if s.MetObjective || s.Offered <= rate {
 			continue
 		}
 		if lowest == nil || s.Offered <= lowest.Offered {

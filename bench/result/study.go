@@ -37,11 +37,11 @@ type Study struct {
 	// TryRate, if not 0, is the append rate at which the pilot began. The one step of each disk has
 	// that rate, unless a configuration clearly missed the objective there.
 	TryRate float64 `json:"try_rate,omitempty"`
-	// Hold, if not 0, is the least duration of the holds with which each run searches for its
+	// HoldDuration, if not 0, is the least duration of the holds with which each run searches for its
 	// highest rate. Without holds, a study has no highest rate.
-	Hold time.Duration `json:"hold_ns,omitempty"`
-	// Latencies lists metrics whose p99 is compared in addition to the usual five latencies.
-	Latencies []Metric `json:"latencies,omitempty"`
+	HoldDuration time.Duration `json:"hold_ns,omitempty"`
+	// ExtraMetrics lists metrics whose p99 is compared in addition to the usual five latencies.
+	ExtraMetrics []Metric `json:"latencies,omitempty"`
 
 	// NotInEffect lists what was known to be missing before the first run. It may name a
 	// configuration that was left out for that reason.
@@ -51,13 +51,13 @@ type Study struct {
 	Notes []string `json:"notes,omitempty"`
 }
 
-// check returns an error if the study's runs cannot be stored or evaluated.
-func (s *Study) check() error {
+// validate returns an error if the study's runs cannot be stored or evaluated.
+func (s *Study) validate() error {
 	if len(s.Configs) == 0 || len(s.Disks) == 0 {
 		return errors.New("a study needs at least one configuration and one disk")
 	}
 	for _, d := range s.Disks {
-		if len(d.Steps) == 0 || len(s.On(d).Configs) == 0 {
+		if len(d.Steps) == 0 || len(s.ForDisk(d).Configs) == 0 {
 			return fmt.Errorf("the disk %s has no steps or no configurations", d)
 		}
 	}
@@ -77,8 +77,8 @@ func (s *Study) ConfigIndex(name string) int {
 	return slices.IndexFunc(s.Configs, func(c Config) bool { return c.Name == name })
 }
 
-// DiskOf returns the index in Disks of the disk of a run, or -1.
-func (s *Study) DiskOf(r *Run) int {
+// DiskIndex returns the index in Disks of the disk of a run, or -1.
+func (s *Study) DiskIndex(r *Run) int {
 	return slices.IndexFunc(s.Disks, func(d Disk) bool { return d.Key() == r.diskKey() })
 }
 
@@ -104,9 +104,9 @@ type Config struct {
 	Target  string            `json:"target,omitempty"`
 	Set     map[string]string `json:"set,omitempty"`
 
-	// Needs lists the techniques that define the configuration. Without them it gets no verdict.
-	Needs     []string   `json:"needs,omitempty"`
-	Technique *Technique `json:"technique,omitempty"`
+	// RequiredFeatures lists the techniques that define the configuration. Without them it gets no verdict.
+	RequiredFeatures []string   `json:"needs,omitempty"`
+	Technique        *Technique `json:"technique,omitempty"`
 }
 
 // Workload describes the workload of a study to a reader, and holds its definition for resuming.
@@ -124,8 +124,8 @@ type Workload struct {
 	FileBytes int64 `json:"file_bytes,omitempty"`
 	// LaggingShares holds the share of the messages that each lagging group reads, from 0 to 1.
 	LaggingShares []float64 `json:"lagging_shares,omitempty"`
-	// Peak is the peak rate of the user's traffic in messages per second, or 0.
-	Peak float64 `json:"peak,omitempty"`
+	// PeakRate is the peak rate of the user's traffic in messages per second, or 0.
+	PeakRate float64 `json:"peak,omitempty"`
 	// Definition is the workload in the form that package workload reads.
 	Definition json.RawMessage `json:"definition"`
 }

@@ -49,7 +49,7 @@ func (s *Study) insertSummary(runs []*Run, line []byte) ([]*Run, error) {
 		return runs, fmt.Errorf("want one run as JSON: %w", err)
 	}
 	name := configDirName(run.Config, run.diskKey())
-	if s.ConfigIndex(run.Config) < 0 || s.DiskOf(run) < 0 {
+	if s.ConfigIndex(run.Config) < 0 || s.DiskIndex(run) < 0 {
 		return runs, fmt.Errorf("got a run of %q, which is not in %s", name, StudyFile)
 	}
 	i, isDuplicate := slices.BinarySearchFunc(runs, run, s.compareRuns)
@@ -62,7 +62,7 @@ func (s *Study) insertSummary(runs []*Run, line []byte) ([]*Run, error) {
 // compareRuns orders runs by disk, configuration and block.
 func (s *Study) compareRuns(a, b *Run) int {
 	return cmp.Or(
-		cmp.Compare(s.DiskOf(a), s.DiskOf(b)),
+		cmp.Compare(s.DiskIndex(a), s.DiskIndex(b)),
 		cmp.Compare(s.ConfigIndex(a.Config), s.ConfigIndex(b.Config)),
 		cmp.Compare(a.Block, b.Block),
 	)

@@ -55,5 +55,5 @@ func (u Usage) MarshalJSON() ([]byte, error) {
 	cpuKeys := []string{"idle_cpu_ns", "stolen_cpu_ns", "total_cpu_ns"}
 	diskKeys := []string{"reads", "writes", "read_bytes", "written_bytes", "device_busy_ns"}
 	stallKeys := []string{"cpu_stall_ns", "memory_stall_ns", "io_stall_ns"}
-	return u.Unknown.Marshal(fields(u), cpuKeys, diskKeys, stallKeys)
+	return u.Unknown.MarshalWithNulls(fields(u), cpuKeys, diskKeys, stallKeys)
 }

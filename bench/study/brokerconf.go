@@ -32,16 +32,16 @@ func confSettings(c Config, w workload.Spec) (settings map[string]string, notes 
 		note("some lines do not work as written; see loadgen doctor %s", c.Conf)
 	}
 	// Parse the file again with the overrides, which can enable or disable its other settings.
-	file, err = brokerconf.Parse(file.With(c.Set))
+	file, err = brokerconf.Parse(file.WithOverrides(c.Set))
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", c.Conf, err)
 	}
-	settings = file.Broker(brokerconf.V5)
+	settings = file.ChangedSettings(brokerconf.V5)
 
 	// Leave out the settings that the lab chooses itself, unless c.Set asks for them.
 	var replacedKeys []string
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
-		if rocketmq.Replaced(key) {
+		if rocketmq.LabOverrides(key) {
 			replacedKeys = append(replacedKeys, key)
 			delete(settings, key)
 		}

@@ -89,8 +89,8 @@ func (s Spec) withCondition(c condition) Spec {
 // A condition in which no configuration runs is left out.
 func (s Spec) planConditions(plan *result.Study, o Options) error {
 	plan.Disks = nil
-	plan.Hold = 0 // a condition has one rate, so there is no search for the highest
-	plan.Blocks = cmp.Or(s.Blocks, latencyBlocks)
+	plan.HoldDuration = 0 // a condition has one rate, so there is no search for the highest
+	plan.Blocks = cmp.Or(s.Blocks, singleRateBlocks)
 	for _, c := range s.conditions {
 		variant := s.withCondition(c)
 		if len(variant.Configs) == 0 {
@@ -100,8 +100,8 @@ func (s Spec) planConditions(plan *result.Study, o Options) error {
 		if err != nil {
 			return fmt.Errorf("condition %s: %w", c.Name, err)
 		}
-		searchesForRate := variantPlan.Hold > 0
-		severalRates := searchesForRate || len(variant.Workload.Loads(nil)) > 1
+		searchesForRate := variantPlan.HoldDuration > 0
+		severalRates := searchesForRate || len(variant.Workload.StepLoads(nil)) > 1
 		if severalRates || len(variantPlan.Disks) > 1 {
 			return fmt.Errorf("condition %s: got several disks or rates, want one of each", c.Name)
 		}
@@ -109,7 +109,7 @@ func (s Spec) planConditions(plan *result.Study, o Options) error {
 		disk := variantPlan.Disks[0]
 		disk.Condition = asCondition(c.Name, variantPlan)
 		// If mlock is not allowed, the plan may have lost all configurations of this condition.
-		if len(plan.On(disk).Configs) > 0 {
+		if len(plan.ForDisk(disk).Configs) > 0 {
 			plan.Disks = append(plan.Disks, disk)
 		}
 	}
@@ -137,7 +137,7 @@ type setup struct {
 // points into plan.Disks, so changing its steps changes the plan.
 func setupsOf(plan result.Study) (setups []setup, err error) {
 	for i, d := range plan.Disks {
-		diskPlan := plan.On(d) // the plan with this disk's overrides, if any
+		diskPlan := plan.ForDisk(d) // the plan with this disk's overrides, if any
 		s := setup{Disk: &plan.Disks[i], tryRate: diskPlan.TryRate}
 		var pressureErr error
 		s.pressure, pressureErr = machine.ParsePressure(diskPlan.Pressure)

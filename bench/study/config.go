@@ -62,13 +62,13 @@ func (c *Command) UnmarshalYAML(decode func(any) error) error {
 // A Base is a built-in configuration.
 type Base struct {
 	Name, Doc string
-	Engine    bool // this module's store, as opposed to RocketMQ's
+	IsEngine  bool // this module's store, as opposed to RocketMQ's
 }
 
 // Bases lists the built-in configurations.
 func Bases() (all []Base) {
 	for _, c := range configs.All {
-		all = append(all, Base{Name: c.Name, Doc: c.Doc, Engine: true})
+		all = append(all, Base{Name: c.Name, Doc: c.Doc, IsEngine: true})
 	}
 	for _, c := range rocketmq.Configs {
 		all = append(all, Base{Name: c.Name, Doc: c.Doc})
@@ -87,7 +87,7 @@ func findBase(name string) (Base, error) {
 	return Base{}, fmt.Errorf("unknown configuration %q%s", name, workload.Suggestion(name, names))
 }
 
-func isBase(name string) bool {
+func isBuiltinConfig(name string) bool {
 	_, err := findBase(name)
 	return err == nil
 }
@@ -118,15 +118,15 @@ func (s *Spec) configNamed(word string) Config {
 		}
 	}
 	mayBeFile := isPath(word) || isFile(word)
-	if mayBeFile && !isBase(word) {
+	if mayBeFile && !isBuiltinConfig(word) {
 		return configOfFile(word)
 	}
 	return Config{Name: word, Base: word} // an unknown base fails later, in Program
 }
 
-// With returns a copy of c with additional settings of the form key=value. Each setting is also
+// WithSettings returns a copy of c with additional settings of the form key=value. Each setting is also
 // appended to the copy's name, so that results distinguish the copy from c.
-func (c Config) With(settings []string) (Config, error) {
+func (c Config) WithSettings(settings []string) (Config, error) {
 	set := map[string]string{}
 	maps.Copy(set, c.Set)
 	for _, setting := range settings {
@@ -154,7 +154,7 @@ func (c Config) renamed(name string) Config {
 // program.
 func (c Config) baseName() string {
 	isRunningBroker := c.Target != ""
-	isCustomProgram := len(c.Command) > 0 && !isBase(c.Name)
+	isCustomProgram := len(c.Command) > 0 && !isBuiltinConfig(c.Name)
 	switch {
 	case isRunningBroker || isCustomProgram:
 		return c.Base
@@ -210,7 +210,7 @@ func (c Config) resolve(w workload.Spec) (resolved result.Config, notes []string
 	if base, err := findBase(resolved.Base); err == nil { // an unknown base is reported later, by Program
 		resolved.Doc = base.Doc
 	}
-	resolved.Needs = requiredTechniques(resolved)
+	resolved.RequiredFeatures = requiredTechniques(resolved)
 	return resolved, notes, confErr
 }
 
@@ -224,10 +224,10 @@ func (c Config) check(w workload.Spec) error {
 	switch {
 	case len(c.Command) > 0 && c.Conf != "":
 		return errors.New("command cannot be combined with conf")
-	case isBase(c.Name) && hasOwnSettings:
+	case isBuiltinConfig(c.Name) && hasOwnSettings:
 		return errors.New("this name is built in and stands for other settings; " +
 			"choose another name, and use base to start from a built-in configuration")
-	case c.baseName() == "rocketmq" && w.Delayed > 0:
+	case c.baseName() == "rocketmq" && w.DelayedShare > 0:
 		return errors.New("the workload has delayed messages, which the store of RocketMQ 5 does not deliver; " +
 			"use broker or rocketmq-4")
 	}
@@ -248,7 +248,7 @@ func Program(ctx context.Context, executable string, c result.Config) (target.Pr
 	switch {
 	case err != nil:
 		return target.Program{}, err
-	case base.Engine:
+	case base.IsEngine:
 		return enginestore.Program(executable, c.Base, c.Set)
 	}
 	return rocketmq.Program(ctx, c.Base, c.Set)

@@ -37,7 +37,7 @@ func (r *runner) announceCost(finished []*result.Run) {
 	if c.diskBytes > 0 {
 		space = human.Size(c.diskBytes) + " of"
 	}
-	r.note("needs about %.0f minutes, %s disk space and %s of memory",
+	r.tellUser("needs about %.0f minutes, %s disk space and %s of memory",
 		c.duration.Minutes(), space, human.Size(c.memoryBytes))
 }
 
@@ -47,7 +47,7 @@ func (r *runner) remainingCost(finished []*result.Run) (total cost) {
 	for _, scheduled := range r.schedule() {
 		s := r.stores[scheduled.config]
 		_, done := slices.BinarySearchFunc(finished, scheduled, r.compareToScheduled)
-		if done || s.unavailable != nil {
+		if done || s.unavailableErr != nil {
 			continue
 		}
 		runCost := r.runCost(s, r.setups[scheduled.disk])
@@ -69,15 +69,15 @@ func (r *runner) runCost(s store, setup setup) cost {
 		c.memoryBytes += setup.capacityBytes() // the emulator keeps its data in memory
 		fillRate = min(fillRate, setup.Model.BytesPerSecond)
 	}
-	fillTime := time.Duration(float64(w.Log) / fillRate * float64(time.Second))
+	fillTime := time.Duration(float64(w.LogSize) / fillRate * float64(time.Second))
 	c.duration = assumedOverhead + fillTime + s.program.WarmUp
-	if r.plan.Hold > 0 { // the run searches for the highest rate
-		c.duration += assumedLadderSteps*time.Duration(w.Duration) + generator.SearchTime(r.plan.Hold)
+	if r.plan.HoldDuration > 0 { // the run searches for the highest rate
+		c.duration += assumedLadderSteps*time.Duration(w.Duration) + generator.SearchTime(r.plan.HoldDuration)
 		return c
 	}
 	steps := setup.Steps
 	if len(steps) == 0 { // the steps have not been chosen yet
-		steps = w.Loads([]float64{setup.tryRate})
+		steps = w.StepLoads([]float64{setup.tryRate})
 	}
 	for _, load := range steps {
 		c.duration += load.Duration

@@ -52,7 +52,7 @@ func (d setup) capacityBytes() int64 {
 func (r *runner) checkDisks() error {
 	for _, d := range r.setups {
 		if isRealDisk(*d.Disk) {
-			if err := CheckRoot(r.Dir); err != nil {
+			if err := CheckWritable(r.Dir); err != nil {
 				return InputError{err}
 			}
 			continue
@@ -102,7 +102,7 @@ func (r *runner) runOnEmulatedDisk(
 		return nil, errors.Join(ctx.Err(), fmt.Errorf("start the disk %s: %w", setup, err))
 	}
 	plan.Dir = emulated.Dir()
-	plan.Emulated = emulated.Usage
+	plan.EmulatedDiskUsage = emulated.Usage
 	run := drive(plan)
 	if err := emulated.Close(); err != nil {
 		return nil, errors.Join(ctx.Err(), fmt.Errorf("the disk %s: %w", setup, err))

@@ -10,8 +10,8 @@ import (
 // These are the shares of an emulated disk that a fitted load may use. The rest is for syncs and
 // for the file system's journal.
 const (
-	mostWriteShare = 0.35
-	mostTotalShare = 0.7
+	maxWriteShare = 0.35
+	maxTotalShare = 0.7
 )
 
 // A page fault on an emulated disk reads a page, or else the whole window of the read-ahead.
@@ -21,7 +21,7 @@ const (
 )
 
 // enableFitting implements the study file's option fitDisks: it lowers the load of s to what the
-// emulated disks can sustain. It saves the original workload in s.unfitted, so that SetDisks can
+// emulated disks can sustain. It saves the original workload in s.unfittedWorkload, so that SetDisks can
 // start from it whenever the disks change.
 func (s *Spec) enableFitting() error {
 	w, err := s.Workload.Resolve()
@@ -31,7 +31,7 @@ func (s *Spec) enableFitting() error {
 	if len(w.Rate) != 1 || len(w.Steps) > 0 {
 		return errors.New("want a workload with a single rate and no steps")
 	}
-	s.unfitted = &w
+	s.unfittedWorkload = &w
 	s.SetDisks(s.Disks) // fits the load
 	return nil
 }
@@ -41,10 +41,10 @@ func (s *Spec) enableFitting() error {
 // changes to the workload must therefore be made afterwards; they are not lowered.
 func (s *Spec) SetDisks(names []string) {
 	s.Disks = names
-	if s.unfitted == nil { // the study file does not have fitDisks
+	if s.unfittedWorkload == nil { // the study file does not have fitDisks
 		return
 	}
-	s.Workload = *s.unfitted
+	s.Workload = *s.unfittedWorkload
 	disks, _ := parseDisks(names) // plan reports the error
 	for _, d := range disks {
 		if !isRealDisk(d) {
@@ -57,15 +57,15 @@ func (s *Spec) SetDisks(names []string) {
 // load. The duration doubles with each halving of the append rate, so that the step still
 // creates and deletes as many log files. w must have a single rate.
 func fitToDisk(w workload.Spec, model result.DiskModel) workload.Spec {
-	for writeTraffic(w).utilization(model) > mostWriteShare {
+	for writeTraffic(w).utilization(model) > maxWriteShare {
 		rate := w.Rate[0]
 		rate.PerSecond /= 2
 		w.Rate = workload.Rates{rate} // a new slice, because the caller shares the old one
 		w.Duration *= 2
 	}
-	for totalTraffic(w).utilization(model) > mostTotalShare {
-		w.Lookups /= 2
-		w.CatchUp /= 2
+	for totalTraffic(w).utilization(model) > maxTotalShare {
+		w.LookupRate /= 2
+		w.CatchUpRate /= 2
 	}
 	return w
 }
@@ -75,9 +75,9 @@ type traffic struct{ bytes, requests, seeks float64 }
 
 // writeTraffic estimates the disk traffic of the appends of w, which must have a single rate.
 func writeTraffic(w workload.Spec) traffic {
-	appendsPerSecond := w.Loads(nil)[0].Offered
-	bytes := appendsPerSecond * w.MessageBytes()
-	return traffic{bytes: bytes, requests: bytes / result.RequestBytes}
+	appendsPerSecond := w.StepLoads(nil)[0].Offered
+	bytes := appendsPerSecond * w.DiskBytesPerMessage()
+	return traffic{bytes: bytes, requests: bytes / result.MaxRequestBytes}
 }
 
 // totalTraffic estimates the disk traffic per second of the appends, lookups and lagging groups of
@@ -85,9 +85,9 @@ func writeTraffic(w workload.Spec) traffic {
 // but saves requests, so the bytes are estimated with it and the requests without it.
 func totalTraffic(w workload.Spec) traffic {
 	t := writeTraffic(w)
-	recordReads := w.Lookups
-	t.bytes += w.Lookups * max(readAheadBytes, w.RecordBytes())
-	readsPerGroup := float64(w.CatchUp) / w.Size.Mean() // CatchUp is in body bytes per second
+	recordReads := w.LookupRate
+	t.bytes += w.LookupRate * max(readAheadBytes, w.RecordBytes())
+	readsPerGroup := float64(w.CatchUpRate) / w.BodySizes.Mean() // CatchUpRate is in body bytes per second
 	for _, share := range w.LaggingShares() {
 		recordReads += readsPerGroup
 		// Read-ahead also loads the records that the group skips. A group that consumes 1/4 of the

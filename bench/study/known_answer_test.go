@@ -32,19 +32,19 @@ func TestMain(m *testing.M) {
 func studyOf(t *testing.T, blocks int, step time.Duration, stores ...targettest.Store) *compare.Table {
 	t.Helper()
 	// The holds are short, so with the default objective one stall of the machine would fail them.
-	objective := result.Objective{Put: 300 * time.Millisecond, EndToEnd: 300 * time.Millisecond}
+	objective := result.Objective{PutP99: 300 * time.Millisecond, EndToEndP99: 300 * time.Millisecond}
 	return analyzed(t, Spec{Blocks: blocks, Workload: tiny(step), Objective: objective}, stores...)
 }
 
 func tiny(step time.Duration) workload.Spec {
 	return workload.Spec{
-		Name:     "tiny",
-		Queues:   4,
-		Log:      256 << 10,
-		File:     64 << 10,
-		Duration: workload.Duration(step),
-		Groups:   []workload.Group{{}},
-		Arrivals: workload.Duration(5 * time.Millisecond), // saves wake-ups
+		Name:            "tiny",
+		QueuesPerTopic:  4,
+		LogSize:         256 << 10,
+		FileSize:        64 << 10,
+		Duration:        workload.Duration(step),
+		Groups:          []workload.Group{{}},
+		ArrivalInterval: workload.Duration(5 * time.Millisecond), // saves wake-ups
 	}
 }
 
@@ -81,10 +81,10 @@ func TestStudy_FindsKnownAnswers(t *testing.T) {
 			t.Parallel()
 			row := studyOf(t, 1, step, store).Rows[0]
 			for _, s := range row.Runs[0].Run.Steps {
-				t.Logf("%.0f/s for %v, hold %t, missed %q", s.Offered, s.Duration, s.Hold, s.Missed)
+				t.Logf("%.0f/s for %v, hold %t, missed %q", s.Offered, s.Duration, s.IsHold, s.MissedCriteria)
 			}
-			if row.Highest.Bound != compare.Exact || math.Abs(row.Highest.Value/capacity-1) > 0.1 {
-				t.Errorf("got %v, want an exact rate within 10 %% of %d", row.Highest, capacity)
+			if row.HighestRate.Bound != compare.Exact || math.Abs(row.HighestRate.Value/capacity-1) > 0.1 {
+				t.Errorf("got %v, want an exact rate within 10 %% of %d", row.HighestRate, capacity)
 			}
 		})
 	}
@@ -118,9 +118,9 @@ func TestStudy_FindsKnownAnswersForEachLatency(t *testing.T) {
 	stores[3].LookupDelay *= factor
 	stores[4].DestroyDelay *= factor
 	w := tiny(600 * time.Millisecond)
-	w.Rate, w.Producers, w.Lookups, w.Log, w.File = workload.Rates{{PerSecond: 1000}}, 128, 100, 1<<20, 128<<10
+	w.Rate, w.Producers, w.LookupRate, w.LogSize, w.FileSize = workload.Rates{{PerSecond: 1000}}, 128, 100, 1<<20, 128<<10
 
-	for _, row := range analyzed(t, Spec{Workload: w}, stores...).Latencies[0].Rows {
+	for _, row := range analyzed(t, Spec{Workload: w}, stores...).Comparisons[0].Rows {
 		for i, slow := range compare.Operations {
 			cell, want := row.Cells[i+1], 1.0
 			if strings.HasPrefix(string(row.Metric), string(slow)) {
@@ -147,13 +147,13 @@ func TestStudy_FindsKnownAnswersForTheGate(t *testing.T) {
 	const delay = 60 * time.Millisecond
 	w := tiny(600 * time.Millisecond)
 	w.Rate = workload.Rates{{PerSecond: 1000}}
-	w.Producers, w.Lookups = 256, 100
-	w.Log, w.File = 1<<20, 256<<10
+	w.Producers, w.LookupRate = 256, 100
+	w.LogSize, w.FileSize = 1<<20, 256<<10
 	for other, want := range map[time.Duration]error{delay: nil, 3 * delay: compare.ErrWorse} {
 		t.Run(other.String(), func(t *testing.T) {
 			t.Parallel()
 			table := analyzed(t, Spec{Workload: w}, store(delay), store(other))
-			err := compare.Gate{Percent: 50}.Study([]*compare.Table{table}).Err()
+			err := compare.Gate{Percent: 50}.CheckStudy([]*compare.Table{table}).Err()
 			if !errors.Is(err, want) {
 				t.Errorf("got %v, want %v", err, want)
 			}
@@ -181,7 +181,7 @@ func TestStudy_FindsKnownAnswersForThePilot(t *testing.T) {
 		}
 		table := analyzed(t, spec, c.store)
 		said := slices.ContainsFunc(table.Notes, func(note string) bool { return strings.Contains(note, "2000") })
-		if got := table.Latencies[0].Load.Offered; got != c.want || said != (got < 2000) {
+		if got := table.Comparisons[0].Load.Offered; got != c.want || said != (got < 2000) {
 			t.Errorf("%s: got %v/s and the notes %q, want %v/s", name, got, table.Notes, c.want)
 		}
 	}
@@ -198,7 +198,7 @@ func TestStudy_RarelyGivesAWrongVerdict(t *testing.T) {
 	slower := targettest.Store{PutsPerSecond: 0.7 * capacity, Noise: noise}
 	claimed, found := 0, 0
 	for range *studies { // not in parallel, because the generators of one process share its CPU time
-		rows := studyOf(t, ladderBlocks, 500*time.Millisecond, same, same, slower).Rows
+		rows := studyOf(t, multiRateBlocks, 500*time.Millisecond, same, same, slower).Rows
 		if v := rows[1].Verdict; v == compare.Better || v == compare.Worse {
 			claimed++
 		}

@@ -21,7 +21,7 @@ func (r *runner) chooseSteps(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		setup.Disk.Steps = setup.workload.Loads(pilotRates) // setup.Disk points into r.plan
+		setup.Disk.Steps = setup.workload.StepLoads(pilotRates) // setup.Disk points into r.plan
 	}
 	return nil
 }
@@ -36,23 +36,23 @@ func (r *runner) chooseRates(ctx context.Context, setup setup) ([]float64, error
 	case !setup.workload.NeedsLadder():
 		return nil, nil
 	case r.Shard == Shard{}: // the study is not sharded
-		return r.pilot(ctx, setup)
+		return r.runPilot(ctx, setup)
 	}
 	path := ladderPath(r.Out, r.plan, *setup.Disk)
-	r.note("all shards take their rates from %s; copy it to any shard that has another --out", path)
-	return shareLadder(path, func() ([]float64, error) { return r.pilot(ctx, setup) })
+	r.tellUser("all shards take their rates from %s; copy it to any shard that has another --out", path)
+	return shareLadder(path, func() ([]float64, error) { return r.runPilot(ctx, setup) })
 }
 
-// confirmRate looks for one append rate that all stores can sustain, and returns it as a list of
+// findSustainableRate looks for one append rate that all stores can sustain, and returns it as a list of
 // one. It starts at setup.tryRate, and halves the rate whenever a store clearly misses the
 // objective in a trial run. After two halvings, it accepts the rate untested.
 //
 // Other failures of a store do not lower the rate; the measured runs will record them.
-func (r *runner) confirmRate(ctx context.Context, setup setup) ([]float64, error) {
+func (r *runner) findSustainableRate(ctx context.Context, setup setup) ([]float64, error) {
 	rate := setup.tryRate
 	lowestRate := setup.tryRate / 4 // halved twice
 	for _, s := range r.stores {
-		if s.unavailable != nil || !setup.Has(s.name) {
+		if s.unavailableErr != nil || !setup.RunsConfig(s.name) {
 			continue
 		}
 		for rate > lowestRate {
@@ -63,7 +63,7 @@ func (r *runner) confirmRate(ctx context.Context, setup setup) ([]float64, error
 			if !missed {
 				break
 			}
-			r.note("%s missed the objective at %.0f appends/s, so the load is halved", s.name+setup.Suffix(), rate)
+			r.tellUser("%s missed the objective at %.0f appends/s, so the load is halved", s.name+setup.LabelSuffix(), rate)
 			rate /= 2
 		}
 	}
@@ -77,27 +77,27 @@ const pilotBlock = 0
 // It fails if ctx was canceled, because an interrupted run proves nothing.
 func (r *runner) missesObjective(ctx context.Context, s store, d setup, rate float64) (missed bool, err error) {
 	_, err = r.execute(ctx, s, d, pilotBlock, func(p generator.Plan) (run *result.Run) {
-		p.Steps = d.workload.Loads([]float64{rate})
-		missed, run = generator.Misses(ctx, p)
+		p.Steps = d.workload.StepLoads([]float64{rate})
+		missed, run = generator.MissesObjective(ctx, p)
 		return run
 	})
 	return missed, errors.Join(err, ctx.Err())
 }
 
-// pilot chooses the append rates of the steps from short trial runs. If setup.tryRate is set, it
+// runPilot chooses the append rates of the steps from short trial runs. If setup.tryRate is set, it
 // returns that one rate, lowered if necessary. Otherwise it estimates the highest rate of each
 // store, and returns a rising series of rates (a ladder) that covers these estimates.
 //
 // A store without an estimate is reported and ignored. It is an error if no store has one.
-func (r *runner) pilot(ctx context.Context, setup setup) ([]float64, error) {
+func (r *runner) runPilot(ctx context.Context, setup setup) ([]float64, error) {
 	r.progress.Stage = "pilot"
 	if setup.tryRate > 0 {
-		return r.confirmRate(ctx, setup)
+		return r.findSustainableRate(ctx, setup)
 	}
 	var estimates []float64
 	var failures []error
 	for _, s := range r.stores {
-		if s.unavailable != nil {
+		if s.unavailableErr != nil {
 			continue
 		}
 		rate, run, err := r.estimateMaxRate(ctx, s, setup)
@@ -119,7 +119,7 @@ func (r *runner) pilot(ctx context.Context, setup setup) ([]float64, error) {
 		return nil, errors.Join(failures...)
 	}
 	for _, err := range failures {
-		r.note("%v", err)
+		r.tellUser("%v", err)
 	}
 	return generator.Ladder(estimates), nil
 }
@@ -131,7 +131,7 @@ func (r *runner) estimateMaxRate(ctx context.Context, s store, setup setup) (flo
 	run, err := r.execute(ctx, s, setup, pilotBlock, func(p generator.Plan) (run *result.Run) {
 		// Pilot chooses its own append rates, but needs one step to get the catch-up rate from.
 		const unusedRate = 1
-		p.Steps = setup.workload.Loads([]float64{unusedRate})[:1]
+		p.Steps = setup.workload.StepLoads([]float64{unusedRate})[:1]
 		rate, run = generator.Pilot(ctx, p)
 		return run
 	})

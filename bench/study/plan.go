@@ -25,20 +25,20 @@ func (e InputError) Unwrap() error { return e.Err }
 // facts describes. The steps of the runs are left empty; chooseSteps adds them later.
 func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 	p := result.Study{
-		Schema:    result.Schema,
-		Name:      s.Name,
-		Started:   time.Now().UTC(),
-		Command:   o.Command,
-		Machine:   facts,
-		Seed:      s.Seed,
-		Shard:     o.Shard.String(),
-		Latencies: s.Latencies,
-		Pressure:  s.Pressure.String(),
-		Objective: cmp.Or(s.Objective, result.DefaultObjective),
+		Schema:       result.Schema,
+		Name:         s.Name,
+		Started:      time.Now().UTC(),
+		Command:      o.Command,
+		Machine:      facts,
+		Seed:         s.Seed,
+		Shard:        o.Shard.String(),
+		ExtraMetrics: s.Latencies,
+		Pressure:     s.Pressure.String(),
+		Objective:    cmp.Or(s.Objective, result.DefaultObjective),
 	}
 	// If the workload has no rates, trial runs normally test s.TryRate and may lower it. They could
 	// overload a running broker repeatedly, so such a broker gets s.TryRate as a fixed rate.
-	if s.TryRate > 0 && s.Workload.NeedsLadder() && s.hasTarget() {
+	if s.TryRate > 0 && s.Workload.NeedsLadder() && s.hasRunningBroker() {
 		s.SetRates(workload.Rates{{PerSecond: s.TryRate}})
 	}
 	w, err := s.Workload.Resolve()
@@ -77,14 +77,14 @@ func (s Spec) planRates(p *result.Study, w workload.Spec, o Options) {
 		p.TryRate = s.TryRate
 		if s.TryRate == 0 {
 			// Hold is how long a store must sustain a rate. Setting it enables the search.
-			p.Hold = cmp.Or(o.Hold, generator.LeastHold)
+			p.HoldDuration = cmp.Or(o.Hold, generator.LeastHold)
 		}
 	}
-	oneRate := p.TryRate > 0 || len(w.Loads(nil)) == 1
+	oneRate := p.TryRate > 0 || len(w.StepLoads(nil)) == 1
 	if oneRate {
-		p.Blocks = cmp.Or(s.Blocks, latencyBlocks)
+		p.Blocks = cmp.Or(s.Blocks, singleRateBlocks)
 	} else {
-		p.Blocks = cmp.Or(s.Blocks, ladderBlocks)
+		p.Blocks = cmp.Or(s.Blocks, multiRateBlocks)
 	}
 }
 
@@ -94,13 +94,13 @@ func describeWorkload(w workload.Spec) (result.Workload, error) {
 	return result.Workload{
 		Name:          w.Name,
 		Summary:       w.Summary(),
-		BodyBytes:     w.Size.Mean(),
+		BodyBytes:     w.BodySizes.Mean(),
 		RecordBytes:   w.RecordBytes(),
-		MessageBytes:  w.MessageBytes(),
-		LogBytes:      int64(w.Log),
-		FileBytes:     int64(w.File),
+		MessageBytes:  w.DiskBytesPerMessage(),
+		LogBytes:      int64(w.LogSize),
+		FileBytes:     int64(w.FileSize),
 		LaggingShares: w.LaggingShares(),
-		Peak:          w.Peak,
+		PeakRate:      w.PeakRate,
 		Definition:    definition,
 	}, err
 }
@@ -150,7 +150,7 @@ func (s Spec) planConfigs(p *result.Study, w workload.Spec) error {
 func checkFit(w workload.Spec, facts host.Facts) (missing []result.Shortfall, err error) {
 	limit, missing := MemoryLimit(w, facts.Dir)
 	w.Memory = workload.Bytes(limit) // check only the limit that will be in effect
-	return missing, w.Fits(facts)
+	return missing, w.CheckFits(facts)
 }
 
 // adaptPlanToMachine prepares the plan of an earlier study for the machine that facts describes. It
@@ -188,7 +188,7 @@ func planIdentity(p result.Study) string {
 	// Definition is raw JSON. Marshal compacts it, so its indentation does not affect the key.
 	// Marshal cannot fail for a plan that was decoded or validated.
 	text, _ := json.Marshal([]any{
-		p.Name, p.Seed, p.Blocks, p.Configs, disks, p.Workload.Definition, p.Pressure, p.Objective, p.TryRate, p.Hold,
+		p.Name, p.Seed, p.Blocks, p.Configs, disks, p.Workload.Definition, p.Pressure, p.Objective, p.TryRate, p.HoldDuration,
 	})
 	return string(text)
 }

@@ -34,10 +34,10 @@ func TestProduction_OutlastsAFileAtALoadThatTheDiskCarries(t *testing.T) {
 	for _, disk := range []string{"real", "gp3", "hdd", "gp3,rate=30MB/s", "gp3,iops=100"} {
 		d := runnerOn(t, "production", disk).setups[0]
 		w := d.workload
-		load := w.Loads(nil)[0]
-		files := load.Offered * load.Duration.Seconds() * w.RecordBytes() / float64(w.File)
-		if files < 1.3 || w.Lookups == 0 {
-			t.Errorf("%s: a run writes %.2f files and has %v lookups/s", disk, files, w.Lookups)
+		load := w.StepLoads(nil)[0]
+		files := load.Offered * load.Duration.Seconds() * w.RecordBytes() / float64(w.FileSize)
+		if files < 1.3 || w.LookupRate == 0 {
+			t.Errorf("%s: a run writes %.2f files and has %v lookups/s", disk, files, w.LookupRate)
 		}
 		if d.Model != nil && totalTraffic(w).utilization(*d.Model) >= 1 {
 			t.Errorf("%s cannot carry %+v", disk, totalTraffic(w))

@@ -14,7 +14,7 @@ func configOfFile(path string) Config {
 	if err != nil || !isProgram(path) {
 		return Config{Name: name, Conf: path}
 	}
-	if isBase(name) {
+	if isBuiltinConfig(name) {
 		name += "-program" // avoid the name of a built-in configuration
 	}
 	return Config{Name: name, Command: Command{absolute}}

@@ -32,7 +32,7 @@ func resume(ctx context.Context, path string, facts host.Facts, o Options) (*res
 		return nil, InputError{err}
 	}
 	defer dir.Close()
-	if err := checkMachine(saved.Study.Machine, facts); err != nil {
+	if err := checkSameMachine(saved.Study.Machine, facts); err != nil {
 		return nil, InputError{fmt.Errorf("cannot resume %s: %w; start a new study", path, err)}
 	}
 	r, err := newRunner(ctx, saved.Study, o)
@@ -56,14 +56,14 @@ func (o Options) findResumable(plan result.Study) string {
 		path := filepath.Join(o.Out, e.Name())
 		saved, err := result.Read(path)
 		if err != nil {
-			o.note("not resuming %s: %v", path, err)
+			o.tellUser("not resuming %s: %v", path, err)
 			continue
 		}
 		if planIdentity(saved.Study) != planIdentity(plan) || saved.Study.Shard != plan.Shard {
 			continue
 		}
-		if err := checkMachine(saved.Study.Machine, plan.Machine); err != nil {
-			o.note("not resuming %s: %v", path, err)
+		if err := checkSameMachine(saved.Study.Machine, plan.Machine); err != nil {
+			o.tellUser("not resuming %s: %v", path, err)
 			continue
 		}
 		return path
@@ -71,8 +71,8 @@ func (o Options) findResumable(plan result.Study) string {
 	return ""
 }
 
-// checkMachine returns an error if a difference would make new runs incomparable with earlier ones.
-func checkMachine(then, now host.Facts) error {
+// checkSameMachine returns an error if a difference would make new runs incomparable with earlier ones.
+func checkSameMachine(then, now host.Facts) error {
 	var changes []string
 	for _, d := range then.Diff(now) {
 		changes = append(changes, fmt.Sprintf("%s was %q and is %q", d.Fact, d.A, d.B))

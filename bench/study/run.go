@@ -36,26 +36,26 @@ type Options struct {
 
 	// CheckPlan can refuse a new or resumed study before its first run.
 	CheckPlan func(result.Study) error
-	// Confirm is told what the study will do to a running broker, before it connects. An error ends
+	// ConfirmLoad is told what the study will do to a running broker, before it connects. An error ends
 	// the study. Without the function, no such broker is loaded.
-	Confirm  func(description string) error
-	Progress func(Progress)    // must not block, except when the Stage changes
-	Note     func(line string) // something that the user should know
-	// Saved is called after each run with the result so far, which is valid during the call.
+	ConfirmLoad func(description string) error
+	OnProgress  func(Progress)    // must not block, except when the Stage changes
+	Note        func(line string) // something that the user should know
+	// OnSaved is called after each run with the result so far, which is valid during the call.
 	// Its runs have no intervals.
-	Saved func(*result.Result, Progress)
+	OnSaved func(*result.Result, Progress)
 }
 
 // Progress says how far a study is.
 type Progress struct {
-	Done, Total int           // runs of this shard
-	Stage       string        // such as "pilot" or "block 2 of 6"
-	Activity    string        // such as "tuned: filling the log"
-	LastRun     time.Duration // 0 during the first run
+	DoneRuns, TotalRuns int           // runs of this shard
+	Stage               string        // such as "pilot" or "block 2 of 6"
+	Activity            string        // such as "tuned: filling the log"
+	LastRunDuration     time.Duration // 0 during the first run
 
-	Share float64            // of the runs' time that has passed, from 0 to 1
-	Left  time.Duration      // estimated; 0 if not known
-	Run   generator.Snapshot // of the current activity; zero at its start
+	DoneShare float64            // of the runs' time that has passed, from 0 to 1
+	TimeLeft  time.Duration      // estimated; 0 if not known
+	Run       generator.Snapshot // of the current activity; zero at its start
 }
 
 // Run performs a study and returns what it measured. A failed run is part of the result, not an
@@ -79,7 +79,7 @@ func Run(ctx context.Context, s Spec, o Options) (*result.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := o.checkOut(); err != nil {
+	if err := o.checkOutDir(); err != nil {
 		return nil, err
 	}
 	var finished []*result.Run // none, because the study is new
@@ -95,9 +95,9 @@ func Run(ctx context.Context, s Spec, o Options) (*result.Result, error) {
 	return r.runBlocks(ctx, dir, finished)
 }
 
-// checkOut returns an error unless o.Out is writable. It creates the directory if necessary.
-func (o Options) checkOut() error {
-	if err := CheckRoot(o.Out); err != nil {
+// checkOutDir returns an error unless o.Out is writable. It creates the directory if necessary.
+func (o Options) checkOutDir() error {
+	if err := CheckWritable(o.Out); err != nil {
 		return InputError{fmt.Errorf("cannot write results to %s: %w", o.Out, err)}
 	}
 	return nil
@@ -108,17 +108,17 @@ func (o Options) checkOut() error {
 func (o Options) prepareMachine() host.Facts {
 	removed, err := RemoveStaleStores(o.Dir)
 	for _, path := range removed {
-		o.note("removed %s, the store of a run that was killed", path)
+		o.tellUser("removed %s, the store of a run that was killed", path)
 	}
 	if err != nil {
-		o.note("could not remove the stores of killed runs: %v", err)
+		o.tellUser("could not remove the stores of killed runs: %v", err)
 	}
 	// These two checks can change the limits of this process, so they must precede host.Collect.
 	// Their errors are reported later, when the study is planned.
 	_ = machine.CanLimitMemory() // removes stale cgroups, and may move this process to another cgroup
 	_ = machine.CanLock(1)       // raises the limit on locked memory, whatever the size
 	if err := disk.RemoveAbandoned(); err != nil {
-		o.note("could not remove the emulated disks of killed runs: %v", err)
+		o.tellUser("could not remove the emulated disks of killed runs: %v", err)
 	}
 	facts := host.Collect(o.Dir)
 	if build, err := checksum(o.Executable); err != nil {
@@ -143,7 +143,7 @@ func checksum(path string) (string, error) {
 	return fmt.Sprintf("%08x", sum.Sum32()), nil
 }
 
-func (o Options) note(format string, args ...any) {
+func (o Options) tellUser(format string, args ...any) {
 	if o.Note != nil {
 		o.Note(fmt.Sprintf(format, args...))
 	}

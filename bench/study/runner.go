@@ -29,21 +29,21 @@ type runner struct {
 	setups []setup // in the order of plan.Disks
 	stores []store // in the order of plan.Configs
 
-	progress Progress
-	forecast forecast
-	runEnds  time.Time // as the current run last estimated; zero if it has not
+	progress       Progress
+	forecast       forecast
+	expectedRunEnd time.Time // as the current run last estimated; zero if it has not
 }
 
 // A store is a configuration that is ready to run.
 type store struct {
-	name        string
-	program     target.Program
-	unavailable error // why it cannot run on this machine, or nil
+	name           string
+	program        target.Program
+	unavailableErr error // why it cannot run on this machine, or nil
 }
 
 // unavailableRun returns the record of a store that cannot run on this machine.
 func (s store) unavailableRun() *result.Run {
-	return &result.Run{Started: time.Now().UTC(), Status: result.Unavailable, Error: s.unavailable.Error()}
+	return &result.Run{Started: time.Now().UTC(), Status: result.Unavailable, Error: s.unavailableErr.Error()}
 }
 
 // newRunner validates a plan, asks for permission to load any running broker, builds the stores,
@@ -64,10 +64,10 @@ func newRunner(ctx context.Context, plan result.Study, o Options) (*runner, erro
 			return nil, InputError{err}
 		}
 	}
-	if err := r.confirmTargets(); err != nil {
+	if err := r.confirmBrokerLoad(); err != nil {
 		return nil, err
 	}
-	r.progress = Progress{Total: len(r.schedule()), Stage: "preparing"}
+	r.progress = Progress{TotalRuns: len(r.schedule()), Stage: "preparing"}
 	if err := r.prepareStores(ctx); err != nil {
 		return nil, err
 	}
@@ -75,10 +75,10 @@ func newRunner(ctx context.Context, plan result.Study, o Options) (*runner, erro
 		return nil, err
 	}
 	for _, missing := range plan.NotInEffect {
-		r.note("%s", missing.Line())
+		r.tellUser("%s", missing.Line())
 	}
 	for _, note := range plan.Notes {
-		r.note("%s", note)
+		r.tellUser("%s", note)
 	}
 	return r, nil
 }
@@ -90,7 +90,7 @@ func (r *runner) prepareStores(ctx context.Context) error {
 	var invalidErrs, unavailableErrs []error
 	for _, c := range r.plan.Configs {
 		base, baseErr := findBase(c.Base) // Program reports an unknown base below
-		isRocketMQ := baseErr == nil && !base.Engine
+		isRocketMQ := baseErr == nil && !base.IsEngine
 		isOtherStore := isRocketMQ || c.Base == "" // no base: a custom program or a running broker
 		if len(r.Profiles) > 0 && isOtherStore {
 			return InputError{fmt.Errorf("configuration %s: only this module's engine can be profiled", c.Name)}
@@ -104,7 +104,7 @@ func (r *runner) prepareStores(ctx context.Context) error {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case errors.Is(err, target.ErrUnavailable):
-			s.unavailable = err
+			s.unavailableErr = err
 			unavailableErrs = append(unavailableErrs, fmt.Errorf("%s: %w", c.Name, err))
 		case err != nil:
 			invalidErrs = append(invalidErrs, fmt.Errorf("configuration %s: %w", c.Name, err))
@@ -118,7 +118,7 @@ func (r *runner) prepareStores(ctx context.Context) error {
 		return errors.Join(unavailableErrs...)
 	}
 	for _, err := range unavailableErrs {
-		r.note("%v", err)
+		r.tellUser("%v", err)
 	}
 	return nil
 }
@@ -144,7 +144,7 @@ func (r *runner) schedule() (runs []scheduledRun) {
 		}
 		for _, disk := range diskOrder[i] {
 			for _, config := range configOrder[i] {
-				if r.setups[disk].Has(r.plan.Configs[config].Name) {
+				if r.setups[disk].RunsConfig(r.plan.Configs[config].Name) {
 					runs = append(runs, scheduledRun{block: block, disk: disk, config: config})
 				}
 			}
@@ -174,13 +174,13 @@ func (r *runner) runBlocks(ctx context.Context, dir *result.Dir, finished []*res
 // runMissing performs the runs that are missing from res, saves them in dir, and inserts them into
 // res.Runs in sorted order. It then records the profiles, if any are wanted.
 func (r *runner) runMissing(ctx context.Context, dir *result.Dir, res *result.Result) error {
-	r.progress.Done = len(res.Runs)
-	totalRuns := r.progress.Total
+	r.progress.DoneRuns = len(res.Runs)
+	totalRuns := r.progress.TotalRuns
 	if len(r.Profiles) > 0 {
 		totalRuns += len(r.stores) // one profiled run each
 	}
-	r.forecast = forecast{total: totalRuns, pending: totalRuns - len(res.Runs), began: time.Now()}
-	r.note("writing results to %s", dir.Path())
+	r.forecast = forecast{totalRuns: totalRuns, pendingRuns: totalRuns - len(res.Runs), runStart: time.Now()}
+	r.tellUser("writing results to %s", dir.Path())
 	for _, scheduled := range r.schedule() {
 		insertAt, done := slices.BinarySearchFunc(res.Runs, scheduled, r.compareToScheduled)
 		if done {
@@ -197,14 +197,14 @@ func (r *runner) runMissing(ctx context.Context, dir *result.Dir, res *result.Re
 		// A run that took place belongs in res, even if an error now ends the study.
 		run.DropLog() // to save memory; the log is in dir
 		r.forecast.endRun(time.Now(), run.Status == result.OK)
-		r.noteFailure(run, res.Runs)
+		r.reportNewFailure(run, res.Runs)
 		res.Runs = slices.Insert(res.Runs, insertAt, run)
 		if err := errors.Join(err, ctx.Err()); err != nil {
 			return err
 		}
-		r.progress.Done++
-		if r.Saved != nil {
-			r.Saved(res, r.progress)
+		r.progress.DoneRuns++
+		if r.OnSaved != nil {
+			r.OnSaved(res, r.progress)
 		}
 	}
 	return r.recordProfiles(ctx, dir.Path())
@@ -214,7 +214,7 @@ func (r *runner) runMissing(ctx context.Context, dir *result.Dir, res *result.Re
 // configuration. Result.Runs is sorted in this order.
 func (r *runner) compareToScheduled(run *result.Run, scheduled scheduledRun) int {
 	configIndex := slices.IndexFunc(r.stores, func(s store) bool { return s.name == run.Config })
-	return cmp.Or(run.Block-scheduled.block, r.plan.DiskOf(run)-scheduled.disk, configIndex-scheduled.config)
+	return cmp.Or(run.Block-scheduled.block, r.plan.DiskIndex(run)-scheduled.disk, configIndex-scheduled.config)
 }
 
 // measure performs one run of s and saves it in dir. If s cannot run on this machine, it saves a
@@ -223,7 +223,7 @@ func (r *runner) compareToScheduled(run *result.Run, scheduled scheduledRun) int
 // A nil run always comes with an error. If only the cleanup or the saving fails, measure returns
 // both the run and the error.
 func (r *runner) measure(ctx context.Context, s store, setup setup, block int, dir *result.Dir) (*result.Run, error) {
-	if s.unavailable != nil {
+	if s.unavailableErr != nil {
 		run := s.unavailableRun()
 		setup.labelRun(run, s, block)
 		return run, dir.Save(run)
@@ -243,8 +243,8 @@ func (r *runner) measure(ctx context.Context, s store, setup setup, block int, d
 		}
 	}
 	run, err := r.execute(ctx, s, setup, block, func(p generator.Plan) *result.Run {
-		p.Log = filepath.Join(dir.RunDir(s.name, setup.Key(), block), logFile)
-		p.Hold = r.plan.Hold // if above 0, the run searches for the highest rate
+		p.StderrPath = filepath.Join(dir.RunDir(s.name, setup.Key(), block), logFile)
+		p.MinHoldTime = r.plan.HoldDuration // if above 0, the run searches for the highest rate
 		p.Record = recordPeriod
 		return generator.Run(ctx, p)
 	})
@@ -271,7 +271,7 @@ func (r *runner) recordProfiles(ctx context.Context, resultDir string) error {
 			return err
 		}
 		run, err := r.execute(ctx, s, r.setups[0], firstBlock, func(p generator.Plan) *result.Run {
-			p.Log = filepath.Join(dir, logFile)
+			p.StderrPath = filepath.Join(dir, logFile)
 			p.Record = func(*result.Run, result.Period) {} // discard the latency log
 			p.Program, p.Ready = enginestore.WithProfiles(p.Program, dir, r.Profiles)
 			return generator.Run(ctx, p)
@@ -287,7 +287,7 @@ func (r *runner) recordProfiles(ctx context.Context, resultDir string) error {
 		if err := result.SaveProfiled(dir, run); err != nil {
 			return err
 		}
-		r.note("the profiles of %s are in %s", s.name, dir)
+		r.tellUser("the profiles of %s are in %s", s.name, dir)
 	}
 	return nil
 }
@@ -301,9 +301,9 @@ type driveFunc func(generator.Plan) *result.Run
 func (r *runner) execute(ctx context.Context, s store, setup setup, block int, drive driveFunc) (*result.Run, error) {
 	// A longer run disturbs the machine for longer, so wait for up to a fifth of the last run.
 	const shortestLimit, longestLimit = 200 * time.Millisecond, 20 * time.Second
-	maxWait := min(max(r.progress.LastRun/5, shortestLimit), longestLimit)
-	name := s.name + setup.Suffix()
-	r.runEnds = time.Time{} // unknown until the new run reports its progress
+	maxWait := min(max(r.progress.LastRunDuration/5, shortestLimit), longestLimit)
+	name := s.name + setup.LabelSuffix()
+	r.expectedRunEnd = time.Time{} // unknown until the new run reports its progress
 	r.setActivity(name, "waiting for a quiet machine")
 	quiet := machine.WaitQuiet(ctx, r.Dir, maxWait)
 
@@ -321,20 +321,20 @@ func (r *runner) execute(ctx context.Context, s store, setup setup, block int, d
 	run, err := r.runOnDisk(ctx, setup, plan, drive)
 	// Unless the run was interrupted, record whether other activity may have disturbed it.
 	if run != nil && ctx.Err() == nil {
-		run.Busy = !quiet || setup.pressure.Disturbed(run.Steps)
+		run.MachineBusy = !quiet || setup.pressure.Disturbed(run.Steps)
 	}
-	r.progress.LastRun = time.Since(began)
+	r.progress.LastRunDuration = time.Since(began)
 	return run, err
 }
 
-// noteFailure reports a failed run, unless an earlier run of its configuration ended the same way.
-func (r *runner) noteFailure(run *result.Run, earlier []*result.Run) {
+// reportNewFailure reports a failed run, unless an earlier run of its configuration ended the same way.
+func (r *runner) reportNewFailure(run *result.Run, earlier []*result.Run) {
 	if run.Status == result.OK || run.Status == result.Interrupted || run.Status == result.Unavailable {
 		return
 	}
 	failedAlike := func(other *result.Run) bool { return other.Config == run.Config && other.Status == run.Status }
 	if !slices.ContainsFunc(earlier, failedAlike) {
-		r.note("%s in block %d: %s", run.Config, run.Block, Outcome(run))
+		r.tellUser("%s in block %d: %s", run.Config, run.Block, Outcome(run))
 	}
 }
 
@@ -352,15 +352,15 @@ func (r *runner) setActivity(config, doing string) {
 }
 
 // reportProgress updates the study's progress and remaining time from a snapshot of the current
-// run, and calls r.Progress.
+// run, and calls r.OnProgress.
 func (r *runner) reportProgress(snapshot generator.Snapshot) {
 	now := time.Now()
-	if snapshot.Left > 0 { // 0 means unknown, so the last estimate is kept
-		r.runEnds = now.Add(snapshot.Left)
+	if snapshot.TimeLeft > 0 { // 0 means unknown, so the last estimate is kept
+		r.expectedRunEnd = now.Add(snapshot.TimeLeft)
 	}
 	r.progress.Run = snapshot
-	r.progress.Share, r.progress.Left = r.forecast.estimate(now, r.runEnds)
-	if r.Progress != nil {
-		r.Progress(r.progress)
+	r.progress.DoneShare, r.progress.TimeLeft = r.forecast.estimate(now, r.expectedRunEnd)
+	if r.OnProgress != nil {
+		r.OnProgress(r.progress)
 	}
 }

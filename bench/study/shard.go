@@ -19,7 +19,7 @@ import (
 //
 // All shards must offer the same rates. If the workload needs a ladder, the first shard that
 // finishes its pilot publishes the ladder in Options.Out, and the others use it.
-type Shard struct{ Number, Of int }
+type Shard struct{ Number, Count int }
 
 // ParseShard parses text such as "2/3". The empty string is the whole study.
 func ParseShard(text string) (Shard, error) {
@@ -38,23 +38,23 @@ func ParseShard(text string) (Shard, error) {
 
 // String returns the text that ParseShard accepts.
 func (s Shard) String() string {
-	if s.Of == 0 { // the whole study
+	if s.Count == 0 { // the whole study
 		return ""
 	}
-	return fmt.Sprintf("%d/%d", s.Number, s.Of)
+	return fmt.Sprintf("%d/%d", s.Number, s.Count)
 }
 
 // check returns an error if some shards would get none of the blocks.
 func (s Shard) check(blocks int) error {
-	if s.Of > blocks {
-		return fmt.Errorf("cannot divide %d blocks into %d shards; use fewer shards or more blocks", blocks, s.Of)
+	if s.Count > blocks {
+		return fmt.Errorf("cannot divide %d blocks into %d shards; use fewer shards or more blocks", blocks, s.Count)
 	}
 	return nil
 }
 
 // hasBlock reports whether s runs a block, counted from 1. For example, shard 2/3 runs the blocks
 // 2, 5, 8 and so on. The zero Shard runs all blocks.
-func (s Shard) hasBlock(block int) bool { return s.Of == 0 || (block-1)%s.Of == s.Number-1 }
+func (s Shard) hasBlock(block int) bool { return s.Count == 0 || (block-1)%s.Count == s.Number-1 }
 
 // ladderPath returns the path of the file in which the shards of a plan share their rates for a
 // disk. The name starts with a dot, so that the pattern OUT/* matches only results.

@@ -29,9 +29,9 @@ func MemoryLimit(w workload.Spec, v host.Volume) (limit int64, missing []result.
 		return 0, nil
 	case inMemory(v):
 		return 0, []result.Shortfall{{
-			What:   "memory limit",
-			Reason: "files on " + v.FileSystem + " cannot be evicted",
-			Remedy: "choose a directory on a disk with --dir",
+			Feature: "memory limit",
+			Reason:  "files on " + v.FileSystem + " cannot be evicted",
+			Remedy:  "choose a directory on a disk with --dir",
 		}}
 	}
 	missing = shortfallsIn(machine.CanLimitMemory())
@@ -47,14 +47,14 @@ func requiredTechniques(c result.Config) []string {
 	if c.Set["warmMapedFileEnable"] == "true" { // RocketMQ then locks its files too
 		return []string{enginestore.MemoryLock}
 	}
-	return enginestore.Needs(c.Base, c.Set)
+	return enginestore.RequestedTechniques(c.Base, c.Set)
 }
 
 // checkLocking adapts the plan p if this process may not mlock a log file. The configurations that
 // need mlock are then listed in p.NotInEffect, as a warning. They are also removed from the plan,
 // unless that would break its comparisons.
 func checkLocking(p *result.Study) {
-	needsLock := func(c result.Config) bool { return slices.Contains(c.Needs, enginestore.MemoryLock) }
+	needsLock := func(c result.Config) bool { return slices.Contains(c.RequiredFeatures, enginestore.MemoryLock) }
 	lockDenied := shortfallsIn(machine.CanLock(p.Workload.FileBytes))
 	if lockDenied == nil || !slices.ContainsFunc(p.Configs, needsLock) {
 		return
@@ -86,7 +86,7 @@ func Shortfalls(root string) ([]result.Shortfall, error) {
 	}
 	volume := host.VolumeOf(root)
 	_, memory := MemoryLimit(w, volume)
-	locking := shortfallsIn(machine.CanLock(int64(w.File)))
+	locking := shortfallsIn(machine.CanLock(int64(w.FileSize)))
 	// Read the kernel's counters once, to see which are missing.
 	const noStorePID = 0
 	meter := machine.NewMeter(root, nil) // nil: no emulated disk

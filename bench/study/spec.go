@@ -18,8 +18,8 @@ const DefaultWorkload = "small"
 
 // These are the default numbers of blocks.
 const (
-	latencyBlocks = 9 // the fewest whose 95 % interval leaves out one disturbed run
-	ladderBlocks  = 6 // the fewest that give a 95 % interval; the runs of a ladder are long
+	singleRateBlocks = 9 // the fewest whose 95 % interval leaves out one disturbed run
+	multiRateBlocks  = 6 // the fewest that give a 95 % interval; the runs of a ladder are long
 )
 
 // A Spec describes a study. A zero Blocks or Objective selects the default.
@@ -38,9 +38,9 @@ type Spec struct {
 	// Latencies lists metrics whose p99 is compared in addition to the usual five latencies.
 	Latencies []result.Metric
 
-	conditions []condition
-	drawn      bool           // the workload follows from the seed
-	unfitted   *workload.Spec // the workload of a study file that has fitDisks, or nil
+	conditions       []condition
+	randomWorkload   bool           // the workload follows from the seed
+	unfittedWorkload *workload.Spec // the workload of a study file that has fitDisks, or nil
 }
 
 // CheckBlocks returns an error unless a study can have n blocks.
@@ -56,7 +56,7 @@ func CheckBlocks(n int) error {
 // ("workload: drawn"), SetSeed also generates that workload from the seed; see [workload.Draw].
 func (s *Spec) SetSeed(seed uint64) (err error) {
 	s.Seed = seed
-	if s.drawn {
+	if s.randomWorkload {
 		s.Workload, err = workload.Draw(seed)
 	}
 	return err
@@ -103,9 +103,9 @@ func ParseObjective(text string, o result.Objective) (result.Objective, error) {
 		return o, nil
 	}
 	limits := map[string]*time.Duration{
-		"append":     &o.Put,
-		"put":        &o.Put, // its name in the study files of version 0.2
-		"end-to-end": &o.EndToEnd,
+		"append":     &o.PutP99,
+		"put":        &o.PutP99, // its name in the study files of version 0.2
+		"end-to-end": &o.EndToEndP99,
 	}
 	for part := range strings.SplitSeq(text, ",") {
 		name, value, _ := strings.Cut(part, "=")

@@ -47,7 +47,7 @@ func TestBuiltin_StudiesAreValid(t *testing.T) {
 		}
 		oneRate := slices.Contains([]string{"quick", "production", "techniques", "conditions"}, name)
 		p, err := s.plan(host.Facts{}, Options{})
-		if err != nil || p.Name != name || (p.Blocks == latencyBlocks) != oneRate {
+		if err != nil || p.Name != name || (p.Blocks == singleRateBlocks) != oneRate {
 			t.Errorf("%s: plan %+v, error %v", name, p, err)
 		}
 	}
@@ -67,7 +67,7 @@ configs:
 	if b.Name != "b" || b.Set["n"] != "1" || b.Set["on"] != "true" || !slices.Equal(b.Command, command) {
 		t.Errorf("the second configuration is %+v", b)
 	}
-	want := (result.Objective{Put: 20 * time.Millisecond, EndToEnd: result.DefaultObjective.EndToEnd})
+	want := (result.Objective{PutP99: 20 * time.Millisecond, EndToEndP99: result.DefaultObjective.EndToEndP99})
 	if p.Name != "study" || p.Objective != want ||
 		!strings.Contains(string(p.Workload.Definition), `"topics":3`) {
 		t.Errorf("the plan is %+v", p)
@@ -149,7 +149,7 @@ func TestPlan_NotesWhatTmpfsCannotDo(t *testing.T) {
 func TestConfig_WithNamesTheSettingsAndKeepsTheBase(t *testing.T) {
 	s := Spec{Configs: []Config{{Name: "mine", Base: "plain", Set: map[string]string{"a": "1"}}}}
 	s.SelectConfigs([]string{"mine", "tuned", "tuned", "conf/broker.conf"})
-	changed, err := s.Configs[0].With([]string{"b=2/3"})
+	changed, err := s.Configs[0].WithSettings([]string{"b=2/3"})
 	wrongSettings := len(changed.Set) != 2 || len(s.Configs[0].Set) != 1
 	if err != nil || changed.Name != "mine+b=2_3" || changed.baseName() != "plain" || wrongSettings {
 		t.Errorf("got %+v, %v from %+v", changed, err, s.Configs[0])
@@ -174,7 +174,7 @@ conditions: [{name: a, workload: {topics: 3}}, {name: b, disk: gp3, tryRate: 2k,
 		t.Fatal(err)
 	}
 	a := r.setups[0]
-	if a.workload.Topics != 3 || a.workload.Loads(nil)[0].Offered != 5000 || a.pressure.CPUHogs != 1 || a.Model != nil {
+	if a.workload.Topics != 3 || a.workload.StepLoads(nil)[0].Offered != 5000 || a.pressure.CPUHogs != 1 || a.Model != nil {
 		t.Errorf("the first condition is %#v", a)
 	}
 	b := r.setups[1]

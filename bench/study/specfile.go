@@ -101,7 +101,7 @@ func Load(nameOrPath string) (Spec, error) {
 // clarifyError returns err, the reason why the study file at path could not be loaded. If it is
 // another kind of file, such as a workload, the result says that instead.
 func clarifyError(path string, err error) error {
-	if wrongKind := textfile.Mistaken(path, textfile.Study); wrongKind != nil {
+	if wrongKind := textfile.WrongKindError(path, textfile.Study); wrongKind != nil {
 		return wrongKind
 	}
 	return err
@@ -115,14 +115,14 @@ func parse(data []byte, dir string) (Spec, error) {
 		return Spec{}, err
 	}
 	s := Spec{
-		Name:      f.Name,
-		Doc:       f.Doc,
-		Seed:      f.Seed,
-		Configs:   f.Configs,
-		Disks:     f.Disks,
-		TryRate:   f.TryRate.PerSecond,
-		Latencies: f.Latencies,
-		drawn:     f.Workload.source == "drawn",
+		Name:           f.Name,
+		Doc:            f.Doc,
+		Seed:           f.Seed,
+		Configs:        f.Configs,
+		Disks:          f.Disks,
+		TryRate:        f.TryRate.PerSecond,
+		Latencies:      f.Latencies,
+		randomWorkload: f.Workload.source == "drawn",
 	}
 	var errs []error
 	check := func(field string, err error) {
@@ -146,7 +146,7 @@ func parse(data []byte, dir string) (Spec, error) {
 		check("configs", s.Configs[i].resolvePaths(dir))
 	}
 	var workloadErr error
-	if s.drawn {
+	if s.randomWorkload {
 		workloadErr = s.SetSeed(f.Seed) // draws the workload
 	} else {
 		s.Workload, workloadErr = f.Workload.load(dir)

@@ -24,9 +24,9 @@ type storeDir struct {
 }
 
 const (
-	storePrefix = "store-"
-	storeLock   = "loadgen.lock"
-	storeFiles  = "files"
+	storePrefix    = "store-"
+	storeLockName  = "loadgen.lock"
+	storeFilesName = "files"
 )
 
 // newStoreDir creates and locks a store directory under root, creating root if necessary. The
@@ -41,7 +41,7 @@ func newStoreDir(root string) (*storeDir, error) {
 	if err != nil {
 		return nil, wrapErr(err)
 	}
-	lock, err := fsutil.AcquireLock(filepath.Join(hiddenPath, storeLock))
+	lock, err := fsutil.AcquireLock(filepath.Join(hiddenPath, storeLockName))
 	if err != nil {
 		return nil, errors.Join(wrapErr(err), os.RemoveAll(hiddenPath))
 	}
@@ -56,8 +56,8 @@ func newStoreDir(root string) (*storeDir, error) {
 	return d, nil
 }
 
-// CheckRoot returns an error if a store cannot be created under root. It creates root if necessary.
-func CheckRoot(root string) error {
+// CheckWritable returns an error if a store cannot be created under root. It creates root if necessary.
+func CheckWritable(root string) error {
 	d, err := newStoreDir(root)
 	if err != nil {
 		return err
@@ -66,7 +66,7 @@ func CheckRoot(root string) error {
 }
 
 // filesPath returns the empty directory in which the run creates its store.
-func (d *storeDir) filesPath() string { return filepath.Join(d.path, storeFiles) }
+func (d *storeDir) filesPath() string { return filepath.Join(d.path, storeFilesName) }
 
 // remove deletes the store directory, which also drops its files from the page cache. The lock file
 // is deleted last, so that a later run can find and clean up a partly deleted store.
@@ -110,7 +110,7 @@ func isStale(path string) bool {
 	if err != nil || !dir.IsDir() {
 		return false
 	}
-	lockPath := filepath.Join(path, storeLock)
+	lockPath := filepath.Join(path, storeLockName)
 	lock, err := os.Lstat(lockPath)
 	if err != nil || !lock.Mode().IsRegular() {
 		return false
@@ -123,7 +123,7 @@ func isStale(path string) bool {
 func RemoveStaleStores(root string) (removed []string, err error) {
 	var errs []error
 	for _, path := range staleStores(root) {
-		lock, err := fsutil.AcquireLock(filepath.Join(path, storeLock))
+		lock, err := fsutil.AcquireLock(filepath.Join(path, storeLockName))
 		if errors.As(err, new(*fsutil.LockedError)) || errors.Is(err, fs.ErrNotExist) {
 			continue // another process is removing it
 		}

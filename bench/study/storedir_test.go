@@ -22,12 +22,12 @@ func TestRemoveStaleStores_RemovesOnlyStoresOfDeadRuns(t *testing.T) {
 	for _, path := range []string{"store-foreign/files/data", "unrelated/data", "store-linked/precious"} {
 		write(t, filepath.Join(root, path))
 	}
-	write(t, filepath.Join(victim, storeLock))
-	write(t, filepath.Join(victim, storeFiles, "data"))
-	write(t, filepath.Join(victim, "store-1", storeLock))
+	write(t, filepath.Join(victim, storeLockName))
+	write(t, filepath.Join(victim, storeFilesName, "data"))
+	write(t, filepath.Join(victim, "store-1", storeLockName))
 	for link, to := range map[string]string{
-		filepath.Join(root, "store-link"):              victim,
-		filepath.Join(root, "store-linked", storeLock): filepath.Join(victim, storeFiles, "data"),
+		filepath.Join(root, "store-link"):                  victim,
+		filepath.Join(root, "store-linked", storeLockName): filepath.Join(victim, storeFilesName, "data"),
 	} {
 		if err := os.Symlink(to, link); err != nil {
 			t.Fatal(err)
@@ -39,7 +39,7 @@ func TestRemoveStaleStores_RemovesOnlyStoresOfDeadRuns(t *testing.T) {
 		t.Fatalf("removed %v, %v; want %v", removed, err, want)
 	}
 	for _, path := range []string{
-		live.filesPath(), filepath.Join(victim, storeFiles, "data"), filepath.Join(root, "store-foreign/files/data"),
+		live.filesPath(), filepath.Join(victim, storeFilesName, "data"), filepath.Join(root, "store-foreign/files/data"),
 		filepath.Join(root, "unrelated/data"), filepath.Join(root, "store-linked/precious"),
 	} {
 		if _, err := os.Stat(path); err != nil {

@@ -18,7 +18,7 @@ func (s *Spec) SelectTarget(address string) {
 	s.Configs = []Config{{Name: safeName(address), Target: address}}
 }
 
-func (s Spec) hasTarget() bool {
+func (s Spec) hasRunningBroker() bool {
 	return slices.ContainsFunc(s.Configs, func(c Config) bool { return c.Target != "" })
 }
 
@@ -35,10 +35,10 @@ func (c Config) checkTarget() error {
 	return nil
 }
 
-// confirmTargets asks the user for permission to send load to each broker of the plan that is
-// already running. It fails without asking if r.Confirm is nil, or if the plan needs control over
+// confirmBrokerLoad asks the user for permission to send load to each broker of the plan that is
+// already running. It fails without asking if r.ConfirmLoad is nil, or if the plan needs control over
 // the broker's machine, as an emulated disk does.
-func (r *runner) confirmTargets() error {
+func (r *runner) confirmBrokerLoad() error {
 	// Only the real disk without a condition has an empty key.
 	hasDisksOrConditions := slices.ContainsFunc(r.plan.Disks, func(d result.Disk) bool { return d.Key() != "" })
 	for _, c := range r.plan.Configs {
@@ -48,10 +48,10 @@ func (r *runner) confirmTargets() error {
 		case r.plan.Pressure != "" || hasDisksOrConditions:
 			return InputError{fmt.Errorf(
 				"configuration %s: a running broker cannot be given pressure, conditions or an emulated disk", c.Name)}
-		case r.Confirm == nil:
+		case r.ConfirmLoad == nil:
 			return InputError{fmt.Errorf("configuration %s: this command does not load a running broker", c.Name)}
 		}
-		if err := r.Confirm(r.describeLoad(c.Target)); err != nil {
+		if err := r.ConfirmLoad(r.describeLoad(c.Target)); err != nil {
 			return err
 		}
 	}
@@ -64,7 +64,7 @@ func (r *runner) describeLoad(address string) string {
 	runs := r.plan.Blocks
 	steps := r.plan.Disks[0].Steps
 	if len(steps) == 0 { // only a resumed plan has its steps already
-		steps = w.Loads(nil)
+		steps = w.StepLoads(nil)
 	}
 	var rates []string
 	for _, step := range steps {
@@ -81,11 +81,11 @@ func (r *runner) describeLoad(address string) string {
 	line("Runs: %d. Each of them", runs)
 	line("  - creates topics (%d) and consumer groups (%d) with the names %s<random>-<number>,",
 		w.Topics, max(len(w.Groups), 1), remoting.NamePrefix)
-	line("  - writes %s of messages as fast as the broker takes them,", human.Size(int64(w.Log)))
+	line("  - writes %s of messages as fast as the broker takes them,", human.Size(int64(w.LogSize)))
 	line("  - warms up, offers %s, and stops at the first step that fails,", strings.Join(rates, ", "))
-	if r.plan.Hold > 0 { // the runs search for the highest rate
+	if r.plan.HoldDuration > 0 { // the runs search for the highest rate
 		line("  - then holds rates below and above that one for up to %v, some of which will overload the broker,",
-			generator.SearchTime(r.plan.Hold))
+			generator.SearchTime(r.plan.HoldDuration))
 	}
 	line("  - removes those topics and groups. Their messages use disk space until the broker's log expires.")
 	return text.String()

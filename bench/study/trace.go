@@ -13,9 +13,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// leastTrace is the default minimum for all steps of a traced run together. A study's
+// minTraceDuration is the default minimum for all steps of a traced run together. A study's
 // steps can be shorter, because it repeats them in every block.
-const leastTrace = 10 * time.Second
+const minTraceDuration = 10 * time.Second
 
 // Traces are the traced runs of a study. They are not a result.Result, so they get no verdict.
 type Traces struct {
@@ -40,11 +40,11 @@ type TracedRun struct {
 // the highest rate. The argument step sets the duration of every step. If it is 0, the planned
 // durations are used, stretched if necessary to a total of ten seconds.
 //
-// Trace saves nothing. It ignores o.Resume and o.Saved, and o must have neither a shard nor
+// Trace saves nothing. It ignores o.Resume and o.OnSaved, and o must have neither a shard nor
 // profiles. Its errors are those of [Run], or wrap explain.ErrUnavailable. If Trace stops early,
 // for example because ctx is canceled, it returns the runs so far along with the error.
 func Trace(ctx context.Context, s Spec, step time.Duration, o Options) (Traces, error) {
-	if err := checkTraceable(s.hasTarget()); err != nil {
+	if err := checkTraceable(s.hasRunningBroker()); err != nil {
 		return Traces{}, err
 	}
 	o.Dir = cmp.Or(o.Dir, o.Out)
@@ -86,19 +86,19 @@ func checkTraceable(hasTarget bool) error {
 // tracePlan runs each configuration of plan once on each of its disks, under the tracer. It does
 // not search for the highest rate. A stepDuration other than 0 replaces the duration of every step.
 func tracePlan(ctx context.Context, plan result.Study, stepDuration time.Duration, o Options) (Traces, error) {
-	plannedSearch := plan.Hold > 0
+	plannedSearch := plan.HoldDuration > 0
 	plan.Blocks = 1
-	plan.Shard = "" // a single block cannot be divided among machines
-	plan.Hold = 0   // disables the search
+	plan.Shard = ""       // a single block cannot be divided among machines
+	plan.HoldDuration = 0 // disables the search
 	r, err := newRunner(ctx, plan, o)
 	if err != nil {
 		return Traces{}, err
 	}
-	if err := o.checkOut(); err != nil {
+	if err := o.checkOutDir(); err != nil {
 		return Traces{}, err
 	}
 	if plannedSearch {
-		r.note("tracing rates that rise until a store fails, without the search for the highest")
+		r.tellUser("tracing rates that rise until a store fails, without the search for the highest")
 	}
 	if err := r.chooseSteps(ctx); err != nil {
 		return Traces{}, err
@@ -112,13 +112,13 @@ func tracePlan(ctx context.Context, plan result.Study, stepDuration time.Duratio
 }
 
 // tracedSteps returns a copy of steps in which each step lasts for stepDuration. If stepDuration is
-// 0, the steps are instead stretched in proportion, to at least leastTrace in total.
+// 0, the steps are instead stretched in proportion, to at least minTraceDuration in total.
 func tracedSteps(steps []result.Load, stepDuration time.Duration) []result.Load {
 	var total time.Duration
 	for _, step := range steps {
 		total += step.Duration
 	}
-	factor := max(leastTrace.Seconds()/total.Seconds(), 1) // never shorten the steps
+	factor := max(minTraceDuration.Seconds()/total.Seconds(), 1) // never shorten the steps
 	steps = slices.Clone(steps)
 	for i, step := range steps {
 		if stepDuration != 0 {
@@ -132,11 +132,11 @@ func tracedSteps(steps []result.Load, stepDuration time.Duration) []result.Load 
 
 // traceAll traces each store on each of its disks. After an error, it returns the runs so far.
 func (r *runner) traceAll(ctx context.Context) (runs []TracedRun, err error) {
-	total := r.progress.Total
-	r.forecast = forecast{total: total, pending: total, began: time.Now()}
+	total := r.progress.TotalRuns
+	r.forecast = forecast{totalRuns: total, pendingRuns: total, runStart: time.Now()}
 	for _, d := range r.setups {
 		for _, s := range r.stores {
-			if !d.Has(s.name) {
+			if !d.RunsConfig(s.name) {
 				continue
 			}
 			r.progress.Stage = fmt.Sprintf("trace %d of %d", len(runs)+1, total)
@@ -149,7 +149,7 @@ func (r *runner) traceAll(ctx context.Context) (runs []TracedRun, err error) {
 				return runs, err
 			}
 			r.forecast.endRun(time.Now(), traced.Run.Status == result.OK)
-			r.progress.Done++
+			r.progress.DoneRuns++
 		}
 	}
 	return runs, nil
@@ -158,7 +158,7 @@ func (r *runner) traceAll(ctx context.Context) (runs []TracedRun, err error) {
 // trace performs one run of s under the tracer, and finds the causes of its stalls. A failure of
 // that analysis is returned in TracedRun.Err. A nil TracedRun.Run always comes with an error.
 func (r *runner) trace(ctx context.Context, s store, setup setup) (TracedRun, error) {
-	if s.unavailable != nil {
+	if s.unavailableErr != nil {
 		return TracedRun{Run: s.unavailableRun()}, nil
 	}
 	session, err := explain.NewSession(r.Out)
@@ -183,9 +183,9 @@ func (r *runner) trace(ctx context.Context, s store, setup setup) (TracedRun, er
 	// The run took place, so runErr can only be from the cleanup, and the trace is usable.
 	for _, missing := range run.NotInEffect { // features, such as mlock, that the store could not use
 		missing.Configs = []string{s.name}
-		r.note("%s", missing.Line())
+		r.tellUser("%s", missing.Line())
 	}
-	r.setActivity(s.name+setup.Suffix(), "analyzing the trace")
+	r.setActivity(s.name+setup.LabelSuffix(), "analyzing the trace")
 	traced.Explanation, traced.Err = session.Explain(run)
 	return traced, runErr
 }

@@ -20,9 +20,9 @@ func TestTracedSteps_StretchesShortStepsUnlessADurationIsGiven(t *testing.T) {
 		each        time.Duration
 		given, want []result.Load
 	}{
-		{"short", 0, steps(time.Second), steps(leastTrace)},
-		{"long", 0, steps(2 * leastTrace), steps(2 * leastTrace)},
-		{"unequal", 0, steps(time.Second, 3*time.Second), steps(leastTrace/4, 3*leastTrace/4)},
+		{"short", 0, steps(time.Second), steps(minTraceDuration)},
+		{"long", 0, steps(2 * minTraceDuration), steps(2 * minTraceDuration)},
+		{"unequal", 0, steps(time.Second, 3*time.Second), steps(minTraceDuration/4, 3*minTraceDuration/4)},
 		{"given", time.Second, steps(time.Millisecond, time.Hour), steps(time.Second, time.Second)},
 	} {
 		if got := tracedSteps(c.given, c.each); !slices.Equal(got, c.want) {

@@ -23,7 +23,7 @@ func (s *Spec) Vary(settings []string) error {
 		var combined []Config
 		for _, variant := range variants {
 			for _, choice := range choices {
-				changed, err := variant.With([]string{choice})
+				changed, err := variant.WithSettings([]string{choice})
 				if err != nil {
 					return err
 				}

@@ -18,11 +18,11 @@ func TestChangeWorkload_KeepsWhatAConditionVaries(t *testing.T) {
 		t.Fatal(err)
 	}
 	size := workload.Bytes(1 << 30)
-	s.ChangeWorkload(workload.Change{Memory: &size, Log: &size, Lookups: new(workload.Frequency)})
-	if w := s.Workload; w.Memory != size || w.Log != size || w.Lookups != 0 {
+	s.ChangeWorkload(workload.Change{Memory: &size, LogSize: &size, LookupRate: new(workload.Frequency)})
+	if w := s.Workload; w.Memory != size || w.LogSize != size || w.LookupRate != 0 {
 		t.Errorf("the study has %s", w.Summary())
 	}
-	if w := s.withCondition(s.conditions[0]).Workload; w.Memory != 4<<30 || w.Log != size || w.Lookups != 0 {
+	if w := s.withCondition(s.conditions[0]).Workload; w.Memory != 4<<30 || w.LogSize != size || w.LookupRate != 0 {
 		t.Errorf("the condition has %s", w.Summary())
 	}
 }
@@ -42,7 +42,7 @@ func TestWorkloadBase_SuppliesOmittedFields(t *testing.T) {
 	for base, producers := range map[string]int{"own.yaml": workload.SyncProducers, "fork.yaml": 16} {
 		s, err := parse([]byte("workload: {sync: true, groups: [], base: "+base+"}"), dir)
 		w := s.Workload
-		if err != nil || w.Topics != 16 || w.Lookups != 0 || w.Producers != producers {
+		if err != nil || w.Topics != 16 || w.LookupRate != 0 || w.Producers != producers {
 			t.Errorf("%s: got %+v, %v", base, w, err)
 		}
 	}

@@ -17,17 +17,17 @@ type Link struct {
 	// Unsent holds the requests that Wait is to write. The owner only appends to it.
 	Unsent []byte
 
-	in, out         *os.File // may be the same socket
-	writeFd, readFd int
-	sent            int    // bytes at the start of Unsent that have been written
-	received        []byte // the start of a frame that is incomplete
-	readable        bool   // according to the last Wait
+	toStore, fromStore *os.File // may be the same socket
+	writeFd, readFd    int
+	writtenBytes       int    // bytes at the start of Unsent that have been written
+	partialFrame       []byte // the start of a frame that is incomplete
+	readable           bool   // according to the last Wait
 }
 
 // NewLink returns a link that writes to the store's input, in, and reads the store's output, out.
 // They may be the same file. The link owns the files, and NewLink closes them if it fails.
 func NewLink(in, out *os.File) (*Link, error) {
-	l := &Link{in: in, out: out, writeFd: int(in.Fd()), readFd: int(out.Fd()), received: make([]byte, 0, pipeBytes)}
+	l := &Link{toStore: in, fromStore: out, writeFd: int(in.Fd()), readFd: int(out.Fd()), partialFrame: make([]byte, 0, pipeBytes)}
 	if err := errors.Join(unix.SetNonblock(l.writeFd, true), unix.SetNonblock(l.readFd, true)); err != nil {
 		l.Close()
 		return nil, err
@@ -45,7 +45,7 @@ func Wait(timeout time.Duration, links ...*Link) error {
 		pollFds = append(pollFds, unix.PollFd{Fd: int32(l.readFd), Events: unix.POLLIN})
 	}
 	for _, l := range links {
-		l.write()
+		l.writeUnsent()
 		if len(l.Unsent) > 0 {
 			pollFds = append(pollFds, unix.PollFd{Fd: int32(l.writeFd), Events: unix.POLLOUT})
 		}
@@ -59,21 +59,21 @@ func Wait(timeout time.Duration, links ...*Link) error {
 	return nil
 }
 
-// write writes as much of l.Unsent as possible without blocking. If the store has closed its input,
+// writeUnsent writes as much of l.Unsent as possible without blocking. If the store has closed its input,
 // the requests are dropped; the generator later finds that the store has exited or hangs.
-func (l *Link) write() {
+func (l *Link) writeUnsent() {
 	if len(l.Unsent) == 0 {
 		return
 	}
-	n, err := unix.Write(l.writeFd, l.Unsent[l.sent:])
-	l.sent += max(n, 0) // n is -1 after an error such as EAGAIN; the next Wait tries again
+	n, err := unix.Write(l.writeFd, l.Unsent[l.writtenBytes:])
+	l.writtenBytes += max(n, 0) // n is -1 after an error such as EAGAIN; the next Wait tries again
 	if err == unix.EPIPE {
-		l.sent = len(l.Unsent)
+		l.writtenBytes = len(l.Unsent)
 	}
 	// Remove the written bytes only now and then, so that a backlog is not copied after each write.
-	if l.sent > len(l.Unsent)/2 {
-		l.Unsent = append(l.Unsent[:0], l.Unsent[l.sent:]...)
-		l.sent = 0
+	if l.writtenBytes > len(l.Unsent)/2 {
+		l.Unsent = append(l.Unsent[:0], l.Unsent[l.writtenBytes:]...)
+		l.writtenBytes = 0
 	}
 }
 
@@ -88,7 +88,7 @@ func (l *Link) Read(handle func(b []byte, at time.Time) (size int, err error)) e
 	if !l.readable {
 		return nil
 	}
-	freeSpace := l.received[len(l.received):cap(l.received)]
+	freeSpace := l.partialFrame[len(l.partialFrame):cap(l.partialFrame)]
 	n, err := unix.Read(l.readFd, freeSpace)
 	switch {
 	case err == unix.EAGAIN || err == unix.EINTR: // nothing to read yet
@@ -99,17 +99,17 @@ func (l *Link) Read(handle func(b []byte, at time.Time) (size int, err error)) e
 		return fmt.Errorf("read from the store: %w", err)
 	}
 	now := time.Now()
-	unhandled := l.received[:len(l.received)+n]
+	unhandled := l.partialFrame[:len(l.partialFrame)+n]
 	for {
 		size, err := handle(unhandled, now)
 		if err != nil {
 			return err
 		}
 		if size > len(unhandled) { // keep the incomplete frame, with room for all of it
-			if size > cap(l.received) {
-				l.received = make([]byte, 0, size)
+			if size > cap(l.partialFrame) {
+				l.partialFrame = make([]byte, 0, size)
 			}
-			l.received = append(l.received[:0], unhandled...)
+			l.partialFrame = append(l.partialFrame[:0], unhandled...)
 			return nil
 		}
 		unhandled = unhandled[size:]
@@ -118,6 +118,6 @@ func (l *Link) Read(handle func(b []byte, at time.Time) (size int, err error)) e
 
 // Close closes the files.
 func (l *Link) Close() {
-	_ = l.in.Close()
-	_ = l.out.Close()
+	_ = l.toStore.Close()
+	_ = l.fromStore.Close()
 }

@@ -32,10 +32,10 @@ type Process struct {
 	frame  Frame
 }
 
-// applyLimits is a shell script that applies the Limits in $1 and $2, and then runs the program.
+// limitsScript is a shell script that applies the Limits in $1 and $2, and then runs the program.
 // Memory stays charged to the cgroup in which it was first used, so joining later would be too
 // late.
-const applyLimits = `set -e; [ -z "$1" ] || echo $$ > "$1"; [ "$2" = 0 ] || ulimit -n "$2"; shift 2; exec "$@"`
+const limitsScript = `set -e; [ -z "$1" ] || echo $$ > "$1"; [ "$2" = 0 ] || ulimit -n "$2"; shift 2; exec "$@"`
 
 // pipeBytes is the size of each pipe: the most that Linux allows an ordinary user by default.
 const pipeBytes = 1 << 20
@@ -65,7 +65,7 @@ func Start(program Program, limits Limits, log io.Writer) (*Process, error) {
 	p := &Process{Link: link, exited: make(chan struct{})}
 
 	// A shell applies the limits to itself, and then execs the program. "sh" is the script's $0.
-	shellArgs := []string{"-c", applyLimits, "sh", limits.Cgroup, strconv.Itoa(limits.OpenFiles)}
+	shellArgs := []string{"-c", limitsScript, "sh", limits.Cgroup, strconv.Itoa(limits.OpenFiles)}
 	p.cmd = exec.Command("/bin/sh", append(shellArgs, program.Command...)...)
 	p.cmd.Env = append(os.Environ(), program.Env...)
 	p.cmd.Stdin = childStdin
@@ -143,8 +143,8 @@ func (p *Process) Kill() {
 // of 0, Stop kills the store at once and returns nil.
 func (p *Process) Stop(timeout time.Duration) (err error) {
 	if timeout > 0 {
-		_ = p.Link.in.Close()
-		go io.Copy(io.Discard, p.Link.out) // so that the last replies cannot block the store
+		_ = p.Link.toStore.Close()
+		go io.Copy(io.Discard, p.Link.fromStore) // so that the last replies cannot block the store
 		select {
 		case <-p.exited:
 			if !p.cmd.ProcessState.Success() {

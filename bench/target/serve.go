@@ -55,7 +55,7 @@ func Serve(in io.Reader, out io.Writer, open func(Setup, *Events) (Store, Opened
 		reply.Payload, err = json.Marshal(opened)
 		return err
 	}
-	err = events.answer(&first.Frame, new(Frame), handleOpen)
+	err = events.handleAndReply(&first.Frame, new(Frame), handleOpen)
 	if err != nil {
 		return err
 	}
@@ -130,8 +130,8 @@ func startWorkers(count int, store Store, events *Events, workers *sync.WaitGrou
 		workers.Go(func() {
 			var reply Frame
 			for r := range queue {
-				_ = events.answer(&r.Frame, &reply, handle) // the reply has the error
-				spareRequests.Put(r)
+				_ = events.handleAndReply(&r.Frame, &reply, handle) // the reply has the error
+				requestPool.Put(r)
 			}
 		})
 	}
@@ -144,7 +144,7 @@ type request struct {
 	encoded []byte
 }
 
-var spareRequests = sync.Pool{New: func() any { return new(request) }}
+var requestPool = sync.Pool{New: func() any { return new(request) }}
 
 // readRequest returns the next request, or io.EOF if the input ends before it.
 func readRequest(in *bufio.Reader) (*request, error) {
@@ -155,7 +155,7 @@ func readRequest(in *bufio.Reader) (*request, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := spareRequests.Get().(*request)
+	r := requestPool.Get().(*request)
 	size, err := r.Decode(header) // only to learn the size of the whole frame
 	if err != nil {
 		return nil, err
@@ -173,26 +173,26 @@ func readRequest(in *bufio.Reader) (*request, error) {
 // Events sends a store's events. Its methods are safe for concurrent use and never wait for the
 // pipe: frames collect in memory while a write is in progress.
 type Events struct {
-	origin time.Time // of Frame.TimeNs
-	wake   chan struct{}
-	done   chan struct{} // closed after the last write
-	marks  marks
+	origin     time.Time // of Frame.TimeNs
+	wakeWriter chan struct{}
+	writerDone chan struct{} // closed after the last write
+	marks      marks
 
-	mu      sync.Mutex
-	pending []byte // guarded by mu
-	closed  bool   // guarded by mu
+	mu            sync.Mutex
+	pendingFrames []byte // guarded by mu
+	closed        bool   // guarded by mu
 }
 
 // newEvents returns an Events, and starts the goroutine that writes its pending frames to out.
 func newEvents(out io.Writer) *Events {
-	e := &Events{origin: time.Now(), wake: make(chan struct{}, 1), done: make(chan struct{})}
+	e := &Events{origin: time.Now(), wakeWriter: make(chan struct{}, 1), writerDone: make(chan struct{})}
 	e.marks.queues = make(map[uint32]*markedQueue)
 	go func() {
-		defer close(e.done)
+		defer close(e.writerDone)
 		var frames []byte
-		for range e.wake {
+		for range e.wakeWriter {
 			e.mu.Lock()
-			frames, e.pending = e.pending, frames[:0] // swap the two buffers
+			frames, e.pendingFrames = e.pendingFrames, frames[:0] // swap the two buffers
 			e.mu.Unlock()
 			_, _ = out.Write(frames) // if the generator has exited, the input ends too
 		}
@@ -202,7 +202,7 @@ func newEvents(out io.Writer) *Events {
 
 // Arrived reports that the messages of a queue below the offset end can be read.
 func (e *Events) Arrived(queue uint32, end int64) {
-	now := e.now()
+	now := e.elapsedNs()
 	e.send(&Frame{Op: OpArrived, Queue: queue, Offset: end, TimeNs: now})
 	if calltrace.Enabled() {
 		e.marks.markDispatch(queue, end, e.origin.Add(time.Duration(now)))
@@ -212,19 +212,19 @@ func (e *Events) Arrived(queue uint32, end int64) {
 // Destroyed reports that the disk space of a deleted log file is free. The file started at the log
 // offset position. The deletion took the time work, not counting pauses and waits for readers.
 func (e *Events) Destroyed(position int64, work time.Duration) {
-	e.send(&Frame{Op: OpDestroyed, Position: position, ServiceNs: int64(work), TimeNs: e.now()})
+	e.send(&Frame{Op: OpDestroyed, Position: position, ServiceNs: int64(work), TimeNs: e.elapsedNs()})
 }
 
-// now returns the nanoseconds since e was created.
-func (e *Events) now() int64 { return int64(time.Since(e.origin)) }
+// elapsedNs returns the nanoseconds since e was created.
+func (e *Events) elapsedNs() int64 { return int64(time.Since(e.origin)) }
 
-// answer handles one request, sends the reply and returns the error of handle. It reuses the memory
+// handleAndReply handles one request, sends the reply and returns the error of handle. It reuses the memory
 // of the reply's payload.
-func (e *Events) answer(request, reply *Frame, handle func(request, reply *Frame) error) error {
+func (e *Events) handleAndReply(request, reply *Frame, handle func(request, reply *Frame) error) error {
 	*reply = Frame{Op: request.Op, Queue: request.Queue, ID: request.ID, Payload: reply.Payload[:0]}
-	start := e.now()
+	start := e.elapsedNs()
 	err := handle(request, reply)
-	reply.TimeNs = e.now()
+	reply.TimeNs = e.elapsedNs()
 	reply.ServiceNs = reply.TimeNs - start
 	if err != nil {
 		reply.Flags = Failed
@@ -248,18 +248,18 @@ func (e *Events) send(f *Frame) {
 		return
 	}
 	// Only the first pending frame wakes the writer. This cannot block: the channel has room for
-	// one signal, and the writer receives it before it empties e.pending.
-	if len(e.pending) == 0 {
-		e.wake <- struct{}{}
+	// one signal, and the writer receives it before it empties e.pendingFrames.
+	if len(e.pendingFrames) == 0 {
+		e.wakeWriter <- struct{}{}
 	}
-	e.pending = f.Append(e.pending)
+	e.pendingFrames = f.Append(e.pendingFrames)
 }
 
 // close writes the pending frames, and discards later ones.
 func (e *Events) close() {
 	e.mu.Lock()
 	e.closed = true
-	close(e.wake)
+	close(e.wakeWriter)
 	e.mu.Unlock()
-	<-e.done
+	<-e.writerDone
 }

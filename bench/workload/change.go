@@ -7,9 +7,9 @@ import (
 
 // A Change replaces the fields of a [Spec] that have the same names. A nil field changes nothing.
 type Change struct {
-	Memory, Log, File *Bytes
-	Size              *Sizes
-	Lookups           *Frequency
+	Memory, LogSize, FileSize *Bytes
+	BodySizes                 *Sizes
+	LookupRate                *Frequency
 }
 
 // Apply returns s with the non-nil fields of c applied, without validating the result.
@@ -20,19 +20,19 @@ func (c Change) Apply(s, original Spec) Spec {
 	if c.Memory != nil && s.Memory == original.Memory {
 		s.Memory = *c.Memory
 	}
-	if c.Log != nil && s.Log == original.Log {
-		s.Log = *c.Log
+	if c.LogSize != nil && s.LogSize == original.LogSize {
+		s.LogSize = *c.LogSize
 	}
-	if c.File != nil && s.File == original.File {
-		s.File = *c.File
+	if c.FileSize != nil && s.FileSize == original.FileSize {
+		s.FileSize = *c.FileSize
 		// Spec.Summary omits the file size, so report this change in a note.
-		s.Notes = append(slices.Clone(s.Notes), fmt.Sprintf("the log files have %v each", s.File))
+		s.Notes = append(slices.Clone(s.Notes), fmt.Sprintf("the log files have %v each", s.FileSize))
 	}
-	if c.Size != nil && s.Size.String() == original.Size.String() { // Sizes has no ==
-		s.Size = *c.Size
+	if c.BodySizes != nil && s.BodySizes.String() == original.BodySizes.String() { // Sizes has no ==
+		s.BodySizes = *c.BodySizes
 	}
-	if c.Lookups != nil && s.Lookups == original.Lookups {
-		s.Lookups = float64(*c.Lookups)
+	if c.LookupRate != nil && s.LookupRate == original.LookupRate {
+		s.LookupRate = float64(*c.LookupRate)
 	}
 	return s
 }

@@ -38,22 +38,22 @@ func (s Spec) check() error {
 	var p problems
 	p.checkRange("topics", float64(s.Topics), 1, maxQueues)
 	topics := min(max(s.Topics, 1), maxQueues) // a valid divisor even if s.Topics is invalid
-	p.checkRange("queues", float64(s.Queues), 1, float64(maxQueues/topics))
+	p.checkRange("queues", float64(s.QueuesPerTopic), 1, float64(maxQueues/topics))
 	p.checkRange("skew", s.Skew, 0, 10)
-	p.checkRange("size of the smallest body", float64(s.Size.Min()), MinBodyBytes, maxBodyBytes)
+	p.checkRange("size of the smallest body", float64(s.BodySizes.Min()), MinBodyBytes, maxBodyBytes)
 	p.checkRange("tags", float64(s.Tags), 0, maxTags)
-	p.checkRange("batch", float64(s.Batch), 1, maxBatch)
-	p.checkRange("delayed", s.Delayed, 0, 1)
+	p.checkRange("batch", float64(s.BatchSize), 1, maxBatch)
+	p.checkRange("delayed", s.DelayedShare, 0, 1)
 	p.checkRange("producers", float64(s.Producers), 1, maxProducers)
-	p.checkRange("lookups", s.Lookups, 0, maxRate)
-	if putBytes := int64(s.Batch) * int64(s.Size.Max()+recordOverhead); putBytes > maxBodyBytes {
+	p.checkRange("lookups", s.LookupRate, 0, maxRate)
+	if putBytes := int64(s.BatchSize) * int64(s.BodySizes.Max()+recordOverhead); putBytes > maxBodyBytes {
 		p.add("batch: a put can have %v, want at most %v; lower batch or size", Bytes(putBytes), Bytes(maxBodyBytes))
 	}
-	if s.Delayed > 0 && s.Batch > 1 {
+	if s.DelayedShare > 0 && s.BatchSize > 1 {
 		p.add("delayed: a batch cannot contain delayed messages; set batch to 1")
 	}
-	if s.Log/2 < s.File {
-		p.add("log: got %v, want at least two files of %v; raise log, or set a smaller file", s.Log, s.File)
+	if s.LogSize/2 < s.FileSize {
+		p.add("log: got %v, want at least two files of %v; raise log, or set a smaller file", s.LogSize, s.FileSize)
 	}
 	if s.Memory > 0 && s.Memory < MinMemoryBytes { // 0 means no limit
 		p.add("memory: got %v, want at least %v", s.Memory, Bytes(MinMemoryBytes))
@@ -68,13 +68,13 @@ func (s Spec) checkSteps(p *problems) {
 	if len(s.Steps) > 0 && len(s.Rate) > 1 {
 		p.add("rate: got the ladder %v and a list of steps, want only one of them", s.Rate)
 	}
-	catchesUp := func(step Step) bool { return step.CatchUp != nil && *step.CatchUp > 0 }
-	hasCatchUp := s.CatchUp > 0 || slices.ContainsFunc(s.Steps, catchesUp)
+	catchesUp := func(step Step) bool { return step.CatchUpRate != nil && *step.CatchUpRate > 0 }
+	hasCatchUp := s.CatchUpRate > 0 || slices.ContainsFunc(s.Steps, catchesUp)
 	if hasCatchUp && !s.hasLaggingGroup() {
 		p.add("catchUp: no group has a lag, so there is nothing to catch up on")
 	}
 	mustRise := len(s.Steps) == 0 // the loads then come from the list s.Rate
-	loads := s.Loads(nil)         // empty if the rates are left to a pilot run
+	loads := s.StepLoads(nil)     // empty if the rates are left to a pilot run
 	for i, load := range loads {
 		switch {
 		case load.Offered == 0:
@@ -96,13 +96,13 @@ func (s Spec) checkGroups(p *problems) {
 		p.checkRange(prefix+"topics", float64(g.Topics), 1, float64(s.Topics))
 		p.checkRange(prefix+"tags", float64(g.Tags), 0, float64(s.Tags))
 		lagBytes := float64(g.Lag.Bytes)
-		if loads := s.Loads(nil); len(loads) > 0 { // otherwise only a pilot run will find the rate
+		if loads := s.StepLoads(nil); len(loads) > 0 { // otherwise only a pilot run will find the rate
 			lagMessages := time.Duration(g.Lag.Time).Seconds() * loads[0].Offered
 			lagBytes += lagMessages * s.RecordBytes()
 		}
-		if lagBytes > float64(s.Log) {
+		if lagBytes > float64(s.LogSize) {
 			p.add("%slag: it is %s of log, but only %v are retained; raise log or use oldest",
-				prefix, formatSize(lagBytes), s.Log)
+				prefix, formatSize(lagBytes), s.LogSize)
 		}
 	}
 }
@@ -112,46 +112,46 @@ func formatSize(bytes float64) string { return human.Size(int64(min(bytes, 1<<62
 
 // These estimates of what a store needs hold for RocketMQ's default file sizes.
 const (
-	entryBytes       = 40      // of one message in its queue and in the index
-	entriesPerFile   = 300_000 // of a consume queue
-	indexFileBytes   = 420 << 20
-	queueDiskBytes   = 16 << 10 // directories and first block of a queue
-	queueMemoryBytes = 16 << 10 // open file, mapping and last page of a queue
-	programFiles     = 512      // descriptors or mappings of everything but the queues and the log
-	// openQueues is the number of queues that a store is assumed to keep open at most. A store that
+	queueAndIndexBytes = 40      // of one message in its queue and in the index
+	entriesPerFile     = 300_000 // of a consume queue
+	indexFileBytes     = 420 << 20
+	queueDiskBytes     = 16 << 10 // directories and first block of a queue
+	queueMemoryBytes   = 16 << 10 // open file, mapping and last page of a queue
+	overheadFiles      = 512      // descriptors or mappings of everything but the queues and the log
+	// maxOpenQueues is the number of queues that a store is assumed to keep open at most. A store that
 	// opens them all reports its own error if it cannot.
-	openQueues = 256
+	maxOpenQueues = 256
 )
 
 // DiskBytes estimates the disk space that a store needs for s, which must have been resolved.
 func (s Spec) DiskBytes() float64 {
-	logAndEntryBytes := float64(s.Log) * s.MessageBytes() / s.RecordBytes()
-	extraFileBytes := 4 * float64(s.File) // allocated ahead, or being deleted
-	queueBytes := float64(s.Topics*s.Queues) * queueDiskBytes
+	logAndEntryBytes := float64(s.LogSize) * s.DiskBytesPerMessage() / s.RecordBytes()
+	extraFileBytes := 4 * float64(s.FileSize) // allocated ahead, or being deleted
+	queueBytes := float64(s.Topics*s.QueuesPerTopic) * queueDiskBytes
 	return logAndEntryBytes + extraFileBytes + indexFileBytes + queueBytes
 }
 
-// Fits returns an error if the machine that facts describes has too little disk space or memory for
+// CheckFits returns an error if the machine that facts describes has too little disk space or memory for
 // s, or allows too few open files or mappings. Unknown limits are ignored. s must have been
 // resolved.
-func (s Spec) Fits(facts host.Facts) error {
+func (s Spec) CheckFits(facts host.Facts) error {
 	var unmetNeeds []string
 	require := func(amount float64, limit uint64, format string, args ...any) {
 		if limit > 0 && amount > float64(limit) { // 0 means unknown
 			unmetNeeds = append(unmetNeeds, fmt.Sprintf(format, args...))
 		}
 	}
-	queues := float64(s.Topics * s.Queues)
-	messages := float64(s.Log) / s.RecordBytes()
+	queues := float64(s.Topics * s.QueuesPerTopic)
+	messages := float64(s.LogSize) / s.RecordBytes()
 	diskBytes := s.DiskBytes()
 	require(2*diskBytes, facts.Dir.AvailableBytes, "%s of disk space, but may use only half of the %s that are free",
 		formatSize(diskBytes), human.Size(facts.Dir.AvailableBytes))
 	memoryBytes := max(float64(s.Memory), MinMemoryBytes+queues*queueMemoryBytes)
 	require(memoryBytes, facts.AvailableBytes, "%s of memory, but only %s are available",
 		formatSize(memoryBytes), human.Size(facts.AvailableBytes))
-	openFiles := min(queues, openQueues) + programFiles // a full file needs no descriptor
-	require(openFiles, facts.OpenFiles, "%.0f open files, but the limit is %d (ulimit -n)", openFiles, facts.OpenFiles)
-	logFiles := float64(s.Log) / float64(s.File)
+	openFiles := min(queues, maxOpenQueues) + overheadFiles // a full file needs no descriptor
+	require(openFiles, facts.MaxOpenFiles, "%.0f open files, but the limit is %d (ulimit -n)", openFiles, facts.MaxOpenFiles)
+	logFiles := float64(s.LogSize) / float64(s.FileSize)
 	fullQueueFiles := messages / entriesPerFile
 	mappings := openFiles + logFiles + fullQueueFiles
 	require(mappings, facts.MaxMapCount, "%.0f memory mappings, but the limit is %d (vm.max_map_count)",

@@ -5,8 +5,8 @@ import "fmt"
 // A Definition is a workload as YAML gives it: the fields of a [Spec], and optionally a "base".
 // That is the name or path of the workload that supplies the omitted fields. [DecodeYAML] fills it.
 type Definition struct {
-	own    definitionFields
-	decode func(any) error // sets only the fields that the YAML has
+	ownFields definitionFields
+	decode    func(any) error // sets only the fields that the YAML has
 }
 
 type definitionFields struct {
@@ -18,30 +18,30 @@ type definitionFields struct {
 // same YAML can later be decoded on top of the base workload, which is not loaded yet.
 func (d *Definition) UnmarshalYAML(decode func(any) error) error {
 	d.decode = decode
-	return decode(&d.own)
+	return decode(&d.ownFields)
 }
 
 // Resolve reads the base and returns the resolved workload. A relative path starts at dir.
 func (d *Definition) Resolve(dir string) (Spec, error) {
-	s, err := d.inherit(dir, nil) // no file is being loaded yet
+	s, err := d.mergeWithBase(dir, nil) // no file is being loaded yet
 	if err != nil {
 		return Spec{}, err
 	}
 	return s.Resolve()
 }
 
-// inherit loads the base workload of d, and overrides it with the fields that d sets. Defaults are
+// mergeWithBase loads the base workload of d, and overrides it with the fields that d sets. Defaults are
 // not filled in, because they depend on the final fields. A relative path to the base starts at
 // dir. openPaths lists the files that are already being loaded, to detect a cycle.
-func (d *Definition) inherit(dir string, openPaths []string) (Spec, error) {
-	if d.own.Base == "" {
-		return d.own.Spec, nil
+func (d *Definition) mergeWithBase(dir string, openPaths []string) (Spec, error) {
+	if d.ownFields.Base == "" {
+		return d.ownFields.Spec, nil
 	}
-	base, err := loadFields(d.own.Base, dir, openPaths)
+	base, err := loadUnresolved(d.ownFields.Base, dir, openPaths)
 	if err != nil {
 		return Spec{}, fmt.Errorf("base: %w", err)
 	}
-	var givenFields map[string]any // unlike d.own, it distinguishes an empty field from an omitted one
+	var givenFields map[string]any // unlike d.ownFields, it distinguishes an empty field from an omitted one
 	if err := d.decode(&givenFields); err != nil {
 		return Spec{}, err
 	}
@@ -51,11 +51,11 @@ func (d *Definition) inherit(dir string, openPaths []string) (Spec, error) {
 	if givenFields["rate"] != nil {
 		base.Steps = nil
 	}
-	if len(d.own.Steps) > 0 && len(base.Rate) > 1 { // steps can inherit one rate, but not several
+	if len(d.ownFields.Steps) > 0 && len(base.Rate) > 1 { // steps can inherit one rate, but not several
 		base.Rate = nil
 	}
-	if givenFields["groups"] != nil && !d.own.hasLaggingGroup() {
-		base.CatchUp = 0
+	if givenFields["groups"] != nil && !d.ownFields.hasLaggingGroup() {
+		base.CatchUpRate = 0
 	}
 
 	merged := definitionFields{Spec: base}

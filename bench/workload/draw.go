@@ -29,17 +29,17 @@ func Draw(seed uint64) (Spec, error) {
 	skew := rng.IntN(2)
 	laggingTopics := topics >> rng.IntN(5) // divided by 1 to 16
 	s := Spec{
-		Name:     fmt.Sprintf("drawn-%d", seed),
-		Topics:   topics,
-		Queues:   queuesPerTopic,
-		Skew:     float64(skew),
-		Size:     Sizes{parts: []sizeRange{{low: bodyBytes, high: bodyBytes, weight: 1}}, total: 1, max: bodyBytes},
-		Groups:   []Group{{Name: "tailing"}, {Name: "lagging", Topics: laggingTopics, Lag: Lag{Oldest: true}}},
-		Lookups:  20,
-		Memory:   memory,
-		Log:      memory * 3 / 2,
-		File:     32 << 20,
-		Duration: Duration(2 * time.Second),
+		Name:           fmt.Sprintf("drawn-%d", seed),
+		Topics:         topics,
+		QueuesPerTopic: queuesPerTopic,
+		Skew:           float64(skew),
+		BodySizes:      Sizes{ranges: []sizeRange{{low: bodyBytes, high: bodyBytes, weight: 1}}, totalWeight: 1, maxBytes: bodyBytes},
+		Groups:         []Group{{Name: "tailing"}, {Name: "lagging", Topics: laggingTopics, Lag: Lag{Oldest: true}}},
+		LookupRate:     20,
+		Memory:         memory,
+		LogSize:        memory * 3 / 2,
+		FileSize:       32 << 20,
+		Duration:       Duration(2 * time.Second),
 	}
 	if seed%2 == 1 {
 		// Each producer waits for its sync, so use enough producers to keep about 2 MiB in flight.
@@ -48,10 +48,10 @@ func Draw(seed uint64) (Spec, error) {
 		const bytesInFlight, mostProducers = 2 << 20, 2048
 		s.Producers = min(max(bytesInFlight/bodyBytes, SyncProducers), mostProducers)
 	}
-	// The lagging group should advance through the log at 10 MB/s. CatchUp counts only the message
+	// The lagging group should advance through the log at 10 MB/s. CatchUpRate counts only the message
 	// bodies of its own topics, so scale that speed down accordingly.
 	const logBytesPerSecond = 10e6
-	bodyBytesPerSecond := logBytesPerSecond * s.LaggingShares()[0] * s.Size.Mean() / s.RecordBytes()
-	s.CatchUp = Bytes(math.Round(bodyBytesPerSecond/1e3) * 1e3) // in whole kB
+	bodyBytesPerSecond := logBytesPerSecond * s.LaggingShares()[0] * s.BodySizes.Mean() / s.RecordBytes()
+	s.CatchUpRate = Bytes(math.Round(bodyBytesPerSecond/1e3) * 1e3) // in whole kB
 	return s.Resolve()
 }

@@ -14,8 +14,8 @@ func TestDraw_CoversItsRangesAndDependsOnlyOnTheSeed(t *testing.T) {
 			t.Fatalf("seed %d: %v; got %+v and then %+v", seed, err, s, again)
 		}
 		for name, value := range map[string]float64{
-			"body KiB":       s.Size.Mean() / 1024,
-			"queues":         float64(s.Topics * s.Queues),
+			"body KiB":       s.BodySizes.Mean() / 1024,
+			"queues":         float64(s.Topics * s.QueuesPerTopic),
 			"skew":           s.Skew,
 			"memory MiB":     float64(s.Memory >> 20),
 			"lagging topics": float64(s.Groups[1].Topics) / float64(s.Topics),

@@ -29,7 +29,7 @@ var Builtin = []struct{ Name, Doc string }{
 // this project's format or that of the OpenMessaging Benchmark.
 func Load(nameOrPath string) (Spec, error) {
 	var noOpenPaths []string
-	s, err := loadFields(nameOrPath, ".", noOpenPaths)
+	s, err := loadUnresolved(nameOrPath, ".", noOpenPaths)
 	if err != nil {
 		return Spec{}, err
 	}
@@ -40,10 +40,10 @@ func Load(nameOrPath string) (Spec, error) {
 	return s, nil
 }
 
-// loadFields reads a built-in workload or a workload file, without filling in defaults. A relative
+// loadUnresolved reads a built-in workload or a workload file, without filling in defaults. A relative
 // path starts at dir. To detect a cycle of base workloads, openPaths lists the files that are
 // already being loaded.
-func loadFields(nameOrPath, dir string, openPaths []string) (Spec, error) {
+func loadUnresolved(nameOrPath, dir string, openPaths []string) (Spec, error) {
 	var builtinNames []string
 	for _, b := range Builtin {
 		builtinNames = append(builtinNames, b.Name)
@@ -67,7 +67,7 @@ func loadFields(nameOrPath, dir string, openPaths []string) (Spec, error) {
 	if err != nil {
 		return Spec{}, fileError(path, err)
 	}
-	s, err := parseFields(text, filepath.Dir(path), append(openPaths, path))
+	s, err := parseUnresolved(text, filepath.Dir(path), append(openPaths, path))
 	if err != nil {
 		return Spec{}, fileError(path, err)
 	}
@@ -80,16 +80,16 @@ func loadFields(nameOrPath, dir string, openPaths []string) (Spec, error) {
 // fileError explains why the workload file at path could not be loaded. If it is another kind of
 // file, the result says that instead of err.
 func fileError(path string, err error) error {
-	if wrongKind := textfile.Mistaken(path, textfile.Workload); wrongKind != nil {
+	if wrongKind := textfile.WrongKindError(path, textfile.Workload); wrongKind != nil {
 		return wrongKind
 	}
 	return fmt.Errorf("workload file %s: %w", path, err)
 }
 
-// parseFields parses a workload file in this project's format or in that of the OpenMessaging
+// parseUnresolved parses a workload file in this project's format or in that of the OpenMessaging
 // Benchmark. The file may inherit from a base file, whose relative path starts at dir. openPaths
 // lists the files that are already being loaded, to detect a cycle.
-func parseFields(text []byte, dir string, openPaths []string) (Spec, error) {
+func parseUnresolved(text []byte, dir string, openPaths []string) (Spec, error) {
 	if isOpenMessaging(text) {
 		s, err := parseOpenMessaging(text)
 		if err != nil {
@@ -101,5 +101,5 @@ func parseFields(text []byte, dir string, openPaths []string) (Spec, error) {
 	if err := DecodeYAML(text, &d); err != nil {
 		return Spec{}, err
 	}
-	return d.inherit(dir, openPaths)
+	return d.mergeWithBase(dir, openPaths)
 }

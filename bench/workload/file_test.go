@@ -23,7 +23,7 @@ func parsed(t *testing.T, text string) Spec {
 
 var ordinary = host.Facts{
 	AvailableBytes: 8 << 30,
-	OpenFiles:      4096,
+	MaxOpenFiles:   4096,
 	MaxMapCount:    65_530,
 	Dir:            host.Volume{AvailableBytes: 24 << 30},
 }
@@ -34,10 +34,10 @@ func TestBuiltin_ExceedTheirMemoryAndFitAnOrdinaryMachine(t *testing.T) {
 	}
 	for _, b := range Builtin {
 		s, err := Load(b.Name)
-		if err != nil || s.Name != b.Name || s.Log <= s.Memory {
+		if err != nil || s.Name != b.Name || s.LogSize <= s.Memory {
 			t.Fatalf("%s is %+v, %v; want a log that is larger than memory", b.Name, s, err)
 		}
-		if err := s.Fits(ordinary); err != nil {
+		if err := s.CheckFits(ordinary); err != nil {
 			t.Error(err)
 		}
 	}
@@ -63,7 +63,7 @@ func TestLoads_FollowTheFileAndSurviveJSON(t *testing.T) {
 			load(1.5, 2000, 0), load(1.5, 2000, 10e6), load(4, 1000, 80e6)},
 	} {
 		s := parsed(t, text)
-		if got := s.Loads([]float64{7, 9}); !slices.Equal(got, want) {
+		if got := s.StepLoads([]float64{7, 9}); !slices.Equal(got, want) {
 			t.Errorf("%s: got %+v, want %+v", text, got, want)
 		}
 		var back Spec
@@ -75,7 +75,7 @@ func TestLoads_FollowTheFileAndSurviveJSON(t *testing.T) {
 			back, err = back.Resolve()
 		}
 		again, _ := json.Marshal(back)
-		if err != nil || string(again) != string(data) || !slices.Equal(back.Loads([]float64{7, 9}), want) {
+		if err != nil || string(again) != string(data) || !slices.Equal(back.StepLoads([]float64{7, 9}), want) {
 			t.Errorf("%s became %s, %v", data, again, err)
 		}
 	}
@@ -151,7 +151,7 @@ func TestDecodeYAML_RejectsExponentialAliases(t *testing.T) {
 
 func TestFits_SaysWhatIsShort(t *testing.T) {
 	few := ordinary
-	few.OpenFiles = 600
+	few.MaxOpenFiles = 600
 	for _, c := range []struct {
 		text  string
 		facts host.Facts
@@ -163,10 +163,10 @@ func TestFits_SaysWhatIsShort(t *testing.T) {
 		{"log: 1GiB\nfile: 4KiB", ordinary, "mappings"},
 	} {
 		s := parsed(t, c.text)
-		if err := s.Fits(c.facts); err == nil || !strings.Contains(err.Error(), c.want) {
+		if err := s.CheckFits(c.facts); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want an error about %s", c.text, err, c.want)
 		}
-		if err := s.Fits(host.Facts{}); err != nil {
+		if err := s.CheckFits(host.Facts{}); err != nil {
 			t.Errorf("%s on an unknown machine: %v", c.text, err)
 		}
 	}
@@ -188,12 +188,12 @@ consumerBacklogSizeGB: 3
 testDurationMinutes: 2
 `
 	s := parsed(t, text)
-	if s.Topics != 20 || s.Queues != 3 || s.Size.String() != "700" ||
+	if s.Topics != 20 || s.QueuesPerTopic != 3 || s.BodySizes.String() != "700" ||
 		s.Compressible != 4 || s.Producers != maxThreads ||
 		len(s.Groups) != 2 || s.Groups[1].Lag != (Lag{Bytes: 3 << 30}) {
 		t.Errorf("got %+v", s)
 	}
-	loads := s.Loads(nil)
+	loads := s.StepLoads(nil)
 	if len(loads) != 1 || loads[0].Offered != 9000 || loads[0].Duration != 2*time.Minute ||
 		loads[0].CatchUpOffered <= 9000*700 {
 		t.Errorf("got the steps %+v, want one in which the backlog shrinks", loads)
@@ -222,14 +222,14 @@ testDurationMinutes: 2
 
 func TestOpenMessaging_SizeDistributionBecomesAMix(t *testing.T) {
 	s, err := Load("testdata/omb-size-distribution.yaml")
-	if want := "128x5,2560,640x3"; err != nil || s.Size.String() != want {
-		t.Errorf("got the sizes %v, %v; want %s", s.Size, err, want)
+	if want := "128x5,2560,640x3"; err != nil || s.BodySizes.String() != want {
+		t.Errorf("got the sizes %v, %v; want %s", s.BodySizes, err, want)
 	}
 }
 
 // parse returns the resolved workload in the text of a file.
 func parse(text []byte) (Spec, error) {
-	s, err := parseFields(text, ".", nil)
+	s, err := parseUnresolved(text, ".", nil)
 	if err != nil {
 		return s, err
 	}

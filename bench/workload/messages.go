@@ -37,35 +37,35 @@ func (s Spec) Messages(seed uint64) *Messages {
 	return m
 }
 
-// random returns 64 pseudo-random bits that decide one attribute of a message, such as its size
-// (ofSize). The same seed, sequence number and attribute always give the same bits.
-func (m *Messages) random(sequence, attribute uint64) uint64 {
+// randomBits returns 64 pseudo-random bits that decide one attribute of a message, such as its size
+// (attrSize). The same seed, sequence number and attribute always give the same bits.
+func (m *Messages) randomBits(sequence, attribute uint64) uint64 {
 	return mix(mix(m.seed+sequence) ^ attribute)
 }
 
 // The attributes of a message, each of which has its own random bits.
 const (
-	ofQueue = iota + 1
-	ofSize
-	ofTag
-	ofDelay
-	ofKey
-	ofBody
+	attrQueue = iota + 1
+	attrSize
+	attrTag
+	attrDelay
+	attrKey
+	attrBody
 )
 
 // Queue returns the queue of a message. All messages of a batch have the same queue.
 func (m *Messages) Queue(sequence uint64) int {
-	batch := sequence / uint64(m.spec.Batch)
-	bits := m.random(batch, ofQueue)
+	batch := sequence / uint64(m.spec.BatchSize)
+	bits := m.randomBits(batch, attrQueue)
 	highBits, lowBits := bits>>32, bits&math.MaxUint32
 	if m.cumulativeWeights == nil { // no skew, so all queues are equally likely
-		return int(randomBelow(highBits, uint64(m.spec.Topics*m.spec.Queues)))
+		return int(randomBelow(highBits, uint64(m.spec.Topics*m.spec.QueuesPerTopic)))
 	}
 	// Choose a topic in proportion to its weight, and then one of its queues uniformly.
 	totalWeight := m.cumulativeWeights[len(m.cumulativeWeights)-1]
 	topic := sort.SearchFloat64s(m.cumulativeWeights, randomFraction(highBits)*totalWeight)
-	queueInTopic := int(randomBelow(lowBits, uint64(m.spec.Queues)))
-	return topic*m.spec.Queues + queueInTopic
+	queueInTopic := int(randomBelow(lowBits, uint64(m.spec.QueuesPerTopic)))
+	return topic*m.spec.QueuesPerTopic + queueInTopic
 }
 
 // randomFraction maps 32 random bits to the range [0, 1).
@@ -73,7 +73,7 @@ func randomFraction(bits32 uint64) float64 { return float64(bits32) / (1 << 32) 
 
 // Tag returns the number of a message's tag, counted from 0.
 func (m *Messages) Tag(sequence uint64) int {
-	bits32 := m.random(sequence, ofTag) >> 32
+	bits32 := m.randomBits(sequence, attrTag) >> 32
 	return int(randomBelow(bits32, uint64(len(m.tags))))
 }
 
@@ -88,12 +88,12 @@ func (m *Messages) TagName(tag int) []byte {
 
 // Delayed reports whether a message is sent with a delay.
 func (m *Messages) Delayed(sequence uint64) bool {
-	return m.spec.Delayed > 0 && randomFraction(m.random(sequence, ofDelay)>>32) < m.spec.Delayed
+	return m.spec.DelayedShare > 0 && randomFraction(m.randomBits(sequence, attrDelay)>>32) < m.spec.DelayedShare
 }
 
 // AppendKey appends the unique key of a message to b.
 func (m *Messages) AppendKey(b []byte, sequence uint64) []byte {
-	return appendUniqueKey(b, m.random(sequence, ofKey))
+	return appendUniqueKey(b, m.randomBits(sequence, attrKey))
 }
 
 // A body starts with these big-endian fields, followed by noise:
@@ -111,11 +111,11 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // Body writes the body of a message to the start of buffer, and returns that part of buffer. The
 // buffer must have room for the workload's largest body. due is the scheduled time of the put.
 func (m *Messages) Body(buffer []byte, sequence uint64, due time.Duration) []byte {
-	size := m.spec.Size.pick(m.random(sequence, ofSize))
+	size := m.spec.BodySizes.pick(m.randomBits(sequence, attrSize))
 	body := buffer[:size]
 	binary.BigEndian.PutUint64(body[sequenceOffset:], sequence)
 	binary.BigEndian.PutUint64(body[dueOffset:], uint64(due))
-	m.noise.fill(body[noiseOffset:], m.random(sequence, ofBody))
+	m.noise.fill(body[noiseOffset:], m.randomBits(sequence, attrBody))
 	binary.BigEndian.PutUint32(body, crc32.Checksum(body[sequenceOffset:], castagnoli))
 	return body
 }

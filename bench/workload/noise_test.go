@@ -17,11 +17,11 @@ func TestBodies_HaveTheRequestedCompressionRatio(t *testing.T) {
 		low, high float64
 	}{{"1:1", 0.98, 1.02}, {"2:1", 1.7, 2.1}, {"8:1", 5, 8.1}} {
 		for _, size := range []string{"1KiB", "128x6,4KiBx3,200KiB"} {
-			spec := Spec{Size: sizes(t, size)}
+			spec := Spec{BodySizes: sizes(t, size)}
 			if err := spec.Compressible.UnmarshalText([]byte(c.ratio)); err != nil {
 				t.Fatal(err)
 			}
-			buffer := make([]byte, spec.Size.Max())
+			buffer := make([]byte, spec.BodySizes.Max())
 			var packed bytes.Buffer
 			z, _ := flate.NewWriter(&packed, flate.BestSpeed)
 			blocks, whole := map[[512]byte]bool{}, 0

@@ -12,24 +12,24 @@ import (
 // openMessaging is a workload file of the OpenMessaging Benchmark, which measures a broker through
 // its network clients.
 type openMessaging struct {
-	Name          string            `yaml:"name"`
-	Topics        int               `yaml:"topics" check:"positive"`
-	Partitions    int               `yaml:"partitionsPerTopic" check:"positive"`
-	Keys          string            `yaml:"keyDistributor"`
-	Size          int               `yaml:"messageSize"`
-	Sizes         map[string]uint32 `yaml:"messageSizeDistribution"` // weights of ranges
-	PayloadFile   string            `yaml:"payloadFile"`
-	Randomized    bool              `yaml:"useRandomizedPayloads"`
-	RandomShare   float64           `yaml:"randomBytesRatio"`
-	PoolSize      int               `yaml:"randomizedPayloadPoolSize"`
-	Producers     int               `yaml:"producersPerTopic" check:"positive"`
-	Rate          float64           `yaml:"producerRate"` // of all producers together
-	Subscriptions int               `yaml:"subscriptionsPerTopic"`
-	Consumers     int               `yaml:"consumerPerSubscription"`
-	BacklogGiB    float64           `yaml:"consumerBacklogSizeGB"`
-	DrainRatio    float64           `yaml:"backlogDrainRatio"`
-	Minutes       float64           `yaml:"testDurationMinutes"`
-	WarmupMinutes float64           `yaml:"warmupDurationMinutes"`
+	Name              string            `yaml:"name"`
+	Topics            int               `yaml:"topics" check:"positive"`
+	Partitions        int               `yaml:"partitionsPerTopic" check:"positive"`
+	KeyDistributor    string            `yaml:"keyDistributor"`
+	MessageSize       int               `yaml:"messageSize"`
+	SizeDistribution  map[string]uint32 `yaml:"messageSizeDistribution"` // weights of ranges
+	PayloadFile       string            `yaml:"payloadFile"`
+	Randomized        bool              `yaml:"useRandomizedPayloads"`
+	RandomShare       float64           `yaml:"randomBytesRatio"`
+	PoolSize          int               `yaml:"randomizedPayloadPoolSize"`
+	ProducersPerTopic int               `yaml:"producersPerTopic" check:"positive"`
+	Rate              float64           `yaml:"producerRate"` // of all producers together
+	Subscriptions     int               `yaml:"subscriptionsPerTopic"`
+	Consumers         int               `yaml:"consumerPerSubscription"`
+	BacklogGiB        float64           `yaml:"consumerBacklogSizeGB"`
+	DrainRatio        float64           `yaml:"backlogDrainRatio"`
+	Minutes           float64           `yaml:"testDurationMinutes"`
+	WarmupMinutes     float64           `yaml:"warmupDurationMinutes"`
 
 	// In forks of the benchmark, these set how often statistics are printed.
 	SampleMillis float64 `yaml:"sampleRateMillis"`
@@ -64,15 +64,15 @@ func parseOpenMessaging(text []byte) (Spec, error) {
 		return Spec{}, err
 	}
 	s := Spec{
-		Name:     file.Name,
-		Topics:   file.Topics,
-		Queues:   file.Partitions,
-		Size:     sizes,
-		Duration: Duration(file.Minutes * float64(time.Minute)),
+		Name:           file.Name,
+		Topics:         file.Topics,
+		QueuesPerTopic: file.Partitions,
+		BodySizes:      sizes,
+		Duration:       Duration(file.Minutes * float64(time.Minute)),
 	}
 	var notes []string
 	note := func(format string, args ...any) { notes = append(notes, fmt.Sprintf(format, args...)) }
-	s.Producers = file.Producers * file.Topics
+	s.Producers = file.ProducersPerTopic * file.Topics
 	if s.Producers > maxThreads {
 		note("%d producers share %d concurrent puts", s.Producers, maxThreads)
 		s.Producers = maxThreads
@@ -96,9 +96,9 @@ func parseOpenMessaging(text []byte) (Spec, error) {
 	lag := Bytes(file.BacklogGiB * (1 << 30))
 	s.Groups = slices.Repeat([]Group{{Lag: Lag{Bytes: lag}}}, file.Subscriptions)
 	if s.hasLaggingGroup() {
-		s.Log = lag + max(lag/4, 1<<30) // so that retention does not overtake the groups at once
-		s.CatchUp = s.rateToShrinkBacklog()
-		note("the backlog is written before the run and read at %v/s, so there is no end-to-end latency", s.CatchUp)
+		s.LogSize = lag + max(lag/4, 1<<30) // so that retention does not overtake the groups at once
+		s.CatchUpRate = s.rateToShrinkBacklog()
+		note("the backlog is written before the run and read at %v/s, so there is no end-to-end latency", s.CatchUpRate)
 	}
 	note("every message has a unique key, and retention keeps the log at a fixed size")
 	if ignored := file.ignoredFields(); len(ignored) > 0 {
@@ -112,10 +112,10 @@ func parseOpenMessaging(text []byte) (Spec, error) {
 // s.Rate must be empty, or one rate in messages per second.
 func (s Spec) rateToShrinkBacklog() Bytes {
 	if len(s.Rate) == 0 {
-		return defaultCatchUp
+		return defaultCatchUpRate
 	}
-	appendedBytesPerSecond := s.Rate[0].PerSecond * s.Size.Mean()
-	return max(defaultCatchUp, Bytes(2*appendedBytesPerSecond))
+	appendedBytesPerSecond := s.Rate[0].PerSecond * s.BodySizes.Mean()
+	return max(defaultCatchUpRate, Bytes(2*appendedBytesPerSecond))
 }
 
 // ignoredFields returns the names of the fields that the file sets, but that have no effect here.
@@ -125,9 +125,9 @@ func (o openMessaging) ignoredFields() (ignored []string) {
 			ignored = append(ignored, name)
 		}
 	}
-	ignore("messageSize", o.Size != 0 && len(o.Sizes) > 0)
+	ignore("messageSize", o.MessageSize != 0 && len(o.SizeDistribution) > 0)
 	ignore("consumerPerSubscription", o.Consumers > 1)
-	ignore("keyDistributor", o.Keys != "")
+	ignore("keyDistributor", o.KeyDistributor != "")
 	ignore("randomizedPayloadPoolSize", o.PoolSize != 0)
 	ignore("consumerBacklogSizeGB", o.BacklogGiB > 0 && o.Subscriptions == 0)
 	ignore("backlogDrainRatio", o.DrainRatio != 0)
@@ -142,11 +142,11 @@ func (o openMessaging) check() error {
 	var p problems
 	p.checkRange("topics", float64(o.Topics), 1, maxQueues)
 	p.checkRange("partitionsPerTopic", float64(o.Partitions), 1, maxQueues)
-	if len(o.Sizes) == 0 {
-		p.checkRange("messageSize", float64(o.Size), 1, maxBodyBytes)
+	if len(o.SizeDistribution) == 0 {
+		p.checkRange("messageSize", float64(o.MessageSize), 1, maxBodyBytes)
 	}
 	p.checkRange("randomBytesRatio", o.RandomShare, 0, 1)
-	p.checkRange("producersPerTopic", float64(o.Producers), 1, 1<<30)
+	p.checkRange("producersPerTopic", float64(o.ProducersPerTopic), 1, 1<<30)
 	p.checkRange("producerRate", o.Rate, 0, 1<<40)
 	p.checkRange("subscriptionsPerTopic", float64(o.Subscriptions), 0, maxGroups)
 	p.checkRange("consumerBacklogSizeGB", o.BacklogGiB, 0, 1<<20)
@@ -164,11 +164,11 @@ func (o openMessaging) bodySizes() (sizes Sizes, raised bool, err error) {
 		size = min(max(size, MinBodyBytes), maxBodyBytes)
 		parts = append(parts, fmt.Sprintf("%dx%d", size, weight))
 	}
-	if len(o.Sizes) == 0 {
-		add(o.Size, 1)
+	if len(o.SizeDistribution) == 0 {
+		add(o.MessageSize, 1)
 	}
 	toBinaryUnits := strings.NewReplacer("KB", "KiB", "MB", "MiB", " ", "")
-	for _, sizeRange := range slices.Sorted(maps.Keys(o.Sizes)) {
+	for _, sizeRange := range slices.Sorted(maps.Keys(o.SizeDistribution)) {
 		from, to, _ := strings.Cut(toBinaryUnits.Replace(strings.ToUpper(sizeRange)), "-")
 		low, lowErr := ParseBytes(from)
 		high, highErr := ParseBytes(to)
@@ -177,7 +177,7 @@ func (o openMessaging) bodySizes() (sizes Sizes, raised bool, err error) {
 			return Sizes{}, false, fmt.Errorf("messageSizeDistribution: got %q, want a range such as 256-1KB, up to %dMB",
 				sizeRange, maxBodyBytes>>20)
 		}
-		if weight := o.Sizes[sizeRange]; weight > 0 {
+		if weight := o.SizeDistribution[sizeRange]; weight > 0 {
 			midpoint := int(low+high) / 2
 			add(midpoint, weight)
 		}

@@ -39,7 +39,7 @@ func (r *Rate) UnmarshalText(text []byte) error {
 	}
 	// It is not a message rate, so try bytes. ParseByteRate needs the suffix "/s".
 	n, err := ParseByteRate(amount + "/s")
-	if errors.Is(err, errBits) {
+	if errors.Is(err, errBitUnit) {
 		return fmt.Errorf("got %q, want a rate in bytes (B, not b for bits) such as 50MB/s", text)
 	}
 	hasByteUnit := strings.ContainsAny(amount, "bBiI") // unlike 5m or 1G, which may be counts

@@ -17,9 +17,9 @@ const maxBodyBytes = 64 << 20
 // Sizes is a distribution of body sizes in bytes. The zero value always gives 1,024 bytes.
 // ParseSizes describes its text form.
 type Sizes struct {
-	parts []sizeRange
-	total uint64
-	max   int
+	ranges      []sizeRange
+	totalWeight uint64
+	maxBytes    int
 }
 
 // sizeRange is an inclusive range of uniformly distributed body sizes.
@@ -41,13 +41,13 @@ func ParseSizes(text string) (Sizes, error) {
 		if err != nil {
 			return Sizes{}, fmt.Errorf("body sizes %q: %w", text, err)
 		}
-		s.parts = append(s.parts, r)
-		s.total += r.weight
-		s.max = max(s.max, r.high)
+		s.ranges = append(s.ranges, r)
+		s.totalWeight += r.weight
+		s.maxBytes = max(s.maxBytes, r.high)
 	}
-	if s.total > math.MaxUint32 { // pick selects a range with 32 random bits
+	if s.totalWeight > math.MaxUint32 { // pick selects a range with 32 random bits
 		return Sizes{}, fmt.Errorf("body sizes %q: the weights add up to %d, but the maximum is %d",
-			text, s.total, uint32(math.MaxUint32))
+			text, s.totalWeight, uint32(math.MaxUint32))
 	}
 	return s, nil
 }
@@ -95,11 +95,11 @@ func parseBodySize(text string) (int, error) {
 
 // String returns the distribution in the form that ParseSizes accepts, with all sizes in bytes.
 func (s Sizes) String() string {
-	if len(s.parts) == 0 {
+	if len(s.ranges) == 0 {
 		return strconv.Itoa(defaultBodyBytes)
 	}
 	var b strings.Builder
-	for i, r := range s.parts {
+	for i, r := range s.ranges {
 		if i > 0 {
 			b.WriteByte(',')
 		}
@@ -129,16 +129,16 @@ func (s *Sizes) UnmarshalText(text []byte) error {
 
 // Max returns the largest possible body size in bytes.
 func (s Sizes) Max() int {
-	if len(s.parts) == 0 {
+	if len(s.ranges) == 0 {
 		return defaultBodyBytes
 	}
-	return s.max
+	return s.maxBytes
 }
 
 // Min returns the smallest possible body size in bytes.
 func (s Sizes) Min() int {
 	smallest := s.Max()
-	for _, r := range s.parts {
+	for _, r := range s.ranges {
 		smallest = min(smallest, r.low)
 	}
 	return smallest
@@ -146,31 +146,31 @@ func (s Sizes) Min() int {
 
 // Mean returns the mean body size in bytes. The zero Sizes stands for the default size.
 func (s Sizes) Mean() float64 {
-	if len(s.parts) == 0 {
+	if len(s.ranges) == 0 {
 		return defaultBodyBytes
 	}
 	sum := 0.0
-	for _, r := range s.parts {
+	for _, r := range s.ranges {
 		sum += float64(r.weight) * (float64(r.low) + float64(r.high)) / 2
 	}
-	return sum / float64(s.total)
+	return sum / float64(s.totalWeight)
 }
 
 // pick picks a body size, using 64 random bits. The high 32 bits select a range according to
 // its weight, and the low 32 bits select a size within that range.
 func (s *Sizes) pick(bits uint64) int {
-	if len(s.parts) == 0 {
+	if len(s.ranges) == 0 {
 		return defaultBodyBytes
 	}
-	r := &s.parts[0]
-	if len(s.parts) > 1 {
-		weightLeft := randomBelow(bits>>32, s.total)
+	r := &s.ranges[0]
+	if len(s.ranges) > 1 {
+		weightLeft := randomBelow(bits>>32, s.totalWeight)
 		i := 0
-		for weightLeft >= s.parts[i].weight {
-			weightLeft -= s.parts[i].weight
+		for weightLeft >= s.ranges[i].weight {
+			weightLeft -= s.ranges[i].weight
 			i++
 		}
-		r = &s.parts[i]
+		r = &s.ranges[i]
 	}
 	if r.low == r.high {
 		return r.low

@@ -25,37 +25,37 @@ type Spec struct {
 	Notes []string `yaml:"-" json:"notes,omitempty"`
 
 	// Topics and QueuesPerTopic are 1 by default.
-	Topics int `yaml:"topics" json:"topics" check:"positive"`
-	Queues int `yaml:"queues" json:"queues" check:"positive"`
+	Topics         int `yaml:"topics" json:"topics" check:"positive"`
+	QueuesPerTopic int `yaml:"queues" json:"queues" check:"positive"`
 	// Skew is the exponent of a Zipf distribution over the topics: topic i, counted from 1, gets a
 	// share proportional to i^-Skew. The queues of a topic get equal shares. Default: no skew.
 	Skew float64 `yaml:"skew" json:"skew,omitempty"`
-	// Size is the distribution of body sizes, each at least MinBodyBytes. Default: 1 KiB.
-	Size         Sizes `yaml:"size" json:"size"`
+	// BodySizes is the distribution of body sizes, each at least MinBodyBytes. Default: 1 KiB.
+	BodySizes    Sizes `yaml:"size" json:"size"`
 	Compressible Ratio `yaml:"compressible" json:"compressible,omitempty"`
 	// Tags is the number of distinct tags, which are equally frequent. Default: no tags.
 	Tags int `yaml:"tags" json:"tags,omitempty"`
-	// Batch is the number of messages per put. They go to the same queue. Default: 1.
-	Batch int `yaml:"batch" json:"batch" check:"positive"`
-	// Delayed is the fraction of messages that are sent with the first delay level (1 s). They have
+	// BatchSize is the number of messages per put. They go to the same queue. Default: 1.
+	BatchSize int `yaml:"batch" json:"batch" check:"positive"`
+	// DelayedShare is the fraction of messages that are sent with the first delay level (1 s). They have
 	// no end-to-end latency, but their delivery is verified. Batches cannot be delayed.
-	Delayed float64 `yaml:"delayed" json:"delayed,omitempty"`
+	DelayedShare float64 `yaml:"delayed" json:"delayed,omitempty"`
 
 	// Rate lists the append rates of the steps, each of which lasts for Duration and has the rate
-	// CatchUp. By default, a pilot run fits a ladder of rates to the machine.
+	// CatchUpRate. By default, a pilot run fits a ladder of rates to the machine.
 	Rate     Rates    `yaml:"rate" json:"rate,omitempty"`
 	Duration Duration `yaml:"duration" json:"duration" check:"positive"` // default: 1.5s
-	// Peak is the peak rate of the real traffic in messages per second. It does not change the
+	// PeakRate is the peak rate of the real traffic in messages per second. It does not change the
 	// load; the answer compares the highest rate with it.
-	Peak float64 `yaml:"peak" json:"peak,omitempty" check:"rate"`
-	// CatchUp is the number of body bytes per second that each lagging group tries to read.
+	PeakRate float64 `yaml:"peak" json:"peak,omitempty" check:"rate"`
+	// CatchUpRate is the number of body bytes per second that each lagging group tries to read.
 	// Default: 10MB/s. Only a Step can set it to 0.
-	CatchUp Bytes `yaml:"catchUp" json:"catchUp,omitempty" check:"rate,positive"`
+	CatchUpRate Bytes `yaml:"catchUp" json:"catchUp,omitempty" check:"rate,positive"`
 	// Steps lists the steps one by one. Rate then has at most one entry.
 	Steps []Step `yaml:"steps" json:"steps,omitempty"`
-	// Arrivals is the interval at which puts reach the broker: all puts that are due within one
+	// ArrivalInterval is the interval at which puts reach the broker: all puts that are due within one
 	// interval arrive together at its start. Default: 1ms.
-	Arrivals Duration `yaml:"arrivals" json:"arrivals" check:"positive"`
+	ArrivalInterval Duration `yaml:"arrivals" json:"arrivals" check:"positive"`
 	// Producers is the number of threads that put messages. Default: 1, or 64 if Sync is set. A
 	// whole broker uses its own send threads instead.
 	Producers int `yaml:"producers" json:"producers" check:"positive"`
@@ -63,15 +63,15 @@ type Spec struct {
 	Sync bool `yaml:"sync" json:"sync,omitempty"`
 
 	Groups []Group `yaml:"groups" json:"groups"`
-	// Lookups is the offered number of lookups per second. Each asks for the unique key of a
+	// LookupRate is the offered number of lookups per second. Each asks for the unique key of a
 	// message that is chosen uniformly from the retained log. Every message has a unique key.
-	Lookups float64 `yaml:"lookups" json:"lookups,omitempty" check:"rate"`
+	LookupRate float64 `yaml:"lookups" json:"lookups,omitempty" check:"rate"`
 
-	// Log is the size of the commit log. It is written before the run, and retention then keeps the
+	// LogSize is the size of the commit log. It is written before the run, and retention then keeps the
 	// log at this size. Default: four files.
-	Log Bytes `yaml:"log" json:"log" check:"positive"`
-	// File is the size of a commit log file. Default: 256 MiB.
-	File Bytes `yaml:"file" json:"file" check:"positive"`
+	LogSize Bytes `yaml:"log" json:"log" check:"positive"`
+	// FileSize is the size of a commit log file. Default: 256 MiB.
+	FileSize Bytes `yaml:"file" json:"file" check:"positive"`
 	// Memory limits the store's process and its page cache. A JVM's own memory is granted in
 	// addition. Default: no limit.
 	Memory Bytes `yaml:"memory" json:"memory,omitempty"`
@@ -138,22 +138,22 @@ const MinBodyBytes = 32
 // MinMemoryBytes is the smallest memory limit under which a store can run.
 const MinMemoryBytes = 64 << 20
 
-const defaultCatchUp = 10_000_000
+const defaultCatchUpRate = 10_000_000
 
 // Resolve returns s with its defaults filled in. The error lists every invalid field.
 func (s Spec) Resolve() (Spec, error) {
 	s.Topics = cmp.Or(s.Topics, 1)
-	s.Queues = cmp.Or(s.Queues, 1)
-	s.Batch = cmp.Or(s.Batch, 1)
+	s.QueuesPerTopic = cmp.Or(s.QueuesPerTopic, 1)
+	s.BatchSize = cmp.Or(s.BatchSize, 1)
 	if s.Sync {
 		s.Producers = cmp.Or(s.Producers, SyncProducers)
 	} else {
 		s.Producers = cmp.Or(s.Producers, 1)
 	}
-	s.Arrivals = cmp.Or(s.Arrivals, Duration(time.Millisecond))
+	s.ArrivalInterval = cmp.Or(s.ArrivalInterval, Duration(time.Millisecond))
 	s.Duration = cmp.Or(s.Duration, Duration(1500*time.Millisecond))
-	s.File = cmp.Or(s.File, 256<<20)
-	s.Log = cmp.Or(s.Log, 4*s.File)
+	s.FileSize = cmp.Or(s.FileSize, 256<<20)
+	s.LogSize = cmp.Or(s.LogSize, 4*s.FileSize)
 	s.Groups = slices.Clone(s.Groups) // leave the caller's groups unchanged
 	for i := range s.Groups {
 		g := &s.Groups[i]
@@ -161,7 +161,7 @@ func (s Spec) Resolve() (Spec, error) {
 		g.Topics = cmp.Or(g.Topics, s.Topics)
 	}
 	if s.hasLaggingGroup() {
-		s.CatchUp = cmp.Or(s.CatchUp, defaultCatchUp)
+		s.CatchUpRate = cmp.Or(s.CatchUpRate, defaultCatchUpRate)
 	}
 	return s, s.check()
 }
@@ -173,8 +173,8 @@ func (s Spec) hasLaggingGroup() bool {
 
 // Summary describes s in one line, without its name and its steps. s must have been resolved.
 func (s Spec) Summary() string {
-	parts := []string{human.Size(int64(s.Size.Mean())) + " messages", human.Count(s.Topics*s.Queues, "queue")}
-	if s.Size.Min() < s.Size.Max() {
+	parts := []string{human.Size(int64(s.BodySizes.Mean())) + " messages", human.Count(s.Topics*s.QueuesPerTopic, "queue")}
+	if s.BodySizes.Min() < s.BodySizes.Max() {
 		parts[0] += " on average"
 	}
 	addIf := func(applies bool, part string) {
@@ -190,14 +190,14 @@ func (s Spec) Summary() string {
 	}
 	laggingText := human.Count(len(s.Groups)-tailingGroups, "consumer group") + " catching up"
 	if len(s.Steps) == 0 { // otherwise each step may have its own rate
-		laggingText += " at " + s.CatchUp.String() + "/s"
+		laggingText += " at " + s.CatchUpRate.String() + "/s"
 	}
-	addIf(s.Batch > 1, "batches of "+strconv.Itoa(s.Batch))
+	addIf(s.BatchSize > 1, "batches of "+strconv.Itoa(s.BatchSize))
 	addIf(s.Sync, "synchronous flush")
 	addIf(tailingGroups > 0, human.Count(tailingGroups, "consumer group")+" reading new messages")
 	addIf(s.hasLaggingGroup(), laggingText)
-	addIf(s.Lookups > 0, formatNumber(s.Lookups)+" lookups/s")
-	parts = append(parts, human.Size(int64(s.Log))+" of log")
+	addIf(s.LookupRate > 0, formatNumber(s.LookupRate)+" lookups/s")
+	parts = append(parts, human.Size(int64(s.LogSize))+" of log")
 	addIf(s.Memory > 0, human.Size(int64(s.Memory))+" of memory")
 	return strings.Join(parts, ", ")
 }
@@ -207,10 +207,10 @@ func (s Spec) Summary() string {
 const recordOverhead = 91 + 8 + 42
 
 // RecordBytes returns the approximate mean size of a commit log record.
-func (s Spec) RecordBytes() float64 { return s.Size.Mean() + recordOverhead }
+func (s Spec) RecordBytes() float64 { return s.BodySizes.Mean() + recordOverhead }
 
-// MessageBytes returns the approximate mean size of a record with its queue entry and index item.
-func (s Spec) MessageBytes() float64 { return s.RecordBytes() + entryBytes }
+// DiskBytesPerMessage returns the approximate mean size of a record with its queue entry and index item.
+func (s Spec) DiskBytesPerMessage() float64 { return s.RecordBytes() + queueAndIndexBytes }
 
 // LaggingShares returns the share of all messages that each lagging group reads, from 0 to 1.
 func (s Spec) LaggingShares() (shares []float64) {

@@ -9,18 +9,18 @@ import (
 
 // A Step is a period of constant load. An omitted field has the value of the workload.
 type Step struct {
-	Duration Duration `yaml:"duration" json:"duration,omitzero" check:"positive"`
-	Rate     Rate     `yaml:"rate" json:"rate,omitzero"`
-	CatchUp  *Bytes   `yaml:"catchUp" json:"catchUp,omitempty" check:"rate"` // may be 0
+	Duration    Duration `yaml:"duration" json:"duration,omitzero" check:"positive"`
+	Rate        Rate     `yaml:"rate" json:"rate,omitzero"`
+	CatchUpRate *Bytes   `yaml:"catchUp" json:"catchUp,omitempty" check:"rate"` // may be 0
 }
 
 // NeedsLadder reports whether s specifies no append rates. The caller must then pass a ladder,
-// which is a list of rising rates, to [Spec.Loads].
+// which is a list of rising rates, to [Spec.StepLoads].
 func (s Spec) NeedsLadder() bool { return len(s.Rate) == 0 && len(s.Steps) == 0 }
 
-// Loads returns the load of each step of a run. The steps come from s.Steps, or else from s.Rate,
+// StepLoads returns the load of each step of a run. The steps come from s.Steps, or else from s.Rate,
 // or else from ladder, which is in messages per second. s must have been resolved.
-func (s Spec) Loads(ladder []float64) []result.Load {
+func (s Spec) StepLoads(ladder []float64) []result.Load {
 	var loads []result.Load
 	switch {
 	case len(s.Steps) > 0:
@@ -46,12 +46,12 @@ func (s Spec) loadOf(step Step) result.Load {
 	}
 	load := result.Load{Duration: time.Duration(cmp.Or(step.Duration, s.Duration)), Offered: step.Rate.PerSecond}
 	if step.Rate.InBytes {
-		load.Offered /= s.Size.Mean() // to messages per second
+		load.Offered /= s.BodySizes.Mean() // to messages per second
 	}
 	if s.hasLaggingGroup() {
-		load.CatchUpOffered = float64(s.CatchUp)
-		if step.CatchUp != nil {
-			load.CatchUpOffered = float64(*step.CatchUp)
+		load.CatchUpOffered = float64(s.CatchUpRate)
+		if step.CatchUpRate != nil {
+			load.CatchUpOffered = float64(*step.CatchUpRate)
 		}
 	}
 	return load

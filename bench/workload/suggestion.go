@@ -15,7 +15,7 @@ func Suggestion(got string, known []string) string {
 	best := ""
 	allowedEdits := min(len(got)/2, mostEdits)
 	for _, name := range known {
-		edits := textfile.Distance(strings.ToLower(got), strings.ToLower(name), allowedEdits)
+		edits := textfile.EditDistance(strings.ToLower(got), strings.ToLower(name), allowedEdits)
 		if edits <= allowedEdits {
 			best = name
 			allowedEdits = edits - 1 // only a closer name can replace best

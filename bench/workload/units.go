@@ -79,7 +79,7 @@ var (
 	// bitUnit matches Mbit, Mb and Gib, and any b without an i in a rate, as in kb/s.
 	bitUnit = regexp.MustCompile(`((?i:bits?)|[KMGT]i?b)\s*(/s)?$|[^iI]b/s$`)
 
-	errBits = errors.New("the unit may mean bits; give bytes with a capital B, as in MB or MiB")
+	errBitUnit = errors.New("the unit may mean bits; give bytes with a capital B, as in MB or MiB")
 )
 
 // ParseBytes parses a size such as 4096, 64KiB, 100 kB or 1.5g, and rounds it down to whole bytes.
@@ -91,7 +91,7 @@ var (
 // Case is ignored, except that a unit of bits, such as Mb, is an error.
 func ParseBytes(text string) (int64, error) {
 	if bitUnit.MatchString(text) {
-		return 0, fmt.Errorf("got %q: %w", text, errBits)
+		return 0, fmt.Errorf("got %q: %w", text, errBitUnit)
 	}
 	m := sizeSyntax.FindStringSubmatch(text)
 	if m == nil {
@@ -130,7 +130,7 @@ func ParseByteRate(text string) (int64, error) {
 	hasSuffix := size != text
 	switch {
 	case bitUnit.MatchString(normalized):
-		return 0, fmt.Errorf("got %q: %w", text, errBits)
+		return 0, fmt.Errorf("got %q: %w", text, errBitUnit)
 	case !hasSuffix:
 		return 0, fmt.Errorf("%q is not a rate such as 50MB/s", text)
 	}

@@ -76,12 +76,12 @@ const noCheck = ""
 
 // A node is a YAML value whose aliases and merge keys have been resolved.
 type node struct {
-	kind  nodeKind
-	line  int
-	text  string  // of a scalar
-	keys  []*node // of a mapping
-	items []*node // of a list, or the values of a mapping
-	size  int     // number of nodes below this one, if aliases were expanded
+	kind        nodeKind
+	line        int
+	text        string  // of a scalar
+	keys        []*node // of a mapping
+	items       []*node // of a list, or the values of a mapping
+	descendants int     // number of nodes below this one, if aliases were expanded
 }
 
 type nodeKind string
@@ -133,19 +133,19 @@ func (a anchors) resolve(source ast.Node) (*node, error) {
 			return nil, err
 		}
 	}
-	if err := n.computeSize(); err != nil {
+	if err := n.countDescendants(); err != nil {
 		return nil, err
 	}
 	return n, nil
 }
 
-// computeSize sets n.size to the number of values nested in n, with aliases expanded. It rejects a
+// countDescendants sets n.descendants to the number of values nested in n, with aliases expanded. It rejects a
 // "YAML bomb", in which nested aliases make a small file expand exponentially. maxFileBytes serves
 // as the limit, because a file without aliases cannot have more values than bytes.
-func (n *node) computeSize() error {
+func (n *node) countDescendants() error {
 	for _, item := range n.items {
-		n.size += 1 + item.size
-		if n.size > maxFileBytes {
+		n.descendants += 1 + item.descendants
+		if n.descendants > maxFileBytes {
 			return fmt.Errorf("line %d: aliases expand to more than %d values", n.line, maxFileBytes)
 		}
 	}

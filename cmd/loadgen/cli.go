@@ -68,7 +68,7 @@ func (c console) run(ctx context.Context, args []string) error {
 	}
 	parsed, err := c.program().Parse(args)
 	if err != nil {
-		return usage(fmt.Errorf("%w; see loadgen --help", err))
+		return usageError(fmt.Errorf("%w; see loadgen --help", err))
 	}
 	if parsed == nil { // the help or the version was printed
 		return nil
@@ -81,10 +81,10 @@ func (c console) run(ctx context.Context, args []string) error {
 	if errors.Is(err, audit.ErrNoStore) && strings.HasPrefix(parsed.Command(), "store ") {
 		dir := parsed.Selected().Positional[0].Target.String() // the first argument of every store command
 		// If possible, say what dir is instead, and which command reads it.
-		if wrongKind := enginestore.MistakenForStore(dir); wrongKind != nil {
-			return usage(wrongKind)
+		if wrongKind := enginestore.ExplainNotStore(dir); wrongKind != nil {
+			return usageError(wrongKind)
 		}
-		return usage(err)
+		return usageError(err)
 	}
 	return err
 }
@@ -127,8 +127,8 @@ func (c console) printWrapped(write func(io.Writer) error) error {
 	return err
 }
 
-// commandOf returns the loadgen command line with the given arguments, for showing to the user.
-func commandOf(words ...string) []string { return append([]string{"loadgen"}, words...) }
+// loadgenCommand returns the loadgen command line with the given arguments, for showing to the user.
+func loadgenCommand(words ...string) []string { return append([]string{"loadgen"}, words...) }
 
 // writeJSON writes v as indented JSON.
 func writeJSON(out io.Writer, v any) error {
@@ -137,8 +137,8 @@ func writeJSON(out io.Writer, v any) error {
 	return e.Encode(v)
 }
 
-// program returns the path of this executable, for starting child processes.
-func program() string {
+// executablePath returns the path of this executable, for starting child processes.
+func executablePath() string {
 	path, err := os.Executable()
 	if err != nil {
 		return os.Args[0]

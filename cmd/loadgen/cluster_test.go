@@ -20,7 +20,7 @@ func TestCluster_TasksProduceOneStudy(t *testing.T) {
 	root := t.TempDir()
 	results := filepath.Join(root, "results")
 	file := writeStudy(t, "blocks: 3\nrate: max", targettest.Store{PutsPerSecond: 2000, Noise: 0.3})
-	must(t, os.Symlink(program(), filepath.Join(root, "loadgen")))
+	must(t, os.Symlink(executablePath(), filepath.Join(root, "loadgen")))
 	runTasks := func(ids ...int) {
 		var output syncBuffer
 		var tasks []*exec.Cmd
@@ -49,7 +49,7 @@ func TestCluster_TasksProduceOneStudy(t *testing.T) {
 			len(shards), len(r.Runs), r.Study.Disks[0].Steps)
 	}
 	for _, run := range r.Runs {
-		if !run.Steps[len(run.Steps)-1].Hold {
+		if !run.Steps[len(run.Steps)-1].IsHold {
 			t.Errorf("block %d has no hold", run.Block)
 		}
 	}

@@ -28,15 +28,15 @@ type workloadCommand struct {
 func (c *workloadCommand) Run(ctx context.Context, con console) error {
 	logDir := cmp.Or(c.CommitLog, filepath.Join(c.Dir, "commitlog"))
 	if err := c.check(logDir); err != nil {
-		return usage(err)
+		return usageError(err)
 	}
 	fmt.Fprintln(con.stderr, "Sampling the store, which takes less than a minute.")
 	text, err := shape.Derive(ctx, c.Dir, logDir)
 	switch {
 	case errors.Is(err, shape.ErrNoTraffic):
-		return usage(err)
+		return usageError(err)
 	case errors.Is(err, fs.ErrPermission):
-		return usage(fmt.Errorf("%w; run this command as the broker's user", err))
+		return usageError(fmt.Errorf("%w; run this command as the broker's user", err))
 	case err != nil:
 		return err
 	case c.Output == "":
@@ -47,7 +47,7 @@ func (c *workloadCommand) Run(ctx context.Context, con console) error {
 		return err
 	}
 	_, err = fmt.Fprintf(con.stdout, "Wrote %s. Check the message rate and the lines marked NOT MEASURED in that file.\nThen find the highest rate of your broker:\n  %s\n",
-		c.Output, report.Quote(commandOf("run", "--config", "broker.conf", "--workload", c.Output, "--rate", "max")))
+		c.Output, report.Quote(loadgenCommand("run", "--config", "broker.conf", "--workload", c.Output, "--rate", "max")))
 	return err
 }
 
@@ -60,7 +60,7 @@ func (c *workloadCommand) check(logDir string) error {
 	}
 	if err := audit.CheckStore(c.Dir); err != nil {
 		// If possible, say what c.Dir is instead, and which command reads it.
-		if wrongKind := enginestore.MistakenForStore(c.Dir); wrongKind != nil {
+		if wrongKind := enginestore.ExplainNotStore(c.Dir); wrongKind != nil {
 			return wrongKind
 		}
 		return fmt.Errorf("%s is not a store directory; give the broker's storePathRootDir, by default ~/store", c.Dir)

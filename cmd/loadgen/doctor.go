@@ -26,8 +26,8 @@ type doctorCommand struct {
 	Format   string         `default:"text" enum:"text,json" help:"Output format: text or json."`
 }
 
-// quietWithin is how long doctor waits for the machine to become quiet.
-const quietWithin = time.Second
+// quietTimeout is how long doctor waits for the machine to become quiet.
+const quietTimeout = time.Second
 
 // Run checks the broker.conf if one is given, and otherwise the machine. It prints the findings,
 // and returns an error (exit code 1) if any of them is a problem rather than a warning.
@@ -36,7 +36,7 @@ func (c *doctorCommand) Run(ctx context.Context, con console) error {
 		return c.checkFile(con)
 	}
 	if c.RocketMQ != "" || c.Memory != 0 {
-		return usage(errors.New("--rocketmq and --memory apply only when a broker.conf is checked; give the file, as in: loadgen doctor broker.conf"))
+		return usageError(errors.New("--rocketmq and --memory apply only when a broker.conf is checked; give the file, as in: loadgen doctor broker.conf"))
 	}
 	findings, err := c.checkMachine(ctx)
 	if err != nil {
@@ -56,7 +56,7 @@ func (c *doctorCommand) Run(ctx context.Context, con console) error {
 // checkMachine returns the conditions that would distort measurements, most severe first.
 func (c *doctorCommand) checkMachine(ctx context.Context) ([]host.Finding, error) {
 	findings := host.Check(host.Collect(c.Dir))
-	if !machine.WaitQuiet(ctx, c.Dir, quietWithin) {
+	if !machine.WaitQuiet(ctx, c.Dir, quietTimeout) {
 		findings = append(findings, host.Finding{
 			Severity: host.Warning,
 			What:     "the machine is busy with other work",
@@ -79,7 +79,7 @@ func (c *doctorCommand) checkMachine(ctx context.Context) ([]host.Finding, error
 	for _, m := range missing {
 		findings = append(findings, host.Finding{
 			Severity: host.Warning,
-			What:     "no " + m.What,
+			What:     "no " + m.Feature,
 			Why:      m.Reason,
 			Advice:   m.Remedy,
 		})

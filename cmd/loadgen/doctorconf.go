@@ -18,11 +18,11 @@ import (
 func (c *doctorCommand) checkFile(con console) error {
 	version, err := brokerconf.ParseVersion(cmp.Or(c.RocketMQ, string(brokerconf.V5)))
 	if err != nil {
-		return usage(fmt.Errorf("--rocketmq: %w", err))
+		return usageError(fmt.Errorf("--rocketmq: %w", err))
 	}
 	file, err := brokerconf.Load(c.File)
 	if err != nil {
-		return usage(err)
+		return usageError(err)
 	}
 	memory := int64(c.Memory)
 	if memory == 0 { // --memory is not given
@@ -65,8 +65,8 @@ func lineList(findings []brokerconf.Finding) string {
 	return "lines " + strings.Join(texts, ", ")
 }
 
-// summary returns one line that counts the problems by their consequence.
-func summary(r brokerconf.Report) string {
+// problemSummary returns one line that counts the problems by their consequence.
+func problemSummary(r brokerconf.Report) string {
 	problems := r.Problems()
 	if len(problems) == 0 {
 		return fmt.Sprintf("No problem was found for RocketMQ %s.", r.RocketMQ)
@@ -104,7 +104,7 @@ const maxListed = 40
 // ends with the memory that the store locks, if any.
 func (c *doctorCommand) describe(r brokerconf.Report) string {
 	var b strings.Builder
-	writeParagraph(&b, "%s", summary(r))
+	writeParagraph(&b, "%s", problemSummary(r))
 	if c.RocketMQ == "" {
 		writeParagraph(&b, "(for a 4.x broker, add --rocketmq 4.9)")
 	}

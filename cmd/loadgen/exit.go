@@ -30,8 +30,8 @@ func (e codedError) Unwrap() error { return e.error }
 
 var errInterrupted = codedError{exitInterrupted, errors.New("interrupted")}
 
-// usage marks err as a mistake in the command line or the input, which has the exit code 2.
-func usage(err error) error { return codedError{exitUsage, err} }
+// usageError marks err as a mistake in the command line or the input, which has the exit code 2.
+func usageError(err error) error { return codedError{exitUsage, err} }
 
 // exitCode returns the process exit code for an error from a subcommand.
 func exitCode(err error) int {
@@ -41,7 +41,7 @@ func exitCode(err error) int {
 		return exitOK
 	case errors.As(err, &coded):
 		return coded.code
-	case errors.Is(err, context.Canceled), errors.Is(err, errNoReader):
+	case errors.Is(err, context.Canceled), errors.Is(err, errPipeClosed):
 		return exitInterrupted
 	case errors.Is(err, compare.ErrWorse):
 		return commandline.ExitWorse

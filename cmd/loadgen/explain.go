@@ -29,7 +29,7 @@ type explainCommand struct {
 func (c *explainCommand) Run(ctx context.Context, con console) error {
 	duration, err := c.duration()
 	if err != nil {
-		return usage(fmt.Errorf("--duration: %w", err))
+		return usageError(fmt.Errorf("--duration: %w", err))
 	}
 	if c.Pid != nil {
 		return c.watch(ctx, con, duration)
@@ -38,9 +38,9 @@ func (c *explainCommand) Run(ctx context.Context, con console) error {
 	traces, err := c.trace(ctx, duration, study.Options{
 		Out:        c.Out,
 		Dir:        c.Dir,
-		Executable: program(),
-		Progress:   display.show,
-		Note:       display.note,
+		Executable: executablePath(),
+		OnProgress: display.update,
+		Note:       display.printNote,
 	})
 	display.close()
 	switch {
@@ -68,9 +68,9 @@ func (c *explainCommand) changesPlan() bool {
 func (c *explainCommand) trace(
 	ctx context.Context, stepDuration time.Duration, o study.Options,
 ) (study.Traces, error) {
-	if c.Study != "" && isResult(c.Study) {
+	if c.Study != "" && isResultDir(c.Study) {
 		if c.changesPlan() {
-			return study.Traces{}, usage(fmt.Errorf("only --duration can change the plan of %s; "+
+			return study.Traces{}, usageError(fmt.Errorf("only --duration can change the plan of %s; "+
 				"for other changes, name a study in place of the result", c.Study))
 		}
 		return study.TraceResult(ctx, c.Study, stepDuration, o)
@@ -78,10 +78,10 @@ func (c *explainCommand) trace(
 	defaultStudy := study.Builtin[0]
 	spec, err := study.Load(cmp.Or(c.Study, defaultStudy))
 	if err != nil {
-		return study.Traces{}, usage(err)
+		return study.Traces{}, usageError(err)
 	}
-	if err := c.apply(&spec); err != nil {
-		return study.Traces{}, usage(err)
+	if err := c.overrideSpec(&spec); err != nil {
+		return study.Traces{}, usageError(err)
 	}
 	return study.Trace(ctx, spec, stepDuration, o)
 }
@@ -92,12 +92,12 @@ func describeTraces(traces study.Traces) (title string, traced []report.Traced) 
 	plan := traces.Plan
 	title = "study " + plan.Name
 	if len(plan.Disks) == 1 {
-		title += plan.Disks[0].Suffix()
+		title += plan.Disks[0].LabelSuffix()
 	}
 	for _, t := range traces.Runs {
 		entry := report.Traced{Config: t.Run.Config, Explanation: t.Explanation, Run: t.Run}
 		if len(plan.Disks) > 1 {
-			entry.Config += plan.Disks[plan.DiskOf(t.Run)].Suffix()
+			entry.Config += plan.Disks[plan.DiskIndex(t.Run)].LabelSuffix()
 		}
 		if t.Run.Status != result.OK {
 			entry.Failure = study.Outcome(t.Run)
@@ -135,10 +135,10 @@ func tracingFailure(traces study.Traces) error {
 func (c *explainCommand) watch(ctx context.Context, con console, duration time.Duration) error {
 	pid := *c.Pid
 	if c.Study != "" || c.Dir != "" || c.changesPlan() {
-		return usage(errors.New("--pid sends no load, so it takes no study, no --dir and no flag that changes a study"))
+		return usageError(errors.New("--pid sends no load, so it takes no study, no --dir and no flag that changes a study"))
 	}
 	if pid <= 0 || pid > math.MaxInt32 {
-		return usage(fmt.Errorf("--pid: got %d, want the ID of a process", pid))
+		return usageError(fmt.Errorf("--pid: got %d, want the ID of a process", pid))
 	}
 	watcher, err := explain.Attach(pid)
 	if err != nil {
@@ -167,10 +167,10 @@ func (c *explainCommand) watch(ctx context.Context, con console, duration time.D
 // means no end, so there is no bar.
 func (c *explainCommand) showWatching(con console, process string, duration time.Duration) *progress {
 	p := newProgress(con.stderr, c.Quiet, int64(duration), con.statusEvery)
-	p.note("watching %s; Ctrl-C prints the answer", process)
+	p.printNote("watching %s; Ctrl-C prints the answer", process)
 	update := func() {
 		elapsed := time.Since(p.began)
-		p.showDone(int64(min(elapsed, duration)), "watched for %v", elapsed.Round(time.Second))
+		p.setWorkDone(int64(min(elapsed, duration)), "watched for %v", elapsed.Round(time.Second))
 	}
 	update()
 	p.repeat(time.Second, update)

@@ -58,7 +58,7 @@ func TestExplain_AnswersForTheOtherStoresIfOneCrashes(t *testing.T) {
 		t.Error("nothing was saved")
 	}
 	for _, dir := range dirs {
-		if isResult(dir) || !exists(filepath.Join(dir, report.PageFile)) {
+		if isResultDir(dir) || !exists(filepath.Join(dir, report.PageFile)) {
 			t.Errorf("%s should have a report, and not be the result of a study", dir)
 		}
 	}
@@ -75,7 +75,7 @@ func TestExplain_RepeatsTheRatesOfAResultOnceAndOnlyReadsIt(t *testing.T) {
 	plan.Machine.Build = "another"
 	plan.Blocks = 6
 	plan.Shard = "2/2"
-	plan.Hold = shortHold
+	plan.HoldDuration = holdForTests
 	plan.Disks[0].Steps[0].Offered = 700
 	out = t.TempDir()
 	dir, err := result.Create(out, plan)

@@ -31,8 +31,8 @@ type planFlags struct {
 	Lookups     *workload.Frequency `placeholder:"RATE" help:"Lookups per second, such as 0 or 2k. Default: the workload's."`
 }
 
-// apply changes the fields of s for which a flag is given. The error names every invalid flag.
-func (f *planFlags) apply(s *study.Spec) error {
+// overrideSpec changes the fields of s for which a flag is given. The error names every invalid flag.
+func (f *planFlags) overrideSpec(s *study.Spec) error {
 	var errs []error
 	check := func(flag string, err error) {
 		if err != nil {
@@ -52,11 +52,11 @@ func (f *planFlags) apply(s *study.Spec) error {
 	check("--log-size", checkNotZero(f.LogSize))
 	check("--file-size", checkNotZero(f.FileSize))
 	s.ChangeWorkload(workload.Change{
-		Memory:  f.Memory,
-		Log:     f.LogSize,
-		File:    f.FileSize,
-		Size:    f.MessageSize,
-		Lookups: f.Lookups,
+		Memory:     f.Memory,
+		LogSize:    f.LogSize,
+		FileSize:   f.FileSize,
+		BodySizes:  f.MessageSize,
+		LookupRate: f.Lookups,
 	})
 	if len(f.Config) > 0 {
 		s.SelectConfigs(f.Config)
@@ -139,8 +139,8 @@ func checkDir(dir string) error {
 	if dir == "" {
 		return nil
 	}
-	if err := study.CheckRoot(dir); err != nil {
-		return usage(fmt.Errorf("--dir: %w", err))
+	if err := study.CheckWritable(dir); err != nil {
+		return usageError(fmt.Errorf("--dir: %w", err))
 	}
 	return nil
 }

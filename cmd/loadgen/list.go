@@ -51,7 +51,7 @@ func printNames(out io.Writer) error {
 		fmt.Fprintf(w, "  %s\t%s\n", m.Name, m.Doc)
 	}
 	fmt.Fprintln(w, "\nPressure (--pressure KIND=…,KIND=…)")
-	for _, k := range machine.Kinds {
+	for _, k := range machine.PressureKinds {
 		fmt.Fprintf(w, "  %s=%s\t%s\n", k.Name, k.Example, k.Doc)
 	}
 	fmt.Fprintln(w, "\nFor the settings of the engine (--set KEY=VALUE): loadgen list --options")
@@ -60,7 +60,7 @@ func printNames(out io.Writer) error {
 
 func printOptions(w io.Writer) error {
 	for _, o := range enginestore.Options() {
-		if _, err := fmt.Fprintf(w, "%s\n    %s\n    Values: %s.\n", o.Name, o.Doc, o.Takes); err != nil {
+		if _, err := fmt.Fprintf(w, "%s\n    %s\n    Values: %s.\n", o.Name, o.Doc, o.AcceptedValues); err != nil {
 			return err
 		}
 	}

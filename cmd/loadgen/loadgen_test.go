@@ -26,7 +26,7 @@ const asProgram = "LOADGEN_TEST_AS_PROGRAM"
 
 func TestMain(m *testing.M) {
 	targettest.Main()
-	shortHold = 20 * time.Millisecond
+	holdForTests = 20 * time.Millisecond
 	// The process of a store or a disk must never run the tests.
 	if os.Getenv(asProgram) != "" || slices.Index(os.Args, "serve") == 1 || slices.Index(os.Args, "emulate-disk") == 1 {
 		main()

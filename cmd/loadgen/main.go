@@ -54,9 +54,9 @@ import (
 
 func main() {
 	runtime.MemProfileRate = 0 // off, because its table of sampled stacks can grow for hours
-	ctx, stdout, stderr := untilSignal()
+	ctx, stdout, stderr := handleSignals()
 	err := run(ctx, os.Args[1:], os.Stdin, stdout, stderr)
-	if err != nil && !errors.Is(err, errNoReader) {
+	if err != nil && !errors.Is(err, errPipeClosed) {
 		fmt.Fprintln(os.Stderr, "loadgen:", err)
 	}
 	os.Exit(exitCode(err))

@@ -21,37 +21,37 @@ const firstTableWithin = time.Minute
 // defaultBaseline makes compare.Analyze use the first configuration as the baseline.
 const defaultBaseline = ""
 
-// shortHold is set only by tests; see study.Options.Hold.
-var shortHold time.Duration
+// holdForTests is set only by tests; see study.Options.Hold.
+var holdForTests time.Duration
 
 // A measurement is what the commands study and run have in common: it shows the progress of a
 // study, and then its answer.
 type measurement struct {
 	console
 	outputFlags
-	args []string          // the command line
-	gate *commandline.Gate // nil without --fail-if-worse
+	args        []string          // the command line
+	failIfWorse *commandline.Gate // nil without --fail-if-worse
 }
 
-// perform calls runStudy while showing its progress, and prints the result. If the study ends
+// runAndReport calls runStudy while showing its progress, and prints the result. If the study ends
 // early, it prints the measurements so far, and the error says how to resume.
-func (m measurement) perform(ctx context.Context, runStudy func(study.Options) (*result.Result, error)) error {
+func (m measurement) runAndReport(ctx context.Context, runStudy func(study.Options) (*result.Result, error)) error {
 	display := newStudyDisplay(m.console, m.Quiet)
 	r, err := runStudy(study.Options{
 		Out:        m.Out,
 		Dir:        m.Dir,
-		Hold:       shortHold,
-		Executable: program(),
-		Command:    report.Quote(commandOf(m.args...)),
-		Progress:   display.show,
+		Hold:       holdForTests,
+		Executable: executablePath(),
+		Command:    report.Quote(loadgenCommand(m.args...)),
+		OnProgress: display.update,
 		CheckPlan:  m.checkPlan,
-		Confirm: func(description string) error {
+		ConfirmLoad: func(description string) error {
 			display.close() // the bar would overwrite the question
 			defer display.open()
 			return m.confirm(ctx, description)
 		},
-		Note:  display.note,
-		Saved: showFirstBlock(m.Terminal(m.stderr), display.note),
+		Note:    display.printNote,
+		OnSaved: provisionalTablePrinter(m.Terminal(m.stderr), display.printNote),
 	})
 	display.close()
 	if errors.Is(err, context.Canceled) {
@@ -65,7 +65,7 @@ func (m measurement) perform(ctx context.Context, runStudy func(study.Options) (
 		return fmt.Errorf("%w; resume with: %s", errors.Join(err, printErr), m.resumeCommand(r))
 	}
 	// Even if some runs failed, the result is printed and checked for regressions.
-	return errors.Join(runFailure(r), m.saveAndPrint(r), m.checkGate(r))
+	return errors.Join(runFailure(r), m.saveAndPrint(r), m.checkRegression(r))
 }
 
 // showUnfinished prints what a study measured before it ended early.
@@ -81,9 +81,9 @@ func (m measurement) showUnfinished(r *result.Result) error {
 
 // resumeCommand returns the command line that continues an unfinished study.
 func (m measurement) resumeCommand(r *result.Result) string {
-	resume := commandOf("study", r.Dirs[0])
-	if m.gate != nil {
-		resume = append(resume, "--fail-if-worse", fmt.Sprint(m.gate.Percent))
+	resume := loadgenCommand("study", r.Dirs[0])
+	if m.failIfWorse != nil {
+		resume = append(resume, "--fail-if-worse", fmt.Sprint(m.failIfWorse.Percent))
 	}
 	if m.Dir != "" {
 		resume = append(resume, "--dir", m.Dir)
@@ -94,24 +94,24 @@ func (m measurement) resumeCommand(r *result.Result) string {
 // checkPlan rejects a study in advance if --fail-if-worse is given but the study cannot detect a
 // regression, for example because it has only one configuration.
 func (m measurement) checkPlan(plan result.Study) error {
-	if m.gate == nil {
+	if m.failIfWorse == nil {
 		return nil
 	}
-	return m.gate.CheckPlan(plan)
+	return m.failIfWorse.CheckPlan(plan)
 }
 
-// checkGate implements --fail-if-worse. It returns an error if r shows a regression beyond the
+// checkRegression implements --fail-if-worse. It returns an error if r shows a regression beyond the
 // allowed percentage, or if a verdict is missing. Without the flag, it does nothing.
-func (m measurement) checkGate(r *result.Result) error {
-	if m.gate == nil {
+func (m measurement) checkRegression(r *result.Result) error {
+	if m.failIfWorse == nil {
 		return nil
 	}
 	tables, err := compare.Analyze(r, defaultBaseline)
 	if err != nil {
 		return compare.ErrUndecided // saveAndPrint gives the reason
 	}
-	findings := m.gate.Study(tables)
-	return m.gate.Conclude(m.stderr, findings)
+	findings := m.failIfWorse.CheckStudy(tables)
+	return m.failIfWorse.ReportOutcome(m.stderr, findings)
 }
 
 // confirm shows what will be done to a running broker, and returns an error unless the user agrees.
@@ -132,27 +132,27 @@ func (m measurement) confirm(ctx context.Context, description string) error {
 		return ctx.Err()
 	case answer := <-answered:
 		if answer != "y" && answer != "yes" {
-			return usage(errors.New("not confirmed, so the broker was not contacted; answer y, or give --yes"))
+			return usageError(errors.New("not confirmed, so the broker was not contacted; answer y, or give --yes"))
 		}
 		return nil
 	}
 }
 
-// showFirstBlock returns a callback that gives the user early results. The study calls it after
+// provisionalTablePrinter returns a callback that gives the user early results. The study calls it after
 // each run. It passes at most two provisional tables to note:
 //
 //   - one when the first block ends;
 //   - one before that, if the user would otherwise see none within firstTableWithin.
-func showFirstBlock(out report.Terminal, note func(string)) func(*result.Result, study.Progress) {
+func provisionalTablePrinter(out report.Terminal, note func(string)) func(*result.Result, study.Progress) {
 	began := time.Now()
 	var tableShown, blockDone bool // kept between calls
 	return func(r *result.Result, progress study.Progress) {
-		studyDone := progress.Done == progress.Total // the final table follows anyway
+		studyDone := progress.DoneRuns == progress.TotalRuns // the final table follows anyway
 		if blockDone || studyDone {
 			return
 		}
-		blockDone = progress.Done%runsPerBlock(r) == 0
-		elapsedAfterNextRun := time.Since(began) + progress.LastRun*5/4 // with a margin of 25 %
+		blockDone = progress.DoneRuns%runsPerBlock(r) == 0
+		elapsedAfterNextRun := time.Since(began) + progress.LastRunDuration*5/4 // with a margin of 25 %
 		earlyTableDue := !tableShown && elapsedAfterNextRun >= firstTableWithin
 		tableDue := blockDone || earlyTableDue
 		if !tableDue {
@@ -174,7 +174,7 @@ func showFirstBlock(out report.Terminal, note func(string)) func(*result.Result,
 // runsPerBlock returns the number of runs in a block: one for each configuration on each disk.
 func runsPerBlock(r *result.Result) (runs int) {
 	for _, d := range r.Study.Disks {
-		runs += len(r.Study.On(d).Configs)
+		runs += len(r.Study.ForDisk(d).Configs)
 	}
 	return runs
 }
@@ -208,7 +208,7 @@ func (m measurement) explainHint(r *result.Result) string {
 			return ""
 		}
 	}
-	command := commandOf("explain", r.Dirs[0])
+	command := loadgenCommand("explain", r.Dirs[0])
 	if m.Dir != "" {
 		command = append(command, "--dir", m.Dir)
 	}

@@ -20,37 +20,37 @@ import (
 // draws a bar. Otherwise it prints each message on its own line, one line per step, and a status
 // line after a period of silence. It is safe for concurrent use.
 type progress struct {
-	w     io.Writer // nil with --quiet
-	every time.Duration
-	total int64
+	w          io.Writer // nil with --quiet
+	maxSilence time.Duration
+	totalWork  int64
 
-	bars *mpb.Progress // nil without a bar
-	bar  *mpb.Bar
+	barContainer *mpb.Progress // nil without a bar
+	bar          *mpb.Bar
 
 	began    time.Time
 	position atomic.Pointer[position] // never nil
 
-	mu       sync.Mutex
-	lastLine time.Time // guarded by mu
+	mu          sync.Mutex
+	lastWriteAt time.Time // guarded by mu
 
-	stop chan struct{}
-	done sync.WaitGroup
+	stop       chan struct{}
+	goroutines sync.WaitGroup
 }
 
 // A position says how far the work is.
 type position struct {
-	done int64         // in units of the total
-	left time.Duration // 0 if not known
-	text string
+	workDone int64         // in units of the total
+	timeLeft time.Duration // 0 if not known
+	activity string
 	// details, if not nil, returns further lines. Only the goroutine that displays them calls it.
 	details func() []string
 }
 
 func (pos *position) lines() []string {
 	if pos.details == nil {
-		return []string{pos.text}
+		return []string{pos.activity}
 	}
-	return append([]string{pos.text}, pos.details()...)
+	return append([]string{pos.activity}, pos.details()...)
 }
 
 // newProgress starts a progress display on w. The caller must close it. total is the amount of
@@ -59,7 +59,7 @@ func (pos *position) lines() []string {
 // The display is a bar if w is a terminal and there is a total. Otherwise it prints a status line
 // whenever nothing has been written for maxSilence, or never if maxSilence is 0.
 func newProgress(w io.Writer, quiet bool, total int64, maxSilence time.Duration) *progress {
-	p := &progress{every: maxSilence, total: total, began: time.Now(), stop: make(chan struct{})}
+	p := &progress{maxSilence: maxSilence, totalWork: total, began: time.Now(), stop: make(chan struct{})}
 	p.position.Store(new(position))
 	switch {
 	case quiet: // p.w stays nil, so nothing is written
@@ -70,7 +70,7 @@ func newProgress(w io.Writer, quiet bool, total int64, maxSilence time.Duration)
 		p.repeat(200*time.Millisecond, p.moveBar)
 	default:
 		p.w = w
-		p.lastLine = time.Now()
+		p.lastWriteAt = time.Now()
 		if maxSilence > 0 {
 			// Any other output postpones the status line, so poll for when it is due.
 			pollPeriod := max(maxSilence/10, time.Millisecond)
@@ -89,8 +89,8 @@ func isTerminal(w io.Writer) bool {
 // startBar draws a bar with the elapsed time on its left, the estimate on its right, and the status
 // lines below it.
 func (p *progress) startBar(total int64) {
-	p.bars = mpb.New(mpb.WithOutput(p.w), mpb.WithWidth(24))
-	p.bar = p.bars.New(total, mpb.BarStyle(),
+	p.barContainer = mpb.New(mpb.WithOutput(p.w), mpb.WithWidth(24))
+	p.bar = p.barContainer.New(total, mpb.BarStyle(),
 		mpb.BarRemoveOnComplete(),
 		mpb.PrependDecorators(decor.Elapsed(decor.ET_STYLE_MMSS), decor.Name(" ")),
 		mpb.AppendDecorators(decor.Any(func(decor.Statistics) string { return p.formatEstimate(p.position.Load()) })),
@@ -123,20 +123,20 @@ func (p *progress) statusRows() (rows []mpb.BarFiller) {
 
 // moveBar moves the bar to the current position. It stays below the total, because mpb removes a
 // bar that is complete.
-func (p *progress) moveBar() { p.bar.SetCurrent(min(p.position.Load().done, p.total-1)) }
+func (p *progress) moveBar() { p.bar.SetCurrent(min(p.position.Load().workDone, p.totalWork-1)) }
 
 // formatEstimate formats the share that is done, and the time left if that is known.
 func (p *progress) formatEstimate(pos *position) string {
-	text := fmt.Sprintf("%d %%", 100*pos.done/max(p.total, 1))
-	if pos.left > 0 {
-		text += fmt.Sprintf(", %s left", pos.left.Round(time.Second))
+	text := fmt.Sprintf("%d %%", 100*pos.workDone/max(p.totalWork, 1))
+	if pos.timeLeft > 0 {
+		text += fmt.Sprintf(", %s left", pos.timeLeft.Round(time.Second))
 	}
 	return text
 }
 
 // withEstimate appends the percentage done and the time left to text, unless both are still zero.
 func (p *progress) withEstimate(text string, pos *position) string {
-	if pos.done == 0 && pos.left == 0 {
+	if pos.workDone == 0 && pos.timeLeft == 0 {
 		return text
 	}
 	return text + ", " + p.formatEstimate(pos)
@@ -144,7 +144,7 @@ func (p *progress) withEstimate(text string, pos *position) string {
 
 // repeat calls f periodically on a new goroutine, until the display is closed.
 func (p *progress) repeat(period time.Duration, f func()) {
-	p.done.Go(func() {
+	p.goroutines.Go(func() {
 		tick := time.NewTicker(period)
 		defer tick.Stop()
 		for {
@@ -158,11 +158,11 @@ func (p *progress) repeat(period time.Duration, f func()) {
 	})
 }
 
-// printStatusLine writes the position in one line, if nothing has been written for p.every.
+// printStatusLine writes the position in one line, if nothing has been written for p.maxSilence.
 func (p *progress) printStatusLine() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if time.Since(p.lastLine) < p.every {
+	if time.Since(p.lastWriteAt) < p.maxSilence {
 		return
 	}
 	pos := p.position.Load()
@@ -177,40 +177,40 @@ func (p *progress) printStatusLine() {
 // writeLine writes one line of text. The caller must hold p.mu. Write errors are ignored, because
 // there is nowhere else to report them.
 func (p *progress) writeLine(text string) {
-	p.lastLine = time.Now()
+	p.lastWriteAt = time.Now()
 	_, _ = fmt.Fprintln(p.w, text)
 }
 
-// show sets the position to display. It never blocks, even if the terminal does.
-func (p *progress) show(pos position) { p.position.Store(&pos) }
+// setPosition sets the position to display. It never blocks, even if the terminal does.
+func (p *progress) setPosition(pos position) { p.position.Store(&pos) }
 
-// showDone sets the amount of work done and the text to display. It estimates the remaining time
+// setWorkDone sets the amount of work done and the text to display. It estimates the remaining time
 // by assuming a constant pace.
-func (p *progress) showDone(done int64, format string, args ...any) {
-	pos := position{done: done, text: fmt.Sprintf(format, args...)}
+func (p *progress) setWorkDone(done int64, format string, args ...any) {
+	pos := position{workDone: done, activity: fmt.Sprintf(format, args...)}
 	if done > 0 {
 		elapsed := time.Since(p.began)
-		pos.left = time.Duration(float64(elapsed) * float64(p.total-done) / float64(done))
+		pos.timeLeft = time.Duration(float64(elapsed) * float64(p.totalWork-done) / float64(done))
 	}
-	p.show(pos)
+	p.setPosition(pos)
 }
 
 // announceStep prints the name of a step that begins, unless there is a bar.
 func (p *progress) announceStep(name string) {
-	if p.bars == nil {
-		p.note("%s", p.withEstimate(name, p.position.Load()))
+	if p.barContainer == nil {
+		p.printNote("%s", p.withEstimate(name, p.position.Load()))
 	}
 }
 
-// note prints a message that the progress bar does not overwrite. With --quiet, p.w is nil and it
+// printNote prints a message that the progress bar does not overwrite. With --quiet, p.w is nil and it
 // prints nothing. Write errors are ignored, because there is nowhere else to report them.
-func (p *progress) note(format string, args ...any) {
+func (p *progress) printNote(format string, args ...any) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	text := fmt.Sprintf(format, args...)
 	switch {
-	case p.bars != nil:
-		_, _ = fmt.Fprintln(p.bars, text)
+	case p.barContainer != nil:
+		_, _ = fmt.Fprintln(p.barContainer, text)
 	case p.w != nil:
 		p.writeLine(text)
 	}
@@ -219,10 +219,10 @@ func (p *progress) note(format string, args ...any) {
 // close stops the periodic output and erases the bar. It waits until both have ended.
 func (p *progress) close() {
 	close(p.stop)
-	p.done.Wait()
+	p.goroutines.Wait()
 	if p.bar != nil {
 		const eraseBar = true
 		p.bar.Abort(eraseBar)
-		p.bars.Wait()
+		p.barContainer.Wait()
 	}
 }

@@ -53,8 +53,8 @@ func TestProgress_DrawsABarOnATerminal(t *testing.T) {
 	program, user := terminal(t)
 	p := newProgress(program, false, 100, time.Hour)
 	p.began = p.began.Add(-time.Minute)
-	p.note("warning: %s", "the disk is slow")
-	p.showDone(50, "50 of 100: %s, block 3", strings.Repeat("name", 20))
+	p.printNote("warning: %s", "the disk is slow")
+	p.setWorkDone(50, "50 of 100: %s, block 3", strings.Repeat("name", 20))
 	var seen []byte
 	defer time.AfterFunc(time.Minute, func() { program.Close() }).Stop() // ends a hopeless read
 	shows := func(text string) bool { return bytes.Contains(seen, []byte(text)) }
@@ -87,7 +87,7 @@ func TestProgress_ErasesEveryLineOfAFrame(t *testing.T) {
 	p := newProgress(program, false, 100, time.Hour)
 	defer p.close()
 	details := func() []string { return []string{"append", "dispatch", "lookup"} }
-	p.position.Store(&position{text: "running", details: details})
+	p.position.Store(&position{activity: "running", details: details})
 	defer time.AfterFunc(time.Minute, func() { program.Close() }).Stop() // ends a hopeless read
 
 	frameAndCursorUp := regexp.MustCompile(`([^\x1b]*running[^\x1b]*lookup[^\x1b]*)\x1b\[(\d+)A`)

@@ -13,7 +13,7 @@ func TestProgress_PrintsStatusLinesWithoutATerminal(t *testing.T) {
 		var b syncBuffer
 		synctest.Test(t, func(*testing.T) {
 			p := newProgress(&b, quiet, 10, time.Second)
-			p.showDone(0, "working")
+			p.setWorkDone(0, "working")
 			time.Sleep(5500 * time.Millisecond)
 			p.close()
 		})
@@ -27,7 +27,7 @@ func TestProgress_IsSilentAfterClose(t *testing.T) {
 	var b syncBuffer
 	synctest.Test(t, func(t *testing.T) {
 		p := newProgress(&b, false, 10, time.Millisecond)
-		p.note("begun")
+		p.printNote("begun")
 		p.close()
 		before := b.String()
 		time.Sleep(time.Minute)

@@ -23,7 +23,7 @@ type runCommand struct {
 // Run performs the run and prints its result.
 func (c *runCommand) Run(ctx context.Context, con console, parsed *kong.Context) error {
 	if len(c.Config) > 1 || len(c.Disk) > 1 {
-		return usage(errors.New("run takes one configuration and one disk; to compare several, use loadgen study"))
+		return usageError(errors.New("run takes one configuration and one disk; to compare several, use loadgen study"))
 	}
 	spec := study.Spec{
 		Name:      "run",
@@ -40,15 +40,15 @@ func (c *runCommand) Run(ctx context.Context, con console, parsed *kong.Context)
 	if profileErr != nil {
 		profileErr = fmt.Errorf("--profile: %w", profileErr)
 	}
-	planErr := c.apply(&spec)
+	planErr := c.overrideSpec(&spec)
 	if err := errors.Join(planErr, profileErr); err != nil { // report all invalid flags at once
-		return usage(err)
+		return usageError(err)
 	}
 	if len(spec.Configs) > 1 { // --set KEY=a,b creates a configuration for each value
-		return usage(errors.New(`--set: run takes one value; use loadgen study to compare several, or \, for a comma`))
+		return usageError(errors.New(`--set: run takes one value; use loadgen study to compare several, or \, for a comma`))
 	}
 	m := measurement{console: con, outputFlags: c.outputFlags, args: parsed.Args}
-	return m.perform(ctx, func(o study.Options) (*result.Result, error) {
+	return m.runAndReport(ctx, func(o study.Options) (*result.Result, error) {
 		o.Profiles = profiles
 		return study.Run(ctx, spec, o)
 	})

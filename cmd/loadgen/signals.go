@@ -9,14 +9,14 @@ import (
 	"syscall"
 )
 
-// errNoReader is returned by a write to standard output or error after the reader has closed the
+// errPipeClosed is returned by a write to standard output or error after the reader has closed the
 // pipe.
-var errNoReader = errors.New("the output pipe was closed by its reader")
+var errPipeClosed = errors.New("the output pipe was closed by its reader")
 
-// untilSignal returns the program's context and output streams. The context is canceled by SIGINT,
+// handleSignals returns the program's context and output streams. The context is canceled by SIGINT,
 // SIGTERM or SIGHUP, or by a write to a closed pipe. In each case the program shuts down cleanly
 // and keeps the results so far.
-func untilSignal() (ctx context.Context, stdout, stderr io.Writer) {
+func handleSignals() (ctx context.Context, stdout, stderr io.Writer) {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	context.AfterFunc(ctx, stop) // restore the default, so that a second Ctrl-C kills the process
 
@@ -46,15 +46,15 @@ func watchForClosedPipe(f *os.File, stopProgram func()) io.Writer {
 
 // A pipe is an output stream that calls onClosed when its reader has closed it.
 type pipe struct {
-	w   io.Writer
-	end func()
+	w        io.Writer
+	onClosed func()
 }
 
 func (p pipe) Write(b []byte) (int, error) {
 	n, err := p.w.Write(b)
 	if errors.Is(err, syscall.EPIPE) {
-		p.end()
-		err = errNoReader
+		p.onClosed()
+		err = errPipeClosed
 	}
 	return n, err
 }

@@ -31,8 +31,8 @@ type soakCommand struct {
 	Quiet     bool          `short:"q" help:"Do not show progress."`
 }
 
-// soakRate is the append rate for a workload that has none, in messages per second.
-const soakRate = 50_000
+// defaultSoakRate is the append rate for a workload that has none, in messages per second.
+const defaultSoakRate = 50_000
 
 // Run puts a temporary store under load, kills and restarts it periodically, and prints a summary.
 // The time from one start to the next kill is called a life. If a check fails, the store's
@@ -40,7 +40,7 @@ const soakRate = 50_000
 func (c *soakCommand) Run(ctx context.Context, con console) error {
 	options, err := c.options()
 	if err != nil {
-		return usage(err)
+		return usageError(err)
 	}
 	if err := checkDir(c.Dir); err != nil {
 		return err
@@ -54,15 +54,15 @@ func (c *soakCommand) Run(ctx context.Context, con console) error {
 	var shortfalls []result.Shortfall // empty unless the memory limit cannot be applied
 	options.Plan.MemoryLimit, shortfalls = study.MemoryLimit(options.Plan.Workload, host.VolumeOf(c.Dir))
 	for _, shortfall := range shortfalls {
-		display.note("%s", shortfall.Line())
+		display.printNote("%s", shortfall.Line())
 	}
-	display.showDone(0, "filling the log in %s", options.Plan.Dir)
+	display.setWorkDone(0, "filling the log in %s", options.Plan.Dir)
 	options.Progress = func(done time.Duration, life int, step result.Step) {
-		if !step.Met { // it missed the objective
-			display.note("after %v, in life %d, a step missed %q", done, life, step.Missed)
+		if !step.MetObjective { // it missed the objective
+			display.printNote("after %v, in life %d, a step missed %q", done, life, step.MissedCriteria)
 		}
 		p99 := step.Latency[result.Append].P99.Round(time.Microsecond)
-		display.showDone(done.Milliseconds(), "life %d of %d: %.0f appends/s, p99 %v",
+		display.setWorkDone(done.Milliseconds(), "life %d of %d: %.0f appends/s, p99 %v",
 			life, options.Lives(), step.Achieved, p99)
 	}
 	outcome, runErr := soak.Run(ctx, options)
@@ -97,17 +97,17 @@ func (c *soakCommand) options() (o soak.Options, err error) {
 	if err != nil {
 		return o, err
 	}
-	defaultRates := []float64{soakRate} // used only if the workload has no rate
-	o.Plan = generator.Plan{Workload: load, Seed: 1, Steps: load.Loads(defaultRates)}
+	defaultRates := []float64{defaultSoakRate} // used only if the workload has no rate
+	o.Plan = generator.Plan{Workload: load, Seed: 1, Steps: load.StepLoads(defaultRates)}
 	o.Plan.Objective, err = study.ParseObjective(c.Objective, result.DefaultObjective)
 	if err != nil {
 		return o, fmt.Errorf("--objective: %w", err)
 	}
-	config, err := study.Config{}.With(c.Set) // only to parse KEY=VALUE into a map
+	config, err := study.Config{}.WithSettings(c.Set) // only to parse KEY=VALUE into a map
 	if err != nil {
 		return o, fmt.Errorf("--set: %w", err)
 	}
-	o.Plan.Program, err = enginestore.Program(program(), c.Config, config.Set)
+	o.Plan.Program, err = enginestore.Program(executablePath(), c.Config, config.Set)
 	if err != nil {
 		return o, err
 	}

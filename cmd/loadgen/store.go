@@ -33,7 +33,7 @@ func formatTime(ms int64) string {
 // unsupported part of the store that a read-only command skips.
 func checkReadable(con console, dir string) error {
 	if err := audit.CheckStore(dir); err != nil {
-		return usage(err)
+		return usageError(err)
 	}
 	unsupported, err := audit.Unsupported(dir) // any parts found are listed even after an error
 	for _, u := range unsupported {

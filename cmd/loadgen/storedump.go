@@ -22,7 +22,7 @@ type storeDumpCommand struct {
 // Run prints one line for each record, queue entry, index file or checkpoint.
 func (c *storeDumpCommand) Run(ctx context.Context, con console) error {
 	if c.From < 0 || c.Limit < 0 {
-		return usage(fmt.Errorf("--from %d and --limit %d: neither may be negative", c.From, c.Limit))
+		return usageError(fmt.Errorf("--from %d and --limit %d: neither may be negative", c.From, c.Limit))
 	}
 	if err := checkReadable(con, c.Dir); err != nil {
 		return err

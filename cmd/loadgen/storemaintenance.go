@@ -29,8 +29,8 @@ type storeChange struct {
 	DryRun      bool   `help:"Print what the command would do, without changing anything."`
 }
 
-// store returns the closed store that the flags describe.
-func (c *storeChange) store(con console) engine.Offline {
+// offlineStore returns the closed store that the flags describe.
+func (c *storeChange) offlineStore(con console) engine.Offline {
 	o := engine.Options{
 		DelayLevels: c.DelayLevels,
 		IndexSlots:  c.IndexSlots,
@@ -54,18 +54,18 @@ func (c *storeChange) print(out io.Writer, result any, pastVerb, dryRunVerb, det
 	return err
 }
 
-// asUsageError turns an error into a usage error with a hint, if the user can fix it by changing
+// withUsageHint turns an error into a usage error with a hint, if the user can fix it by changing
 // the command line or closing the store. Other errors are returned unchanged.
-func asUsageError(err error) error {
+func withUsageHint(err error) error {
 	var locked *fsutil.LockedError
 	switch {
 	case errors.As(err, &locked):
-		return usage(fmt.Errorf("%w; close the store first (or use verify --even-locked to inspect an open store)",
+		return usageError(fmt.Errorf("%w; close the store first (or use verify --even-locked to inspect an open store)",
 			err))
 	case errors.Is(err, engine.ErrDelayLevels):
-		return usage(fmt.Errorf("%w; pass the broker's messageDelayLevel as --delay-levels", err))
+		return usageError(fmt.Errorf("%w; pass the broker's messageDelayLevel as --delay-levels", err))
 	case errors.Is(err, audit.ErrNoStore), errors.Is(err, audit.ErrOptions), errors.Is(err, engine.ErrTopic):
-		return usage(err)
+		return usageError(err)
 	}
 	return err
 }
@@ -80,13 +80,13 @@ type storeDeleteExpiredCommand struct {
 // partway.
 func (c *storeDeleteExpiredCommand) Run(ctx context.Context, con console) error {
 	if c.OlderThan < time.Millisecond {
-		return usage(fmt.Errorf("--older-than %v: want at least 1ms", c.OlderThan))
+		return usageError(fmt.Errorf("--older-than %v: want at least 1ms", c.OlderThan))
 	}
-	store := c.store(con)
+	store := c.offlineStore(con)
 	store.Options.FileReserved = c.OlderThan
 	deleted, err := store.DeleteExpired(ctx)
 	if err != nil && deleted.Files == 0 {
-		return asUsageError(err)
+		return withUsageHint(err)
 	}
 	details := fmt.Sprintf("%d commit log files, %d bytes", deleted.Files, deleted.Bytes)
 	return errors.Join(err, c.print(con.stdout, deleted, "deleted", "would delete", details))
@@ -100,9 +100,9 @@ type storeDeleteTopicCommand struct {
 
 // Run deletes the topic's consume queues and prints how many there were.
 func (c *storeDeleteTopicCommand) Run(ctx context.Context, con console) error {
-	queues, err := c.store(con).DeleteTopic(ctx, c.Topic)
+	queues, err := c.offlineStore(con).DeleteTopic(ctx, c.Topic)
 	if err != nil {
-		return asUsageError(err)
+		return withUsageHint(err)
 	}
 	what := fmt.Sprintf("%d queues of topic %s; its records are kept in the commit log until their files expire",
 		queues, c.Topic)
@@ -118,11 +118,11 @@ type storeRepairCommand struct {
 // Run rebuilds the consume queues and the index, and prints the number of records in the commit
 // log.
 func (c *storeRepairCommand) Run(ctx context.Context, con console) error {
-	store := c.store(con)
+	store := c.offlineStore(con)
 	store.Options.IndexTags = c.IndexTags
 	r, err := store.Repair(ctx)
 	if err != nil {
-		return asUsageError(err)
+		return withUsageHint(err)
 	}
 	indexed := "keys but not tags (see --index-tags)"
 	if r.IndexTags {

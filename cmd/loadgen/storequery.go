@@ -60,7 +60,7 @@ func (c *storeQueryCommand) find(ctx context.Context, onResult func(fmt.Stringer
 	}
 	ms, err := parseTime(c.Time)
 	if err != nil {
-		return usage(err)
+		return usageError(err)
 	}
 	return q.ByTime(ctx, c.Dir, c.Queue, ms, onResult)
 }

@@ -22,7 +22,7 @@ func (c *storeVerifyCommand) Run(ctx context.Context, con console) error {
 		IndexSlots: c.IndexSlots, IndexItems: c.IndexItems, EvenLocked: c.EvenLocked,
 	})
 	if err != nil {
-		return asUsageError(err)
+		return withUsageHint(err)
 	}
 	if c.Format == "json" {
 		err = writeJSON(con.stdout, r)

@@ -31,18 +31,18 @@ type studyCommand struct {
 // Run resumes the study if the argument is a result directory, and otherwise starts it with the
 // changes that the flags give. It prints the study's answer.
 func (c *studyCommand) Run(ctx context.Context, con console, parsed *kong.Context) error {
-	m := measurement{console: con, outputFlags: c.outputFlags, args: parsed.Args, gate: c.FailIfWorse}
-	if isResult(c.Study) {
+	m := measurement{console: con, outputFlags: c.outputFlags, args: parsed.Args, failIfWorse: c.FailIfWorse}
+	if isResultDir(c.Study) {
 		changesPlan := c.Blocks != nil || c.Shard != "" || !reflect.ValueOf(c.planFlags).IsZero()
 		if changesPlan {
-			return usage(fmt.Errorf("cannot change the plan of %s when resuming it; give only --dir, --format, --quiet and --yes, or start a new study",
+			return usageError(fmt.Errorf("cannot change the plan of %s when resuming it; give only --dir, --format, --quiet and --yes, or start a new study",
 				c.Study))
 		}
-		return m.perform(ctx, func(o study.Options) (*result.Result, error) { return study.Resume(ctx, c.Study, o) })
+		return m.runAndReport(ctx, func(o study.Options) (*result.Result, error) { return study.Resume(ctx, c.Study, o) })
 	}
 	spec, err := study.Load(c.Study)
 	if err != nil {
-		return usage(err)
+		return usageError(err)
 	}
 	// Collect the errors, so that all invalid flags are reported at once.
 	shard, shardErr := parseShard(c.Shard)
@@ -53,18 +53,18 @@ func (c *studyCommand) Run(ctx context.Context, con console, parsed *kong.Contex
 			blocksErr = fmt.Errorf("--blocks: %w", err)
 		}
 	}
-	if err := errors.Join(c.apply(&spec), blocksErr, shardErr); err != nil {
-		return usage(err)
+	if err := errors.Join(c.overrideSpec(&spec), blocksErr, shardErr); err != nil {
+		return usageError(err)
 	}
-	return m.perform(ctx, func(o study.Options) (*result.Result, error) {
+	return m.runAndReport(ctx, func(o study.Options) (*result.Result, error) {
 		o.Shard = shard
 		o.Resume = c.Resume
 		return study.Run(ctx, spec, o)
 	})
 }
 
-// isResult reports whether path is the result directory of a study.
-func isResult(path string) bool {
+// isResultDir reports whether path is the result directory of a study.
+func isResultDir(path string) bool {
 	_, err := os.Stat(filepath.Join(path, result.StudyFile))
 	return err == nil
 }

@@ -72,7 +72,7 @@ func TestStudy_FlagsOverrideTheFile(t *testing.T) {
 	steps := []result.Load{{Duration: step, Offered: 500}, {Duration: step, Offered: 1000}}
 	if len(r.Runs) != 2 || s.Configs[1].Name != "b-2" || s.Seed != 9 ||
 		!strings.HasPrefix(s.Pressure, "held-readers=1") ||
-		s.Objective != (result.Objective{Put: 30 * time.Second, EndToEnd: 2 * time.Second}) ||
+		s.Objective != (result.Objective{PutP99: 30 * time.Second, EndToEndP99: 2 * time.Second}) ||
 		!slices.Equal(s.Disks[0].Steps, steps) {
 		t.Errorf("%d runs of the plan %+v", len(r.Runs), s)
 	}

@@ -29,16 +29,16 @@ func (d *studyDisplay) open() {
 	d.progress = newProgress(d.console.stderr, d.quiet, studyBarTotal, d.console.statusEvery)
 }
 
-// show updates the display, and announces the stage if it has changed.
-func (d *studyDisplay) show(current study.Progress) {
-	d.progress.show(positionOf(current, &d.live))
+// update updates the display, and announces the stage if it has changed.
+func (d *studyDisplay) update(current study.Progress) {
+	d.progress.setPosition(positionOf(current, &d.live))
 	if current.Stage != d.stage {
 		d.stage = current.Stage
 		d.progress.announceStep(d.stage)
 	}
 }
 
-func (d *studyDisplay) note(line string) { d.progress.note("%s", line) }
+func (d *studyDisplay) printNote(line string) { d.progress.printNote("%s", line) }
 
 // close removes the bar. The display can be opened again.
 func (d *studyDisplay) close() { d.progress.close() }
@@ -50,13 +50,13 @@ const studyBarTotal = 1000
 // measuring, that includes lines with its current rate and latencies, which live formats.
 func positionOf(current study.Progress, live *report.Live) position {
 	p := position{
-		done: int64(studyBarTotal * current.Share),
-		left: current.Left,
-		text: current.Stage + ": " + current.Activity,
+		workDone: int64(studyBarTotal * current.DoneShare),
+		timeLeft: current.TimeLeft,
+		activity: current.Stage + ": " + current.Activity,
 	}
 	run := current.Run
-	if run.Filled > 0 { // the run is filling the commit log
-		p.text += fmt.Sprintf(" (%.0f %% of the log)", 100*run.Filled)
+	if run.FilledShare > 0 { // the run is filling the commit log
+		p.activity += fmt.Sprintf(" (%.0f %% of the log)", 100*run.FilledShare)
 	}
 	if run.Measuring {
 		// Leave the percentiles to the display's goroutine, so that the generator is not delayed.

@@ -34,45 +34,45 @@ type tortureCommand struct {
 // 1) if data was lost or corrupted.
 func (c *tortureCommand) Run(ctx context.Context, con console) error {
 	if err := c.checkCounts(); err != nil {
-		return usage(err)
+		return usageError(err)
 	}
 	maxLogBytes, err := c.maxLogBytes()
 	if err != nil {
-		return usage(fmt.Errorf("--max-log: %w", err))
+		return usageError(fmt.Errorf("--max-log: %w", err))
 	}
 	display := newProgress(con.stderr, c.Quiet, int64(c.Rounds), con.statusEvery)
 	outcome, err := torture.Run(ctx, torture.Options{
-		Dir:         c.Dir,
-		Seed:        c.Seed,
-		From:        c.From,
-		Rounds:      c.Rounds,
-		Duration:    c.Duration,
-		Acks:        c.Acks,
-		MaxLogBytes: maxLogBytes,
-		Large:       c.Large,
-		Expiry:      c.Expiry,
-		Commands:    c.Commands,
-		Fault:       c.Fault,
-		Command: func(ctx context.Context) *exec.Cmd {
-			return exec.CommandContext(ctx, program(), "torture-child")
+		Dir:          c.Dir,
+		Seed:         c.Seed,
+		FirstRound:   c.From,
+		Rounds:       c.Rounds,
+		Duration:     c.Duration,
+		MaxAcks:      c.Acks,
+		MaxLogBytes:  maxLogBytes,
+		Large:        c.Large,
+		Expiry:       c.Expiry,
+		KillCommands: c.Commands,
+		Fault:        c.Fault,
+		ChildCommand: func(ctx context.Context) *exec.Cmd {
+			return exec.CommandContext(ctx, executablePath(), "torture-child")
 		},
 		Progress: func(done int, round torture.Round) {
-			display.showDone(int64(done), "round %d (%d of %d): %s", round.Number, done+1, c.Rounds, round)
+			display.setWorkDone(int64(done), "round %d (%d of %d): %s", round.Number, done+1, c.Rounds, round)
 		},
 	})
 	display.close()
 	if errors.Is(err, torture.ErrDirectory) {
-		return usage(err)
+		return usageError(err)
 	}
 	if outcome == nil { // the test could not start
 		return err
 	}
-	return c.conclude(con, outcome, err)
+	return c.reportOutcome(con, outcome, err)
 }
 
-// conclude prints the summary, even if runErr ended the test early. After an error or a violation,
+// reportOutcome prints the summary, even if runErr ended the test early. After an error or a violation,
 // it returns an error that says how to resume the test or to repeat the failed round.
-func (c *tortureCommand) conclude(con console, outcome *torture.Summary, runErr error) error {
+func (c *tortureCommand) reportOutcome(con console, outcome *torture.Summary, runErr error) error {
 	var printErr error
 	if c.Format == "json" {
 		printErr = writeJSON(con.stdout, outcome)
@@ -80,7 +80,7 @@ func (c *tortureCommand) conclude(con console, outcome *torture.Summary, runErr 
 		printErr = con.printWrapped(outcome.Text)
 	}
 	if err := errors.Join(runErr, printErr); err != nil {
-		return fmt.Errorf("%w; resume with: %s", err, report.Quote(c.commandForRounds(outcome.Next, c.Rounds)))
+		return fmt.Errorf("%w; resume with: %s", err, report.Quote(c.commandForRounds(outcome.NextRound, c.Rounds)))
 	}
 	if len(outcome.Violations) > 0 {
 		round := outcome.Violations[0].Round.Number
@@ -122,7 +122,7 @@ func (c *tortureCommand) maxLogBytes() (int64, error) {
 // commandForRounds returns a command line with which the user can resume or repeat the test,
 // starting at round number from. It includes the flags of c that affect what a round does.
 func (c *tortureCommand) commandForRounds(from, rounds int) []string {
-	words := commandOf("torture", c.Dir, "--seed", strconv.FormatUint(c.Seed, 10), "--acks", strconv.Itoa(c.Acks),
+	words := loadgenCommand("torture", c.Dir, "--seed", strconv.FormatUint(c.Seed, 10), "--acks", strconv.Itoa(c.Acks),
 		"--from", strconv.Itoa(from), "--rounds", strconv.Itoa(rounds))
 	if c.MaxLog != "" {
 		words = append(words, "--max-log", c.MaxLog)

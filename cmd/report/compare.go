@@ -64,7 +64,7 @@ func (c *compareCommand) Run(stdout io.Writer, parsed *kong.Context) error {
 	if c.FailIfWorse == nil {
 		return nil
 	}
-	return c.FailIfWorse.Conclude(parsed.Stderr, c.FailIfWorse.Sources(comparison))
+	return c.FailIfWorse.ReportOutcome(parsed.Stderr, c.FailIfWorse.CheckSources(comparison))
 }
 
 // printAndSave prints the comparison. With --html, it also writes the HTML report, and prints the

@@ -26,13 +26,13 @@ func (c *profileCommand) Run(stdout io.Writer) error {
 	f := &profileFlags{FlagSet: flag.NewFlagSet("report profile", flag.ContinueOnError), args: c.Args}
 	f.SetOutput(stdout)
 	err := driver.PProf(&driver.Options{Flagset: f, Fetch: f})
-	// pprof calls f.Parse, which cannot return an error and leaves it in f.err. That error comes
+	// pprof calls f.Parse, which cannot return an error and leaves it in f.parseErr. That error comes
 	// first, because it is the cause of pprof's.
 	switch {
-	case errors.Is(f.err, flag.ErrHelp):
+	case errors.Is(f.parseErr, flag.ErrHelp):
 		return nil
-	case f.err != nil:
-		return f.err
+	case f.parseErr != nil:
+		return f.parseErr
 	}
 	return err
 }
@@ -57,7 +57,7 @@ type profileFlags struct {
 	args     []string
 	diffBase []*string
 	profiles map[string]*pprof.Profile // keyed by source name, "A" or "B"
-	err      error                     // set by Parse, which cannot return an error
+	parseErr error                     // set by Parse, which cannot return an error
 }
 
 // StringList is called by pprof to define a flag that takes a list of strings. Here, each list
@@ -65,7 +65,7 @@ type profileFlags struct {
 func (f *profileFlags) StringList(name, value, usage string) *[]*string {
 	if name == "diff_base" {
 		// This flag selects the profile to subtract. Hide it from the user, and keep its value in
-		// f.diffBase, so that f.sources can set it if two profiles are given.
+		// f.diffBase, so that f.selectView can set it if two profiles are given.
 		f.diffBase = []*string{new(string)}
 		return &f.diffBase
 	}
@@ -80,23 +80,23 @@ func (f *profileFlags) AddExtraUsage(string) {}
 
 // Parse parses the flags, which may appear before, between or after the run directories, and loads
 // the profiles. It returns the name of the profile to display. pprof's interface has no error
-// result, so after a failure or a request for help, Parse sets f.err and returns nil.
+// result, so after a failure or a request for help, Parse sets f.parseErr and returns nil.
 func (f *profileFlags) Parse(func()) []string {
 	kind := f.String("kind", "cpu", "Kind of profile: cpu or wall")
 	runs, err := f.parseArgs()
 	switch {
 	case errors.Is(err, flag.ErrHelp):
 		f.printUsage()
-		f.err = err
+		f.parseErr = err
 	case err != nil:
-		f.err = usageError{fmt.Errorf("report profile: %w", err)}
+		f.parseErr = usageError{fmt.Errorf("report profile: %w", err)}
 	default:
-		f.err = f.load(*kind, runs)
+		f.parseErr = f.load(*kind, runs)
 	}
-	if f.err != nil {
+	if f.parseErr != nil {
 		return nil
 	}
-	return f.sources()
+	return f.selectView()
 }
 
 // parseArgs sets the flags, and returns the other arguments. It prints nothing.
@@ -155,10 +155,10 @@ func (f *profileFlags) load(kind string, runs []string) error {
 	return nil
 }
 
-// sources tells pprof what to show. It sets the flags for the view, and returns the name of a
+// selectView tells pprof what to show. It sets the flags for the view, and returns the name of a
 // loaded profile as a list of one. With one profile, that is "A". With two, it is "B", from which
-// pprof subtracts A. After a failure, it sets f.err and returns nil.
-func (f *profileFlags) sources() []string {
+// pprof subtracts A. After a failure, it sets f.parseErr and returns nil.
+func (f *profileFlags) selectView() []string {
 	defaults := map[string]string{
 		"symbolize": "none", // loadgen's profiles already contain symbols
 		"top":       "true",
@@ -170,8 +170,8 @@ func (f *profileFlags) sources() []string {
 		}
 	})
 	for name, value := range defaults {
-		f.err = f.Set(name, value)
-		if f.err != nil {
+		f.parseErr = f.Set(name, value)
+		if f.parseErr != nil {
 			return nil
 		}
 	}

@@ -35,11 +35,11 @@ func study(t *testing.T, status result.Status) string {
 			Config: config, Block: 1, Status: status,
 			Steps: []result.Step{
 				{
-					Load:       load,
-					Achieved:   1000,
-					Dispatched: 1000,
-					Met:        true,
-					Latency:    map[result.Metric]result.Summary{result.Append: result.Summarize(values)},
+					Load:         load,
+					Achieved:     1000,
+					Dispatched:   1000,
+					MetObjective: true,
+					Latency:      map[result.Metric]result.Summary{result.Append: result.Summarize(values)},
 				},
 			},
 			Intervals: []result.Interval{{Metric: result.Append, End: time.Second, Values: values}},

@@ -26,8 +26,8 @@ type Dump struct {
 	Limit int
 }
 
-// errLimit stops a listing when its line limit is reached.
-var errLimit = errors.New("enough")
+// errLimitReached stops a listing when its line limit is reached.
+var errLimitReached = errors.New("enough")
 
 // A RecordLine describes one commit log record, without its body. Times are Unix times in
 // milliseconds.
@@ -119,7 +119,7 @@ func faultLine(part Part, file string, position int64, format string, args ...an
 // A lineFunc receives one line of output.
 type lineFunc = func(fmt.Stringer) error
 
-// withLimit wraps an output function so that it returns errLimit once d.Limit lines have been
+// withLimit wraps an output function so that it returns errLimitReached once d.Limit lines have been
 // written. A limit of zero or less is never reached.
 func (d Dump) withLimit(line lineFunc) lineFunc {
 	shown := 0
@@ -129,14 +129,14 @@ func (d Dump) withLimit(line lineFunc) lineFunc {
 		}
 		shown++
 		if shown == d.Limit {
-			return errLimit
+			return errLimitReached
 		}
 		return nil
 	}
 }
 
 func ignoreLimit(err error) error {
-	if errors.Is(err, errLimit) {
+	if errors.Is(err, errLimitReached) {
 		return nil
 	}
 	return err
@@ -169,7 +169,7 @@ func (d Dump) Records(ctx context.Context, path string, line func(fmt.Stringer) 
 		}
 		return show(recordLine(rec))
 	}
-	if err := ignoreLimit(log.run(ctx)); err != nil {
+	if err := ignoreLimit(log.scan(ctx)); err != nil {
 		return err
 	}
 	return log.report.drainFaults(line) // those after the last record
@@ -184,28 +184,28 @@ func (r *Report) drainFaults(line lineFunc) error {
 		}
 	}
 	r.Faults = nil
-	clear(r.byPart) // so that the report's limit on listed faults is never reached
+	clear(r.faultsPerPart) // so that the report's limit on listed faults is never reached
 	return nil
 }
 
-// leadBytes is how far before a log offset the search for a record starts.
-const leadBytes = 8 << 20
+// lookBackBytes is how far before a log offset the search for a record starts.
+const lookBackBytes = 8 << 20
 
-// startNear sets l.start to a record shortly before logOffset, so that the scan need not read the
-// whole first file. It picks the first record within leadBytes before logOffset. If there is none,
+// startNear sets l.startPosition to a record shortly before logOffset, so that the scan need not read the
+// whole first file. It picks the first record within lookBackBytes before logOffset. If there is none,
 // the scan starts at the beginning of the file. logOffset must not lie past the first file.
 func (l *logWalk) startNear(logOffset int64) error {
-	if len(l.files) == 0 || logOffset-l.files[0].base <= leadBytes {
+	if len(l.files) == 0 || logOffset-l.files[0].base <= lookBackBytes {
 		return nil
 	}
 	f := l.files[0]
-	searchPosition := logOffset - f.base - leadBytes
+	searchPosition := logOffset - f.base - lookBackBytes
 	startPosition, err := l.findRecordStart(f, searchPosition)
 	if err != nil {
 		return err
 	}
 	if f.base+startPosition <= logOffset {
-		l.start = startPosition
+		l.startPosition = startPosition
 	}
 	return nil
 }
@@ -270,7 +270,7 @@ func (d Dump) Entries(ctx context.Context, path string, line func(fmt.Stringer) 
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		err := q.eachEntry(q.first, line, func(offset int64, e consumequeue.Entry) error {
+		err := q.eachEntry(q.firstOffset, line, func(offset int64, e consumequeue.Entry) error {
 			if err := ctx.Err(); err != nil {
 				return err
 			}
@@ -294,7 +294,7 @@ func (q *queue) eachEntry(from int64, showFault lineFunc, visit func(offset int6
 		if offset < next {
 			continue
 		}
-		e, err := q.read(offset)
+		e, err := q.entryAt(offset)
 		if err != nil {
 			return err
 		}
@@ -304,14 +304,14 @@ func (q *queue) eachEntry(from int64, showFault lineFunc, visit func(offset int6
 		if offset > next {
 			// The gap may have been the end of the queue, to which a running store has appended
 			// in the meantime. In that case its first entry is no longer empty.
-			firstOfGap, err := q.read(next)
+			firstOfGap, err := q.entryAt(next)
 			if err != nil {
 				return err
 			}
 			if !isEmpty(firstOfGap) {
 				return nil // nothing is lost; stop at the earlier end
 			}
-			lost := q.faultAt(next, "the entries at the queue offsets [%d, %d) are lost", next, offset)
+			lost := q.faultLineAt(next, "the entries at the queue offsets [%d, %d) are lost", next, offset)
 			if err := showFault(lost); err != nil {
 				return err
 			}
@@ -324,7 +324,7 @@ func (q *queue) eachEntry(from int64, showFault lineFunc, visit func(offset int6
 	return nil
 }
 
-func (q *queue) faultAt(offset int64, format string, args ...any) FaultLine {
+func (q *queue) faultLineAt(offset int64, format string, args ...any) FaultLine {
 	file, position := q.faultLocation(offset)
 	return faultLine(ConsumeQueue, file, position, format, args...)
 }

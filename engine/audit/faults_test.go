@@ -331,7 +331,7 @@ func TestVerify_NotesUnrelatedFiles(t *testing.T) {
 
 func TestVerify_RejectsLockedStoreByDefault(t *testing.T) {
 	dir := written(t)
-	lock, err := fsutil.AcquireLock(storedir.Layout(dir).Lock())
+	lock, err := fsutil.AcquireLock(storedir.Layout(dir).LockPath())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -45,7 +45,7 @@ func listChain(r *Report, part Part, root, dir string) (chain, error) {
 		name := filepath.Join(dir, e.Name())
 		base, ok := segment.ParseFileName(e.Name())
 		if !ok || !e.Type().IsRegular() {
-			r.note("ignoring %s, which is not a store file", name)
+			r.addNote("ignoring %s, which is not a store file", name)
 			continue
 		}
 		info, err := e.Info()
@@ -56,7 +56,7 @@ func listChain(r *Report, part Part, root, dir string) (chain, error) {
 	}
 	// files is in order of base offset, because ReadDir sorts by name and names are zero-padded.
 	if n := len(files); n > 0 && files[n-1].size == 0 {
-		r.note("ignoring %s, which is empty and the last file in its directory", files[n-1].name)
+		r.addNote("ignoring %s, which is empty and the last file in its directory", files[n-1].name)
 		files = files[:n-1]
 	}
 	files.auditGaps(r, part)
@@ -72,7 +72,7 @@ func (c chain) auditGaps(r *Report, part Part) {
 	for i := 1; i < len(c); i++ {
 		previous, f := c[i-1], c[i]
 		if previous.end() != f.base {
-			gap := Fault{Part: part, File: f.name, Severity: severity, offset: previous.end()}
+			gap := Fault{Part: part, File: f.name, Severity: severity, logOffset: previous.end()}
 			r.add(gap, "the file starts at offset %d, but the previous file, %s, ends at offset %d",
 				f.base, previous.name, previous.end())
 		}
@@ -86,9 +86,9 @@ func (c chain) auditSizes(r *Report, part Part, wantSize int64) {
 		tooShort := f.size < wantSize && part == CommitLog
 		switch {
 		case f.size > wantSize || tooShort:
-			r.fault(Fatal, part, f.name, 0, "the file has %d bytes, expected %d", f.size, wantSize)
+			r.addFault(Fatal, part, f.name, 0, "the file has %d bytes, expected %d", f.size, wantSize)
 		case c.isMisplaced(i, wantSize):
-			r.fault(Fatal, part, f.name, 0,
+			r.addFault(Fatal, part, f.name, 0,
 				"the file's starting offset does not fit after the previous file, %s: the distance is too large or is not a multiple of the file size (%d bytes)",
 				c[i-1].name, wantSize)
 		}
@@ -126,24 +126,24 @@ func (c chain) mostCommonSize() (best int64) {
 // A window is a read buffer that caches one part of one file at a time. It opens and closes the
 // file for each read, so that auditing thousands of queues does not exhaust file descriptors.
 type window struct {
-	chunk int64
-	path  string
-	from  int64
-	buf   []byte
+	minReadBytes int64
+	path         string
+	bufPosition  int64
+	buf          []byte
 }
 
-// view returns n bytes of f from the given byte position, or fewer at the end of the file. The
+// bytesAt returns n bytes of f from the given byte position, or fewer at the end of the file. The
 // bytes are valid until the next call.
-func (w *window) view(f numberedFile, position, n int64) ([]byte, error) {
+func (w *window) bytesAt(f numberedFile, position, n int64) ([]byte, error) {
 	n = min(n, f.size-position)
-	cached := w.path == f.path && w.from <= position && position+n <= w.from+int64(len(w.buf))
+	cached := w.path == f.path && w.bufPosition <= position && position+n <= w.bufPosition+int64(len(w.buf))
 	if !cached {
-		readBytes := min(max(n, w.chunk), f.size-position)
+		readBytes := min(max(n, w.minReadBytes), f.size-position)
 		if err := w.fill(f, position, readBytes); err != nil {
 			return nil, err
 		}
 	}
-	start := position - w.from
+	start := position - w.bufPosition
 	return w.buf[start:][:n:n], nil
 }
 
@@ -163,7 +163,7 @@ func (w *window) fill(f numberedFile, position, n int64) error {
 		return fmt.Errorf("audit: read %d bytes at position %d of %s: %w", n, position, f.name, err)
 	}
 	w.path = f.path
-	w.from = position
+	w.bufPosition = position
 	return nil
 }
 
@@ -175,8 +175,8 @@ func (w *window) findNonZero(f numberedFile, from int64) (int64, error) {
 		return 0, err
 	}
 	for _, extent := range extents {
-		for at := extent.From; at < extent.To; at += w.chunk {
-			b, err := w.view(f, at, min(w.chunk, extent.To-at))
+		for at := extent.From; at < extent.To; at += w.minReadBytes {
+			b, err := w.bytesAt(f, at, min(w.minReadBytes, extent.To-at))
 			if err != nil {
 				return 0, err
 			}

@@ -33,12 +33,12 @@ func listIndex(r *Report, root string) (files []indexFile, err error) {
 		return nil, fmt.Errorf("audit: %w", err)
 	}
 	for _, path := range strayPaths {
-		r.note("ignoring %s, which is not a store file", filepath.Join("index", filepath.Base(path)))
+		r.addNote("ignoring %s, which is not a store file", filepath.Join("index", filepath.Base(path)))
 	}
 	for _, e := range entries {
 		f := indexFile{e, filepath.Join("index", filepath.Base(e.Path))}
 		if f.Bytes < index.HeaderBytes {
-			r.fault(Recoverable, Index, f.name, 0,
+			r.addFault(Recoverable, Index, f.name, 0,
 				"the index file has %d bytes, too few for its %d-byte header", f.Bytes, index.HeaderBytes)
 			continue
 		}
@@ -60,11 +60,11 @@ type indexWalk struct {
 	report      *Report
 	log         *logWalk
 
-	content    []byte  // contents of files[0]; nil until loaded
-	itemNumber int     // number of the current item in files[0]
-	lastOffset int64   // log offset in the last item consumed
-	keyHashes  []int32 // hashes of the current record's keys
-	tagsHash   int32   // hash of the current record's tags; noTagsHash if it has none
+	content       []byte  // contents of files[0]; nil until loaded
+	itemNumber    int     // number of the current item in files[0]
+	lastLogOffset int64   // log offset in the last item consumed
+	keyHashes     []int32 // hashes of the current record's keys
+	tagsHash      int32   // hash of the current record's tags; noTagsHash if it has none
 }
 
 // noTagsHash is the tags hash of a record without tags. Real hashes are never negative.
@@ -84,7 +84,7 @@ func loadIndex(r *Report, root string, layout index.Layout, log *logWalk) (*inde
 	w := &indexWalk{layout: layout, layoutGiven: layoutGiven, report: r, log: log}
 	for _, f := range files {
 		if f.Empty() {
-			r.note("index file %s is empty", f.name)
+			r.addNote("index file %s is empty", f.name)
 			continue
 		}
 		w.files = append(w.files, f)
@@ -140,7 +140,7 @@ func (w *indexWalk) loadFile() error {
 		}
 	}
 	if w.layout.FileBytes() != int64(len(content)) {
-		w.report.fault(queueOrIndexSeverity(w.fileWasUnsynced()), Index, f.name, 0,
+		w.report.addFault(queueOrIndexSeverity(w.fileWasUnsynced()), Index, f.name, 0,
 			"cannot determine the number of slots and items in this index file of %d bytes; it is corrupt or truncated",
 			len(content))
 		w.files = w.files[1:]
@@ -159,17 +159,17 @@ func (w *indexWalk) checkStructure(f *indexFile) {
 	slotTable := w.content[index.HeaderBytes:][:w.layout.Slots*index.SlotBytes]
 	// After a crash, engine.Open repairs an unsynced file, but it does not read the first
 	// trustedItems items, which the last checkpoint covers.
-	slotsChecksum := w.report.State.positions().IndexSlotsSum
+	slotsChecksum := w.report.State.durablePositions().IndexSlotsSum
 	trustedItems := index.SavedItems(f.Path, slotTable, f.itemCount(), slotsChecksum)
 	slotsMayBeStale := w.fileWasUnsynced() && f.hasRoom(w.layout)
 	w.layout.Audit(w.content, slotsMayBeStale, func(faultyItem int, what string) {
 		inHeaderOrSlot := faultyItem == 0
 		readByOpen := inHeaderOrSlot || faultyItem > trustedItems
 		repairedByOpen := w.fileWasUnsynced() && readByOpen
-		w.report.fault(queueOrIndexSeverity(repairedByOpen), Index, f.name, 0, "%s", what)
+		w.report.addFault(queueOrIndexSeverity(repairedByOpen), Index, f.name, 0, "%s", what)
 	})
 	if f.Header.EndMs < 0 { // engine.Open would copy this time to the checkpoint
-		w.report.fault(Rebuildable, Index, f.name, 0, "the index header has a negative end time, %d", f.Header.EndMs)
+		w.report.addFault(Rebuildable, Index, f.name, 0, "the index header has a negative end time, %d", f.Header.EndMs)
 	}
 	if f.itemCount() >= w.layout.Items {
 		f.Header.Count = 0 // Audit has already reported the invalid count
@@ -193,27 +193,27 @@ func (w *indexWalk) peek() (item index.Item, ok bool, err error) {
 			continue
 		}
 		item = w.layout.Item(w.content, w.itemNumber)
-		inLogOrder := w.lastOffset <= item.Physical && item.Physical <= w.upperBound()
+		inLogOrder := w.lastLogOffset <= item.Physical && item.Physical <= w.maxLogOffset()
 		if inLogOrder {
 			return item, true, nil
 		}
 		zeroed := item.Physical == 0 // a crash can leave an item unwritten
-		w.fault(w.severity(zeroed),
+		w.addFault(w.severity(zeroed),
 			"the item points to log offset %d, which is out of order with the neighboring items", item.Physical)
 		w.advance()
 	}
 	return item, false, nil
 }
 
-// upperBound returns the highest log offset that the current item may point to. That is the offset
+// maxLogOffset returns the highest log offset that the current item may point to. That is the offset
 // in the next item or, for the last item of a file, the end offset in the header.
-func (w *indexWalk) upperBound() int64 {
+func (w *indexWalk) maxLogOffset() int64 {
 	f := &w.files[0]
 	if w.itemNumber >= f.itemCount() {
 		return f.Header.EndPhysical
 	}
 	nextOffset := w.layout.Item(w.content, w.itemNumber+1).Physical
-	if nextOffset < w.lastOffset {
+	if nextOffset < w.lastLogOffset {
 		return noLimit // the following item is itself out of order
 	}
 	return nextOffset
@@ -230,10 +230,10 @@ func (w *indexWalk) severity(crashCanCause bool) Severity {
 	return queueOrIndexSeverity(crashCanCause && w.fileWasUnsynced())
 }
 
-// fault reports a fault in the current index item.
-func (w *indexWalk) fault(s Severity, format string, args ...any) {
+// addFault reports a fault in the current index item.
+func (w *indexWalk) addFault(s Severity, format string, args ...any) {
 	position := index.Reader{Layout: w.layout}.Position(w.itemNumber)
-	w.report.fault(s, Index, w.files[0].name, position, "item %d: %s", w.itemNumber, fmt.Sprintf(format, args...))
+	w.report.addFault(s, Index, w.files[0].name, position, "item %d: %s", w.itemNumber, fmt.Sprintf(format, args...))
 }
 
 // checkRecord checks that the index has an item for each key of a record. It first checks any
@@ -289,18 +289,18 @@ func (w *indexWalk) matchItems(rec *message.Record) error {
 			missingHashes = slices.Delete(missingHashes, i, i+1)
 			w.report.Index.Live++
 		case slices.Contains(w.keyHashes, item.Hash):
-			w.report.note("%s, item %d: duplicate index item for a key of the record at offset %d",
+			w.report.addNote("%s, item %d: duplicate index item for a key of the record at offset %d",
 				w.files[0].name, w.itemNumber, item.Physical)
 		case item.Hash == w.tagsHash:
 			w.report.Index.Tags++
 		default:
-			w.fault(Rebuildable, "hash %d does not match any key of the record at offset %d", item.Hash, item.Physical)
+			w.addFault(Rebuildable, "hash %d does not match any key of the record at offset %d", item.Hash, item.Physical)
 		}
 		w.consume(item)
 	}
 	// Keys may be missing if the store has no index at all, or the record awaits replication.
 	if len(missingHashes) > 0 && w.hasItems && w.report.State.isConfirmed(rec) {
-		w.report.fault(queueOrIndexSeverity(w.openAddsKeys(rec)), Index, "index", 0,
+		w.report.addFault(queueOrIndexSeverity(w.openAddsKeys(rec)), Index, "index", 0,
 			"the index is missing %d of the %d keys of the record at offset %d",
 			len(missingHashes), len(w.keyHashes), rec.PhysicalOffset)
 	}
@@ -315,12 +315,12 @@ func (w *indexWalk) openAddsKeys(rec *message.Record) bool {
 	}
 	// No items remain, so the keys are missing from the end of the index.
 	crashed := w.report.State.Abort
-	afterLastIndexedRecord := rec.PhysicalOffset > w.lastOffset
+	afterLastIndexedRecord := rec.PhysicalOffset > w.lastLogOffset
 	return crashed || afterLastIndexedRecord
 }
 
 func (w *indexWalk) consume(item index.Item) {
-	w.lastOffset = item.Physical
+	w.lastLogOffset = item.Physical
 	w.report.Index.PhysicalEnd = item.Physical
 	w.advance()
 }
@@ -345,18 +345,18 @@ func (w *indexWalk) checkUnmatched(scannedTo int64) error {
 		case item.Physical < w.report.CommitLog.Min:
 			w.report.Index.Expired++
 		case logFullyScanned && item.Physical >= w.report.CommitLog.End:
-			w.fault(queueOrIndexSeverity(w.fileWasUnsynced()),
+			w.addFault(queueOrIndexSeverity(w.fileWasUnsynced()),
 				"the item points to log offset %d, but the log ends at offset %d",
 				item.Physical, w.report.CommitLog.End)
 		case !skipped:
-			description, err := w.log.describe(item.Physical)
+			description, err := w.log.describeOffset(item.Physical)
 			if err != nil {
 				return err
 			}
 			// An item past the log's first fault may be recoverable, because recovery truncates
 			// the log and the index at that fault. If it cannot, the report is fatal anyway.
-			afterLogFault := item.Physical >= w.log.firstFault
-			w.fault(w.severity(afterLogFault),
+			afterLogFault := item.Physical >= w.log.firstFaultOffset
+			w.addFault(w.severity(afterLogFault),
 				"expected a record with keys at log offset %d, but found %s", item.Physical, description)
 		}
 		w.consume(item)
@@ -370,7 +370,7 @@ func (w *indexWalk) checkRemaining() error {
 		return err
 	}
 	if !w.hasItems && w.report.Index.Keys > 0 {
-		w.report.note("the store has no index, although the records in the log have %d keys", w.report.Index.Keys)
+		w.report.addNote("the store has no index, although the records in the log have %d keys", w.report.Index.Keys)
 	}
 	return nil
 }

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	logChunk   = 1 << 20
-	probeChunk = 4 << 10
+	scanReadBytes   = 1 << 20
+	lookupReadBytes = 4 << 10
 )
 
 // The byte range of the physical offset field within a record. See the record format in package
@@ -30,17 +30,17 @@ func headerHasOffset(b []byte, offset int64) bool {
 // sizeAndMagicBytes is the length of the two fields with which every record starts.
 const sizeAndMagicBytes = message.BlankBytes
 
-// headBytes is an upper bound on the number of bytes before the body of a record.
-const headBytes = 128
+// maxHeaderBytes is an upper bound on the number of bytes before the body of a record.
+const maxHeaderBytes = 128
 
 // A logWalk scans a commit log from its first file to its end.
 type logWalk struct {
-	files  chain
-	src    window
-	probe  window // for reads away from the scan position
-	report *Report
-	start  int64 // position in the first file at which the scan begins; must start a record
-	limit  int64 // log offset at which the scan stops
+	files         chain
+	scanBuffer    window
+	lookupBuffer  window // for reads away from the scan position
+	report        *Report
+	startPosition int64 // position in the first file at which the scan begins; must start a record
+	stopOffset    int64 // log offset at which the scan stops
 	// hasExternalFiles states that RocketMQ keeps some files of the log in other directories.
 	hasExternalFiles bool
 	// visit is called for each record that can be decoded and has the correct offset and size. The
@@ -50,16 +50,16 @@ type logWalk struct {
 	nextQueueOffsets commitlog.QueueMap[int64]
 
 	// The remaining fields collect what is needed to determine where the log ends; see findEnd.
-	history        commitlog.History
-	runs           map[int64][]commitlog.Run // keyed by the base offset of the file
-	firstFault     int64                     // log offset; noLimit if there is none
-	durableCorrupt map[int64]bool            // log offsets of corrupt records that were durable
+	history           commitlog.History
+	runsByFile        map[int64][]commitlog.Run // keyed by the base offset of the file
+	firstFaultOffset  int64                     // log offset; noLimit if there is none
+	corruptWasDurable map[int64]bool            // log offsets of corrupt records that were durable
 }
 
-// fault reports a commit log fault at a position in f. findEnd may raise its severity later.
-func (l *logWalk) fault(f numberedFile, at int64, format string, args ...any) {
-	l.firstFault = min(l.firstFault, f.base+at)
-	fault := Fault{Part: CommitLog, File: f.name, Position: at, Severity: Recoverable, offset: f.base + at}
+// addFault reports a commit log fault at a position in f. findEnd may raise its severity later.
+func (l *logWalk) addFault(f numberedFile, at int64, format string, args ...any) {
+	l.firstFaultOffset = min(l.firstFaultOffset, f.base+at)
+	fault := Fault{Part: CommitLog, File: f.name, Position: at, Severity: Recoverable, logOffset: f.base + at}
 	l.report.add(fault, format, args...)
 }
 
@@ -71,15 +71,15 @@ func newLogWalk(r *Report, root string) (*logWalk, error) {
 		return nil, err
 	}
 	l := &logWalk{
-		files:          files,
-		src:            window{chunk: logChunk},
-		probe:          window{chunk: probeChunk},
-		report:         r,
-		limit:          noLimit,
-		history:        commitlog.History{Durable: noLimit}, // no record counts as torn
-		runs:           make(map[int64][]commitlog.Run),
-		firstFault:     noLimit,
-		durableCorrupt: make(map[int64]bool),
+		files:             files,
+		scanBuffer:        window{minReadBytes: scanReadBytes},
+		lookupBuffer:      window{minReadBytes: lookupReadBytes},
+		report:            r,
+		stopOffset:        noLimit,
+		history:           commitlog.History{DurableOffset: noLimit}, // no record counts as torn
+		runsByFile:        make(map[int64][]commitlog.Run),
+		firstFaultOffset:  noLimit,
+		corruptWasDurable: make(map[int64]bool),
 	}
 	r.CommitLog.Files = len(files)
 	for _, f := range files {
@@ -91,17 +91,17 @@ func newLogWalk(r *Report, root string) (*logWalk, error) {
 	return l, nil
 }
 
-// run scans the log and calls visit for each record. Corruption is added to the report. It returns
+// scan scans the log and calls visit for each record. Corruption is added to the report. It returns
 // an error only if a read fails, ctx is canceled, or visit fails.
-// Ranges that the store skips are passed over, and the scan stops at l.limit.
-func (l *logWalk) run(ctx context.Context) error {
-	fileIndex, position := 0, l.start
+// Ranges that the store skips are passed over, and the scan stops at l.stopOffset.
+func (l *logWalk) scan(ctx context.Context) error {
+	fileIndex, position := 0, l.startPosition
 	for fileIndex < len(l.files) {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
 		f := l.files[fileIndex]
-		if f.base+position >= l.limit {
+		if f.base+position >= l.stopOffset {
 			return nil
 		}
 		if position >= f.size {
@@ -137,7 +137,7 @@ func (l *logWalk) run(ctx context.Context) error {
 // follow, the log ends there, and nextFile is len(l.files). Otherwise it reports a fault and
 // returns the file index and the position at which the scan continues.
 func (l *logWalk) skipUnwritten(fileIndex int, position int64) (nextFile int, nextPosition int64, err error) {
-	nextFile, nextPosition, err = l.nextWritten(fileIndex, position)
+	nextFile, nextPosition, err = l.nextNonZero(fileIndex, position)
 	if err != nil {
 		return nextFile, 0, err
 	}
@@ -145,7 +145,7 @@ func (l *logWalk) skipUnwritten(fileIndex int, position int64) (nextFile int, ne
 		return nextFile, 0, nil
 	}
 	f := l.files[fileIndex]
-	l.fault(f, position, "the log has unwritten space at offset %d, but more data follows at byte %d of %s",
+	l.addFault(f, position, "the log has unwritten space at offset %d, but more data follows at byte %d of %s",
 		f.base+position, nextPosition, l.files[nextFile].name)
 	// nextPosition is that of the first non-zero byte. The record may start earlier, because it
 	// begins with its size, whose first three bytes may be zero.
@@ -160,7 +160,7 @@ func (l *logWalk) skipUnwritten(fileIndex int, position int64) (nextFile int, ne
 // continues.
 func (l *logWalk) skipCorruption(f numberedFile, at, searchFrom int64, fault *message.CheckError) (int64, error) {
 	if at == 0 { // findEnd needs to know why a file does not start with a record
-		l.runEndingAt(f, at).Reason = fault
+		l.runEndingAt(f, at).StopReason = fault
 	}
 	resumeAt, err := l.resumePosition(f, searchFrom)
 	if err != nil {
@@ -170,7 +170,7 @@ func (l *logWalk) skipCorruption(f numberedFile, at, searchFrom int64, fault *me
 	if resumeAt == f.size {
 		outcome = "the rest of the file has no readable record"
 	}
-	l.fault(f, at, "offset %d: %v; %s", f.base+at, fault, outcome)
+	l.addFault(f, at, "offset %d: %v; %s", f.base+at, fault, outcome)
 	return resumeAt, nil
 }
 
@@ -179,21 +179,21 @@ func (l *logWalk) skipCorruption(f numberedFile, at, searchFrom int64, fault *me
 // returns a fault, and next is the position from which to search for another record.
 func (l *logWalk) scanNext(f numberedFile, at int64) (next int64, fault *message.CheckError, err error) {
 	remainingBytes := f.size - at
-	head, err := l.src.view(f, at, sizeAndMagicBytes)
+	head, err := l.scanBuffer.bytesAt(f, at, sizeAndMagicBytes)
 	if err != nil {
 		return 0, nil, err
 	}
 	if len(head) < sizeAndMagicBytes {
-		l.report.note("%s has only %d bytes after its last record, too few for a blank record; RocketMQ's recovery would end the log there",
+		l.report.addNote("%s has only %d bytes after its last record, too few for a blank record; RocketMQ's recovery would end the log there",
 			f.name, remainingBytes)
-		l.seal(f, at)
+		l.markFileFull(f, at)
 		return f.size, nil, nil
 	}
 	size, magic := message.PeekHeader(head)
 	searchFrom := at + 1 // the size in an invalid header cannot be trusted
 	switch {
 	case magic == message.MagicBlank && size == remainingBytes:
-		l.seal(f, at)
+		l.markFileFull(f, at)
 		return f.size, nil, nil
 	case magic == message.MagicBlank:
 		return searchFrom, &message.CheckError{Defect: message.DefectBlank, Got: size, Want: remainingBytes}, nil
@@ -205,7 +205,7 @@ func (l *logWalk) scanNext(f numberedFile, at int64) (next int64, fault *message
 	case size > remainingBytes:
 		return searchFrom, &message.CheckError{Defect: message.DefectBounds, Got: size, Want: remainingBytes}, nil
 	}
-	b, err := l.src.view(f, at, max(size, headBytes))
+	b, err := l.scanBuffer.bytesAt(f, at, max(size, maxHeaderBytes))
 	if err != nil {
 		return 0, nil, err
 	}
@@ -227,7 +227,7 @@ func (l *logWalk) scanRecord(f numberedFile, at int64, b []byte) (next int64, fa
 	} else if headerHasOffset(b, logOffset) {
 		// A record was written here, but is corrupt. findEnd needs to know whether it was durable.
 		olderThanCheckpoint := decoded && rec.StoreTimestamp < l.history.DurableMs
-		l.durableCorrupt[logOffset] = l.history.Clean || olderThanCheckpoint
+		l.corruptWasDurable[logOffset] = l.history.CleanShutdown || olderThanCheckpoint
 	}
 	if !decoded || rec.PhysicalOffset != logOffset {
 		return at + 1, fault, nil
@@ -295,14 +295,14 @@ func (l *logWalk) checkQueueOffset(rec *message.Record) {
 	logOffset := rec.PhysicalOffset
 	queued := message.TransactionOf(rec.SysFlag).Queued()
 	deleted := l.report.State.deletedWithTopic(rec)
-	mayBePastLogEnd := logOffset > l.firstFault // recovery may truncate the log at that fault
+	mayBePastLogEnd := logOffset > l.firstFaultOffset // recovery may truncate the log at that fault
 	if !queued || deleted || mayBePastLogEnd {
 		return
 	}
-	nextInQueue := l.nextQueueOffsets.OfBytes(rec.Topic, rec.QueueID)
+	nextInQueue := l.nextQueueOffsets.GetOrAddBytes(rec.Topic, rec.QueueID)
 	if rec.QueueOffset < *nextInQueue {
 		f := l.files[l.files.indexOf(logOffset)]
-		fault := Fault{Part: CommitLog, File: f.name, Position: logOffset - f.base, Severity: Fatal, offset: logOffset}
+		fault := Fault{Part: CommitLog, File: f.name, Position: logOffset - f.base, Severity: Fatal, logOffset: logOffset}
 		l.report.add(fault,
 			"the record at log offset %d has offset %d in queue %s/%d, but the previous record of that queue has offset %d",
 			logOffset, rec.QueueOffset, rec.Topic, rec.QueueID, *nextInQueue-1)
@@ -322,12 +322,12 @@ func (l *logWalk) recordAt(offset int64) (rec message.Record, foundInstead strin
 	if found, err := l.looksLikeRecord(f, position); err != nil || !found {
 		return rec, "bytes that are not a record", err
 	}
-	b, err := l.probe.view(f, position, sizeAndMagicBytes)
+	b, err := l.lookupBuffer.bytesAt(f, position, sizeAndMagicBytes)
 	if err != nil {
 		return rec, "", err
 	}
 	size, _ := message.PeekHeader(b)
-	if b, err = l.probe.view(f, position, size); err != nil {
+	if b, err = l.lookupBuffer.bytesAt(f, position, size); err != nil {
 		return rec, "", err
 	}
 	rec, decodeErr := message.Decode(b)
@@ -337,11 +337,11 @@ func (l *logWalk) recordAt(offset int64) (rec message.Record, foundInstead strin
 	return rec, "", nil
 }
 
-// nextWritten searches the log for a non-zero byte, starting at the given position in file i. It
+// nextNonZero searches the log for a non-zero byte, starting at the given position in file i. It
 // returns the file index and position of that byte. If there is none, the index is len(l.files).
-func (l *logWalk) nextWritten(i int, at int64) (file int, position int64, err error) {
+func (l *logWalk) nextNonZero(i int, at int64) (file int, position int64, err error) {
 	for ; i < len(l.files); i++ {
-		nonZeroAt, err := l.src.findNonZero(l.files[i], at)
+		nonZeroAt, err := l.scanBuffer.findNonZero(l.files[i], at)
 		found := nonZeroAt < l.files[i].size
 		if err != nil || found {
 			return i, nonZeroAt, err
@@ -369,7 +369,7 @@ func (l *logWalk) findRecordStart(f numberedFile, position int64) (int64, error)
 	}
 	dataEnd := extents[len(extents)-1].To // the rest of the file is a hole
 	for chunkPosition := position; chunkPosition < dataEnd; {
-		chunk, err := l.src.view(f, chunkPosition, logChunk)
+		chunk, err := l.scanBuffer.bytesAt(f, chunkPosition, scanReadBytes)
 		if err != nil {
 			return 0, err
 		}
@@ -395,7 +395,7 @@ func (l *logWalk) findRecordStart(f numberedFile, position int64) (int64, error)
 // looksLikeRecord reports whether a record or blank record appears to start at a position in f,
 // judging by its magic number, size and physical offset.
 func (l *logWalk) looksLikeRecord(f numberedFile, at int64) (bool, error) {
-	header, err := l.probe.view(f, at, physicalOffsetEnd)
+	header, err := l.lookupBuffer.bytesAt(f, at, physicalOffsetEnd)
 	if err != nil || len(header) < sizeAndMagicBytes {
 		return false, err
 	}
@@ -416,7 +416,7 @@ func (l *logWalk) isRecordBoundary(f numberedFile, at int64) (bool, error) {
 	if at >= f.size {
 		return at == f.size, nil
 	}
-	b, err := l.probe.view(f, at, sizeAndMagicBytes)
+	b, err := l.lookupBuffer.bytesAt(f, at, sizeAndMagicBytes)
 	if err != nil {
 		return false, err
 	}

@@ -7,15 +7,15 @@ import (
 	"commitlab/engine/message"
 )
 
-// history returns the information about the last shutdown that engine.Open would use to find the
+// shutdownHistory returns the information about the last shutdown that engine.Open would use to find the
 // end of the commit log.
-func (s *State) history() commitlog.History {
+func (s *State) shutdownHistory() commitlog.History {
 	const unknownOffset = -1
-	h := commitlog.History{Dir: "commitlog", Clean: !s.Abort, Durable: unknownOffset}
+	h := commitlog.History{Dir: "commitlog", CleanShutdown: !s.Abort, DurableOffset: unknownOffset}
 	if c := s.Checkpoint; c != nil {
 		h.DurableMs = c.CommitLogMs
 		if c.Positions.Known {
-			h.Durable = c.Positions.LogDurable
+			h.DurableOffset = c.Positions.LogDurable
 		}
 	}
 	for _, gap := range s.Skipped {
@@ -26,13 +26,13 @@ func (s *State) history() commitlog.History {
 
 // runEndingAt returns the run that ends at a byte position in f, so that the caller can extend it.
 // A run is a sequence of consecutive valid records. If the latest run of f does not end there,
-// runEndingAt adds an empty one to l.runs.
+// runEndingAt adds an empty one to l.runsByFile.
 func (l *logWalk) runEndingAt(f numberedFile, position int64) *commitlog.Run {
-	runs := l.runs[f.base]
+	runs := l.runsByFile[f.base]
 	offset := f.base + position
 	if len(runs) == 0 || runs[len(runs)-1].To != offset {
 		runs = append(runs, commitlog.Run{From: offset, To: offset})
-		l.runs[f.base] = runs
+		l.runsByFile[f.base] = runs
 	}
 	return &runs[len(runs)-1]
 }
@@ -42,24 +42,24 @@ func (l *logWalk) runEndingAt(f numberedFile, position int64) *commitlog.Run {
 // the record incomplete, addToRun reports a fault instead.
 func (l *logWalk) addToRun(f numberedFile, position int64, rec *message.Record) {
 	endPosition := position + int64(rec.Size)
-	if err := l.history.Torn(rec, endPosition); err != nil {
-		l.fault(f, position, "offset %d: %v", f.base+position, err)
+	if err := l.history.CheckTorn(rec, endPosition); err != nil {
+		l.addFault(f, position, "offset %d: %v", f.base+position, err)
 		return
 	}
 	run := l.runEndingAt(f, position)
 	const trackLightQueues = true
 	run.Add(rec, trackLightQueues)
-	run.Sealed = endPosition == f.size // the file is full
+	run.ReachesFileEnd = endPosition == f.size // the file is full
 }
 
-// seal marks f as full, after the scan has found end-of-file padding at a byte position. The mark
+// markFileFull marks f as full, after the scan has found end-of-file padding at a byte position. The mark
 // is set on the run of valid records before the padding. Like engine.Open, it ignores padding
 // that directly follows corruption.
-func (l *logWalk) seal(f numberedFile, position int64) {
+func (l *logWalk) markFileFull(f numberedFile, position int64) {
 	run := l.runEndingAt(f, position)
-	followsCorruption := position != 0 && run.Records == 0
+	followsCorruption := position != 0 && run.RecordCount == 0
 	if !followsCorruption {
-		run.Sealed = true
+		run.ReachesFileEnd = true
 	}
 }
 
@@ -72,7 +72,7 @@ func (l *logWalk) findEnd(queues *queueTable) recovery.End {
 	var scans []commitlog.FileScan
 	for _, file := range l.files {
 		if file.size > 0 {
-			scan := commitlog.FileScan{Path: file.name, Base: file.base, End: file.end(), Runs: l.runs[file.base]}
+			scan := commitlog.FileScan{Path: file.name, Base: file.base, End: file.end(), ValidRuns: l.runsByFile[file.base]}
 			scans = append(scans, scan)
 		}
 	}
@@ -83,13 +83,13 @@ func (l *logWalk) findEnd(queues *queueTable) recovery.End {
 	case len(end.Corruptions) > 0: // durable records are lost
 		fatalBelow = noLimit
 		first := end.Corruptions[0]
-		if missedByScan := first.Offset < l.firstFault; missedByScan {
-			report.fault(Fatal, CommitLog, first.File, first.Position,
+		if missedByScan := first.Offset < l.firstFaultOffset; missedByScan {
+			report.addFault(Fatal, CommitLog, first.File, first.Position,
 				"there is no valid record at offset %d, although the log was durable beyond that offset", first.Offset)
 		}
 	case l.lostRecordAtEnd(end, queues):
 		fatalBelow = noLimit
-		report.fault(Fatal, CommitLog, "commitlog", 0,
+		report.addFault(Fatal, CommitLog, "commitlog", 0,
 			"the record at offset %d was durable and is missing or corrupt; opening the store truncates the log there",
 			end.Offset)
 	}
@@ -101,11 +101,11 @@ func (l *logWalk) findEnd(queues *queueTable) recovery.End {
 // are any, it raises the severity of the report too.
 func (l *logWalk) markFaultsFatal(fatalBelow int64) {
 	report := l.report
-	if l.firstFault < fatalBelow {
+	if l.firstFaultOffset < fatalBelow {
 		report.Severity = Fatal
 	}
 	for i, fault := range report.Faults {
-		if fault.Part == CommitLog && fault.offset < fatalBelow {
+		if fault.Part == CommitLog && fault.logOffset < fatalBelow {
 			report.Faults[i].Severity = Fatal
 		}
 	}
@@ -115,16 +115,16 @@ func (l *logWalk) markFaultsFatal(fatalBelow int64) {
 // records now end. It applies only to a log that RocketMQ wrote. RocketMQ does not save how far its
 // log is durable, so the loss must be inferred.
 func (l *logWalk) lostRecordAtEnd(end recovery.End, queues *queueTable) bool {
-	if durableOffsetKnown := l.history.Durable >= 0; durableOffsetKnown { // this engine wrote the checkpoint
+	if durableOffsetKnown := l.history.DurableOffset >= 0; durableOffsetKnown { // this engine wrote the checkpoint
 		return false
 	}
-	if l.durableCorrupt[end.Offset] { // the scan found the corrupt remains of such a record
+	if l.corruptWasDurable[end.Offset] { // the scan found the corrupt remains of such a record
 		return true
 	}
 	// A queue entry also proves that the record existed. The record was flushed if the shutdown was
 	// clean, or if the checkpoint is newer than all valid records.
-	hasQueueEntry := queues.danglingOffsets[end.Offset]
-	wasFlushed := l.history.Clean || end.LatestMs < l.history.DurableMs
+	hasQueueEntry := queues.offsetsPastLogEnd[end.Offset]
+	wasFlushed := l.history.CleanShutdown || end.LatestStoreMs < l.history.DurableMs
 	return hasQueueEntry && wasFlushed
 }
 
@@ -133,17 +133,17 @@ func (l *logWalk) lostRecordAtEnd(end recovery.End, queues *queueTable) bool {
 // list of all deleted topics.
 func (r *Report) findDeletions(end recovery.End, queues *queueTable) ([]recovery.Deletion, storedir.DeletedTopics) {
 	evidence := recovery.Evidence{
-		Clean:  !r.State.Abort,
-		Log:    end.Queues,
-		Listed: storedir.Layout(r.Dir).ListedTopics(),
-		Known:  r.State.DeletedTopics,
-		Queues: make(map[commitlog.QueueKey]commitlog.Range),
+		CleanShutdown:     !r.State.Abort,
+		RecordSpans:       end.QueueSpans,
+		BrokerTopics:      storedir.Layout(r.Dir).BrokerTopics(),
+		RecordedDeletions: r.State.DeletedTopics,
+		EntryRanges:       make(map[commitlog.QueueKey]commitlog.Range),
 	}
 	if c := r.State.Checkpoint; c != nil {
-		evidence.Saved = *c
+		evidence.Checkpoint = *c
 	}
 	for _, q := range queues.all {
-		evidence.Queues[commitlog.QueueKey{Topic: q.topic, ID: q.id}] = q.logRange
+		evidence.EntryRanges[commitlog.QueueKey{Topic: q.topic, ID: q.id}] = q.logRange
 	}
 	return recovery.FindDeletions(evidence)
 }

@@ -25,7 +25,7 @@ func (l *logWalk) intactRecordAt(offset int64) (rec message.Record, foundInstead
 		return rec, foundInstead, err
 	}
 	if foundInstead != "" {
-		l.probe.invalidate()
+		l.lookupBuffer.invalidate()
 		rec, foundInstead, err = l.recordAt(offset)
 	}
 	if err != nil || foundInstead != "" {

@@ -35,14 +35,14 @@ func (q Query) ByKey(ctx context.Context, path, key string, line func(fmt.String
 		return err
 	}
 	search := keySearch{
-		topic:      q.Topic,
-		key:        key,
-		hash:       message.KeyHash(q.Topic, key),
-		log:        log,
-		unclean:    unclean,
-		seen:       make(map[int64]bool),
-		showRecord: Dump{Limit: q.Limit}.withLimit(line),
-		showFault:  line,
+		topic:         q.Topic,
+		key:           key,
+		hash:          message.KeyHash(q.Topic, key),
+		log:           log,
+		openOrCrashed: unclean,
+		seenOffsets:   make(map[int64]bool),
+		showRecord:    Dump{Limit: q.Limit}.withLimit(line),
+		showFault:     line,
 	}
 	for _, f := range slices.Backward(files) {
 		if f.Empty() {
@@ -57,12 +57,12 @@ func (q Query) ByKey(ctx context.Context, path, key string, line func(fmt.String
 
 // A keySearch is the state of one call of ByKey.
 type keySearch struct {
-	topic, key string
-	hash       int32
-	log        *logWalk
-	unclean    bool           // the store has an abort marker
-	layout     index.Layout   // of the latest file, and probably of the next
-	seen       map[int64]bool // log offsets of the records that have been read
+	topic, key    string
+	hash          int32
+	log           *logWalk
+	openOrCrashed bool           // the store has an abort marker
+	layout        index.Layout   // of the latest file, and probably of the next
+	seenOffsets   map[int64]bool // log offsets of the records that have been read
 
 	showRecord, showFault lineFunc
 }
@@ -86,7 +86,7 @@ func (s *keySearch) searchFile(ctx context.Context, f indexFile) error {
 	reader := index.Reader{File: file, Layout: layout}
 	var chainHead int
 	// In an open or crashed store, the slots of the file being filled may lag behind its items.
-	slotsUnwritten := s.unclean && f.hasRoom(layout)
+	slotsUnwritten := s.openOrCrashed && f.hasRoom(layout)
 	if slotsUnwritten { // search the items backward instead
 		chainHead, err = reader.FindSlot(layout.SlotOf(s.hash), f.itemCount())
 	} else {
@@ -136,10 +136,10 @@ func (s *keySearch) showMatch(item index.Item) (fault string, err error) {
 	if s.layout.SlotOf(item.Hash) != slot {
 		return fmt.Sprintf("has hash %d, which does not belong in the chain of slot %d", item.Hash, slot), nil
 	}
-	if item.Hash != s.hash || s.seen[item.Physical] || s.log.isOmitted(item.Physical) {
+	if item.Hash != s.hash || s.seenOffsets[item.Physical] || s.log.isOmitted(item.Physical) {
 		return "", nil
 	}
-	s.seen[item.Physical] = true
+	s.seenOffsets[item.Physical] = true
 	rec, foundInstead, err := s.log.intactRecordAt(item.Physical)
 	switch {
 	case err != nil:

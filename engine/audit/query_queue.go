@@ -34,30 +34,30 @@ func (q Query) ByTime(ctx context.Context, path string, id int32, ms int64, line
 		unreadable := rec.Size == 0 // its time is unknown, so it could be the first match
 		return unreadable || rec.StoreTimestamp >= ms
 	}
-	return q.list(ctx, dir, id, queueStart{reached: reached, jumps: jumps}, line)
+	return q.list(ctx, dir, id, queueStart{reached: reached, clockJumps: jumps}, line)
 }
 
 // A queueStart describes the message at which the listing of a queue begins.
 type queueStart struct {
 	// reached reports whether a message is at or after the start. An unreadable record is zero.
 	reached func(queueOffset int64, rec *message.Record) bool
-	// jumps lists the log offsets at which reached can become false again.
-	jumps []int64
+	// clockJumps lists the log offsets at which reached can become false again.
+	clockJumps []int64
 }
 
 // search returns the queue offset of the first message for which s.reached is true. Lost entries
 // and corrupt records can make the result too low, but not too high.
 //
 // A binary search by time needs ascending store times, but the clock was set back at the log
-// offsets in s.jumps. search therefore splits the queue there, and searches the sections in turn.
+// offsets in s.clockJumps. search therefore splits the queue there, and searches the sections in turn.
 func (s queueStart) search(log *logWalk, q *queue) (int64, error) {
-	beginInQueue, _, err := q.bounds(log.report.CommitLog.Min)
+	beginInQueue, _, err := q.boundsFrom(log.report.CommitLog.Min)
 	if err != nil {
 		return 0, err
 	}
-	sectionLogEnds := append(s.jumps, noLimit) // the last section is open-ended
+	sectionLogEnds := append(s.clockJumps, noLimit) // the last section is open-ended
 	for _, sectionLogEnd := range sectionLogEnds {
-		endInQueue, _, err := q.bounds(sectionLogEnd) // the first message of the next section
+		endInQueue, _, err := q.boundsFrom(sectionLogEnd) // the first message of the next section
 		if err != nil {
 			return 0, err
 		}
@@ -106,7 +106,7 @@ func (q Query) list(ctx context.Context, dir string, id int32, start queueStart,
 		case !shownAny && !start.reached(offset, &rec): // corruption made the search start too early
 			return nil
 		case fault != "":
-			return line(queue.faultAt(offset, "the entry at queue offset %d %s", offset, fault))
+			return line(queue.faultLineAt(offset, "the entry at queue offset %d %s", offset, fault))
 		case rec.Size == 0: // the message is deleted or skipped
 			return nil
 		}

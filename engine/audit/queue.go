@@ -11,26 +11,26 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// queueChunk is the read size for consume queue files, in bytes. It is small because every queue
+// queueReadBytes is the read size for consume queue files, in bytes. It is small because every queue
 // has its own buffer.
-const queueChunk = 4 << 10
+const queueReadBytes = 4 << 10
 
 // A queue describes one consume queue on disk.
 type queue struct {
-	topic        string
-	id           int32
-	dir          string // path relative to the store directory
-	allFiles     chain  // all files in the directory
-	files        chain  // same as allFiles, or nil if a file is misaligned
-	first, limit int64  // range of queue offsets that the files cover
-	src          window
-	matched      [][]uint64      // for each file, a bitmap of the entries matched with a record
-	end          int64           // offset after the last entry; advanced by queueWalk
-	logRange     commitlog.Range // log range that the entries refer to; set by queueWalk
-	trustedBelow int64           // engine.Open does not verify entries below this offset
+	topic                       string
+	id                          int32
+	dir                         string // path relative to the store directory
+	allFiles                    chain  // all files in the directory
+	files                       chain  // same as allFiles, or nil if a file is misaligned
+	firstOffset, filesEndOffset int64  // range of queue offsets that the files cover
+	buffer                      window
+	matchedBitmaps              [][]uint64      // for each file, a bitmap of the entries matched with a record
+	nextOffset                  int64           // offset after the last entry; advanced by queueWalk
+	logRange                    commitlog.Range // log range that the entries refer to; set by queueWalk
+	durableBelow                int64           // engine.Open does not verify entries below this offset
 
 	extFiles    chain // extension files; listed on first use
-	extSrc      window
+	extBuffer   window
 	extListed   bool
 	extGapNoted bool // a missing extension entry has been reported
 }
@@ -73,12 +73,12 @@ func (q *queue) matchedBit(offset int64) (word *uint64, mask uint64) {
 	const wordBits = 64
 	fileIndex := q.files.indexOf(offset * consumequeue.EntryBytes)
 	f := q.files[fileIndex]
-	if q.matched[fileIndex] == nil {
+	if q.matchedBitmaps[fileIndex] == nil {
 		entries := f.size / consumequeue.EntryBytes
-		q.matched[fileIndex] = make([]uint64, (entries+wordBits-1)/wordBits)
+		q.matchedBitmaps[fileIndex] = make([]uint64, (entries+wordBits-1)/wordBits)
 	}
 	entryIndex := offset - f.base/consumequeue.EntryBytes
-	return &q.matched[fileIndex][entryIndex/wordBits], 1 << (entryIndex % wordBits)
+	return &q.matchedBitmaps[fileIndex][entryIndex/wordBits], 1 << (entryIndex % wordBits)
 }
 
 func (q *queue) setMatched(offset int64) {
@@ -94,7 +94,7 @@ func (q *queue) isMatched(offset int64) bool {
 // fileOf returns the file that covers a queue offset, and the entry's position in it.
 func (q *queue) fileOf(offset int64) (f numberedFile, position int64, ok bool) {
 	i := q.files.indexOf(offset * consumequeue.EntryBytes)
-	if i < 0 || offset < q.first || offset >= q.limit {
+	if i < 0 || offset < q.firstOffset || offset >= q.filesEndOffset {
 		return f, 0, false
 	}
 	f = q.files[i]
@@ -110,13 +110,13 @@ func (q *queue) faultLocation(offset int64) (name string, position int64) {
 	return q.dir, 0
 }
 
-// read returns the entry at a queue offset. It is empty if no file covers the offset.
-func (q *queue) read(offset int64) (consumequeue.Entry, error) {
+// entryAt returns the entry at a queue offset. It is empty if no file covers the offset.
+func (q *queue) entryAt(offset int64) (consumequeue.Entry, error) {
 	f, position, ok := q.fileOf(offset)
 	if !ok {
 		return consumequeue.Entry{}, nil
 	}
-	b, err := q.src.view(f, position, consumequeue.EntryBytes)
+	b, err := q.buffer.bytesAt(f, position, consumequeue.EntryBytes)
 	if err != nil || len(b) < consumequeue.EntryBytes {
 		return consumequeue.Entry{}, err
 	}
@@ -131,7 +131,7 @@ func (q *queue) search(from, to int64, matches func(int64, consumequeue.Entry) (
 	var failure error // sort.Search cannot be aborted, so collect the errors until it ends
 	n := sort.Search(int(to-from), func(i int) bool {
 		offset := from + int64(i)
-		e, readErr := q.read(offset)
+		e, readErr := q.entryAt(offset)
 		ok, err := matches(offset, e)
 		failure = errors.Join(failure, readErr, err)
 		return ok || failure != nil
@@ -139,16 +139,16 @@ func (q *queue) search(from, to int64, matches func(int64, consumequeue.Entry) (
 	return from + int64(n), failure
 }
 
-// find returns the queue offset of the entry that points to logOffset. It tries likelyQueueOffset
+// findEntry returns the queue offset of the entry that points to logOffset. It tries likelyQueueOffset
 // first, and then does a binary search. A nil queue has no entries.
-func (q *queue) find(logOffset, likelyQueueOffset int64) (queueOffset int64, found bool, err error) {
+func (q *queue) findEntry(logOffset, likelyQueueOffset int64) (queueOffset int64, found bool, err error) {
 	if q == nil {
 		return 0, false, nil
 	}
 	if found, err := q.pointsTo(likelyQueueOffset, logOffset); found || err != nil {
 		return likelyQueueOffset, found, err
 	}
-	queueOffset, err = q.search(q.first, q.limit, func(_ int64, e consumequeue.Entry) (bool, error) {
+	queueOffset, err = q.search(q.firstOffset, q.filesEndOffset, func(_ int64, e consumequeue.Entry) (bool, error) {
 		return isEmpty(e) || e.PhysicalOffset >= logOffset, nil // empty entries come last
 	})
 	if err != nil {
@@ -160,6 +160,6 @@ func (q *queue) find(logOffset, likelyQueueOffset int64) (queueOffset int64, fou
 
 // pointsTo reports whether the entry at a queue offset points to the given log offset.
 func (q *queue) pointsTo(queueOffset, logOffset int64) (bool, error) {
-	e, err := q.read(queueOffset)
+	e, err := q.entryAt(queueOffset)
 	return !isEmpty(e) && e.PhysicalOffset == logOffset, err
 }

@@ -20,18 +20,18 @@ type queueTable struct {
 	all    []*queue                    // sorted by topic and queue id
 	report *Report
 	root   string
-	// danglingOffsets holds, for each queue that points past the end of the commit log, the log
+	// offsetsPastLogEnd holds, for each queue that points past the end of the commit log, the log
 	// offset in its first such entry.
-	danglingOffsets map[int64]bool
+	offsetsPastLogEnd map[int64]bool
 }
 
 // loadQueues lists the files of all queues and checks their names and sizes.
 func loadQueues(r *Report, root string) (*queueTable, error) {
 	t := &queueTable{
-		byName:          make(map[string]map[int32]*queue),
-		report:          r,
-		root:            root,
-		danglingOffsets: make(map[int64]bool),
+		byName:            make(map[string]map[int32]*queue),
+		report:            r,
+		root:              root,
+		offsetsPastLogEnd: make(map[int64]bool),
 	}
 	topics, err := subdirectories(r, root, "consumequeue")
 	if err != nil {
@@ -75,7 +75,7 @@ func (t *queueTable) auditFileSizes() {
 func (t *queueTable) load(topic, dir string) error {
 	id, ok := consumequeue.ParseID(filepath.Base(dir))
 	if !ok {
-		t.report.note("ignoring directory %s, whose name is not a queue id", dir)
+		t.report.addNote("ignoring directory %s, whose name is not a queue id", dir)
 		return nil
 	}
 	files, err := listChain(t.report, ConsumeQueue, t.root, dir)
@@ -83,14 +83,14 @@ func (t *queueTable) load(topic, dir string) error {
 		return err
 	}
 	t.report.Queues.Files += len(files)
-	q := &queue{topic: topic, id: id, dir: dir, allFiles: files, src: window{chunk: queueChunk}}
+	q := &queue{topic: topic, id: id, dir: dir, allFiles: files, buffer: window{minReadBytes: queueReadBytes}}
 	aligned := t.checkAligned(files)
 	if aligned && len(files) > 0 {
 		q.files = files
-		q.matched = make([][]uint64, len(files))
-		q.first = files[0].base / consumequeue.EntryBytes
-		q.limit = files[len(files)-1].end() / consumequeue.EntryBytes
-		q.end = q.first // queueWalk advances it
+		q.matchedBitmaps = make([][]uint64, len(files))
+		q.firstOffset = files[0].base / consumequeue.EntryBytes
+		q.filesEndOffset = files[len(files)-1].end() / consumequeue.EntryBytes
+		q.nextOffset = q.firstOffset // queueWalk advances it
 	}
 	t.byName[topic][q.id] = q
 	t.all = append(t.all, q)
@@ -110,7 +110,7 @@ func (t *queueTable) checkAligned(files chain) bool {
 		default:
 			continue
 		}
-		t.report.fault(severity, ConsumeQueue, f.name, 0,
+		t.report.addFault(severity, ConsumeQueue, f.name, 0,
 			"the file's base offset %d and size %d must be multiples of %d; this queue was not checked",
 			f.base, f.size, consumequeue.EntryBytes)
 		return false
@@ -129,7 +129,7 @@ func subdirectories(r *Report, root, dir string) (names []string, err error) {
 		if e.IsDir() {
 			names = append(names, e.Name())
 		} else {
-			r.note("ignoring %s, which is not a store directory", filepath.Join(dir, e.Name()))
+			r.addNote("ignoring %s, which is not a store directory", filepath.Join(dir, e.Name()))
 		}
 	}
 	return names, nil
@@ -150,7 +150,7 @@ func (t *queueTable) checkRecord(rec *message.Record) error {
 		// RocketMQ may store a light queue entry at a lower offset than the record lists, so search
 		// for the entry.
 		lightQueue := t.byName[string(pos.Topic)][pos.QueueID] // may be nil, which findEntry accepts
-		actualOffset, found, err := lightQueue.find(rec.PhysicalOffset, pos.QueueOffset)
+		actualOffset, found, err := lightQueue.findEntry(rec.PhysicalOffset, pos.QueueOffset)
 		if err != nil {
 			return err
 		}
@@ -166,11 +166,11 @@ func (t *queueTable) checkRecord(rec *message.Record) error {
 	return nil
 }
 
-// entryFault reports a fault in the entry at a queue offset. The formatted text is appended to "the
+// addEntryFault reports a fault in the entry at a queue offset. The formatted text is appended to "the
 // entry at queue offset N".
-func (t *queueTable) entryFault(q *queue, offset int64, severity Severity, format string, args ...any) {
+func (t *queueTable) addEntryFault(q *queue, offset int64, severity Severity, format string, args ...any) {
 	name, position := q.faultLocation(offset)
-	t.report.fault(severity, ConsumeQueue, name, position,
+	t.report.addFault(severity, ConsumeQueue, name, position,
 		"the entry at queue offset %d %s", offset, fmt.Sprintf(format, args...))
 }
 
@@ -179,65 +179,65 @@ func (t *queueTable) entryFault(q *queue, offset int64, severity Severity, forma
 // topics.
 func (t *queueTable) checkPosition(rec *message.Record, pos message.QueuePosition) error {
 	topic := string(pos.Topic)
-	deletedBelow := t.report.State.DeletedTopics[topic].BeforeIn(pos.QueueID)
+	deletedBelow := t.report.State.DeletedTopics[topic].QueueDeletedBefore(pos.QueueID)
 	if rec.PhysicalOffset < deletedBelow {
 		return nil
 	}
 	// engine.Open repairs only the entries that the checkpoint does not record as durable.
-	repairedByOpen := rec.PhysicalOffset >= t.report.State.positions().QueuesDurable
+	repairedByOpen := rec.PhysicalOffset >= t.report.State.durablePositions().QueuesDurable
 	severity := queueOrIndexSeverity(repairedByOpen)
 	q := t.byName[topic][pos.QueueID]
 	if q == nil {
 		if t.report.State.needsEntry(rec) {
 			dir := filepath.Join("consumequeue", topic, strconv.Itoa(int(pos.QueueID)))
-			t.report.fault(severity, ConsumeQueue, dir, 0,
+			t.report.addFault(severity, ConsumeQueue, dir, 0,
 				"the consume queue does not exist; it should have an entry for the record at log offset %d (queue offset %d)",
 				rec.PhysicalOffset, pos.QueueOffset)
 		}
 		return nil
 	}
 	if _, _, hasFile := q.fileOf(pos.QueueOffset); hasFile {
-		return t.claim(q, pos.QueueOffset, rec, severity)
+		return t.matchEntry(q, pos.QueueOffset, rec, severity)
 	}
-	if pos.QueueOffset < q.first {
+	if pos.QueueOffset < q.firstOffset {
 		// engine.Open may assume that the missing files expired, and then does not restore them.
 		severity = Rebuildable
 	}
 	if t.report.State.needsEntry(rec) {
-		t.report.fault(severity, ConsumeQueue, q.dir, 0,
+		t.report.addFault(severity, ConsumeQueue, q.dir, 0,
 			"no queue file covers queue offset %d, which should point at the record at log offset %d",
 			pos.QueueOffset, rec.PhysicalOffset)
 	}
 	return nil
 }
 
-// claim marks the entry at a queue offset as belonging to rec, and checks that it matches rec. It
+// matchEntry marks the entry at a queue offset as belonging to rec, and checks that it matches rec. It
 // is a fault if a different record has already claimed the entry.
 //
 // severity applies if the entry is wrong or empty. The caller passes Rebuildable for a durable
 // entry, which engine.Open trusts without checking, and Recoverable otherwise.
-func (t *queueTable) claim(q *queue, offset int64, rec *message.Record, severity Severity) error {
-	got, err := q.read(offset)
+func (t *queueTable) matchEntry(q *queue, offset int64, rec *message.Record, severity Severity) error {
+	got, err := q.entryAt(offset)
 	if err != nil {
 		return err
 	}
 	if q.isMatched(offset) {
 		// A record that lists the same queue twice claims its entry twice, which is harmless.
 		if got.PhysicalOffset != rec.PhysicalOffset {
-			t.entryFault(q, offset, Rebuildable,
+			t.addEntryFault(q, offset, Rebuildable,
 				"is claimed by two records; the second is at log offset %d", rec.PhysicalOffset)
 		}
 		return nil
 	}
 	q.setMatched(offset)
 	if trustedByOpen := severity == Rebuildable; trustedByOpen {
-		q.trustedBelow = max(q.trustedBelow, offset+1)
+		q.durableBelow = max(q.durableBelow, offset+1)
 	}
 	if !isEmpty(got) {
 		return t.checkEntry(q, offset, got, rec, severity)
 	}
 	if t.report.State.needsEntry(rec) {
-		t.entryFault(q, offset, severity,
+		t.addEntryFault(q, offset, severity,
 			"is empty, but should point at the record at log offset %d", rec.PhysicalOffset)
 	}
 	return nil
@@ -261,7 +261,7 @@ func (t *queueTable) checkEntry(q *queue, offset int64, got consumequeue.Entry, 
 	summary := &t.report.Queues
 	switch {
 	case got != want:
-		t.entryFault(q, offset, s, "is %s, but its record requires %s", entryText(got), entryText(want))
+		t.addEntryFault(q, offset, s, "is %s, but its record requires %s", entryText(got), entryText(want))
 		return nil
 	case hasExtension:
 		if err := t.checkExtension(q, offset, got.TagsCode, rec, tagsHash, s); err != nil {
@@ -287,7 +287,7 @@ func (t *queueTable) checkExtension(
 	codeMatches := rec.IsTagsCode(ext.TagsCode) || ext.TagsCode == tagsHash
 	matches := codeMatches && ext.StoreTimestamp == rec.StoreTimestamp
 	if found && !matches {
-		t.entryFault(q, offset, s,
+		t.addEntryFault(q, offset, s,
 			"has an extension entry with tags code %d and store time %d, but its record has tags code %d and store time %d",
 			ext.TagsCode, ext.StoreTimestamp, tagsHash, rec.StoreTimestamp)
 	}
@@ -306,12 +306,12 @@ func (t *queueTable) readExtension(q *queue, address int64) (entry consumequeue.
 			return entry, false, err
 		}
 		q.extListed = true
-		q.extSrc.chunk = queueChunk
+		q.extBuffer.minReadBytes = queueReadBytes
 	}
 	offset := consumequeue.ExtOffset(address)
 	if i := q.extFiles.indexOf(offset); i >= 0 {
 		f := q.extFiles[i]
-		b, err := q.extSrc.view(f, offset-f.base, consumequeue.MaxExtEntryBytes)
+		b, err := q.extBuffer.bytesAt(f, offset-f.base, consumequeue.MaxExtEntryBytes)
 		if err != nil {
 			return entry, false, err
 		}
@@ -319,7 +319,7 @@ func (t *queueTable) readExtension(q *queue, address int64) (entry consumequeue.
 	}
 	if !ok && !q.extGapNoted {
 		q.extGapNoted = true
-		t.report.note("the extension files of %s are missing entries, starting at byte %d", q.dir, offset)
+		t.report.addNote("the extension files of %s are missing entries, starting at byte %d", q.dir, offset)
 	}
 	return entry, ok, nil
 }
@@ -333,7 +333,7 @@ func entryText(e consumequeue.Entry) string {
 func (t *queueTable) checkRemaining(l *logWalk) error {
 	for _, q := range t.all {
 		if len(q.files) == 0 {
-			t.report.note("consume queue %s has no files", q.dir)
+			t.report.addNote("consume queue %s has no files", q.dir)
 			continue
 		}
 		walk := queueWalk{table: t, queue: q, log: l, report: t.report}

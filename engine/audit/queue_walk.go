@@ -16,7 +16,7 @@ type queueWalk struct {
 
 	// These fields describe the entries before the current one.
 	sawMessage bool // one is not a placeholder
-	sawLive    bool // one belongs to a record in the log
+	sawMatched bool // one belongs to a record in the log
 	sawPastEnd bool // one points past the end of the log
 }
 
@@ -27,7 +27,7 @@ func (w *queueWalk) run() error {
 	const noGap int64 = -1
 	firstEmpty := noGap // queue offset at which the current gap begins
 	for offset := range q.offsets() {
-		e, err := q.read(offset)
+		e, err := q.entryAt(offset)
 		if err != nil {
 			return err
 		}
@@ -39,7 +39,7 @@ func (w *queueWalk) run() error {
 		}
 		if firstEmpty != noGap {
 			severity := queueOrIndexSeverity(w.mayBeTorn(firstEmpty))
-			w.table.entryFault(q, offset, severity, "is in use, but the earlier entry at %d is empty", firstEmpty)
+			w.table.addEntryFault(q, offset, severity, "is in use, but the earlier entry at %d is empty", firstEmpty)
 			firstEmpty = noGap
 		}
 		if err := w.visit(offset, e); err != nil {
@@ -53,7 +53,7 @@ func (w *queueWalk) run() error {
 // store was not shut down cleanly, and the entry was not yet durable. If such an entry is invalid,
 // engine.Open repairs the queue by truncating it there.
 func (w *queueWalk) mayBeTorn(offset int64) bool {
-	return w.report.State.Abort && offset >= w.queue.trustedBelow
+	return w.report.State.Abort && offset >= w.queue.durableBelow
 }
 
 // visit counts a non-empty entry, and checks it unless the scan of the log has already matched it
@@ -62,7 +62,7 @@ func (w *queueWalk) mayBeTorn(offset int64) bool {
 func (w *queueWalk) visit(offset int64, e consumequeue.Entry) error {
 	q := w.queue
 	w.report.Queues.Entries++
-	q.end = offset + 1
+	q.nextOffset = offset + 1
 	if e.IsMessage() {
 		if isFirstMessage := q.logRange.To == 0; isFirstMessage {
 			q.logRange.From = e.PhysicalOffset
@@ -72,7 +72,7 @@ func (w *queueWalk) visit(offset int64, e consumequeue.Entry) error {
 	switch {
 	case q.isMatched(offset):
 		w.sawMessage = true
-		w.sawLive = true
+		w.sawMatched = true
 	case e.IsPrefill():
 		w.report.Queues.Prefill++
 		// A pre-fill entry is a placeholder for an offset without a message. It is valid at the
@@ -81,32 +81,32 @@ func (w *queueWalk) visit(offset int64, e consumequeue.Entry) error {
 		afterUnexpired := w.sawMessage && q.logRange.To >= w.report.CommitLog.Min
 		mayReplaceSkipped := len(w.report.State.Skipped) > 0
 		if afterUnexpired && !mayReplaceSkipped {
-			w.fault(offset, e, Rebuildable, "is a pre-fill entry but follows the entry of a message")
+			w.addFault(offset, e, Rebuildable, "is a pre-fill entry but follows the entry of a message")
 		}
 	default:
 		w.sawMessage = true
-		return w.checkUnclaimed(offset, e)
+		return w.checkUnmatched(offset, e)
 	}
 	return nil
 }
 
-// checkUnclaimed checks an entry that matched no record in the log. It is valid in two cases:
+// checkUnmatched checks an entry that matched no record in the log. It is valid in two cases:
 //
 //   - Its record has expired, and no earlier entry of the queue has a record in the log.
 //   - It points into a corrupt range of the log that the store skips.
 //
 // Any other entry is a fault, whose severity depends on whether engine.Open would repair it.
-func (w *queueWalk) checkUnclaimed(offset int64, e consumequeue.Entry) error {
+func (w *queueWalk) checkUnmatched(offset int64, e consumequeue.Entry) error {
 	logMin, logEnd := w.report.CommitLog.Min, w.report.CommitLog.End
 	torn := w.mayBeTorn(offset) // not durable at a crash, so engine.Open repairs it
 	_, skipped := w.report.skippedRangeAt(e.PhysicalOffset)
 	switch {
 	case !e.Valid():
-		w.fault(offset, e, queueOrIndexSeverity(torn), "has an invalid offset or size")
+		w.addFault(offset, e, queueOrIndexSeverity(torn), "has an invalid offset or size")
 	case e.PhysicalOffset < logMin:
 		w.report.Queues.Expired++
-		if w.sawLive {
-			w.fault(offset, e, queueOrIndexSeverity(torn),
+		if w.sawMatched {
+			w.addFault(offset, e, queueOrIndexSeverity(torn),
 				"points before the start of the log at %d, although an earlier entry points into the log", logMin)
 		}
 	case e.End() > logEnd:
@@ -122,39 +122,39 @@ func (w *queueWalk) reportPastLogEnd(offset int64, e consumequeue.Entry) {
 	logEnd := w.report.CommitLog.End
 	if !w.sawPastEnd { // findEnd uses the first such entry as evidence of a lost record
 		w.sawPastEnd = true
-		w.table.danglingOffsets[e.PhysicalOffset] = true
+		w.table.offsetsPastLogEnd[e.PhysicalOffset] = true
 	}
-	checkedByOpen := offset >= w.queue.trustedBelow
+	checkedByOpen := offset >= w.queue.durableBelow
 	truncatedByOpen := checkedByOpen && e.PhysicalOffset >= logEnd
-	w.fault(offset, e, queueOrIndexSeverity(w.mayBeTorn(offset) || truncatedByOpen),
+	w.addFault(offset, e, queueOrIndexSeverity(w.mayBeTorn(offset) || truncatedByOpen),
 		"points past the end of the log at %d", logEnd)
 }
 
 // reportWrongTarget adds a fault for a queue entry that points into the log, but not at its record.
 func (w *queueWalk) reportWrongTarget(offset int64, e consumequeue.Entry) error {
 	q := w.queue
-	description, err := w.log.describe(e.PhysicalOffset)
+	description, err := w.log.describeOffset(e.PhysicalOffset)
 	if err != nil {
 		return err
 	}
 	// engine.Open rebuilds a queue that starts with deleted records, and truncates a queue when
 	// it truncates the log.
-	rebuiltByOpen := q.logRange.From < w.report.State.DeletedTopics[q.topic].BeforeIn(q.id)
-	truncatedByOpen := w.mayBeTorn(offset) && e.PhysicalOffset >= w.log.firstFault
-	w.fault(offset, e, queueOrIndexSeverity(rebuiltByOpen || truncatedByOpen), "points at %s", description)
+	rebuiltByOpen := q.logRange.From < w.report.State.DeletedTopics[q.topic].QueueDeletedBefore(q.id)
+	truncatedByOpen := w.mayBeTorn(offset) && e.PhysicalOffset >= w.log.firstFaultOffset
+	w.addFault(offset, e, queueOrIndexSeverity(rebuiltByOpen || truncatedByOpen), "points at %s", description)
 	return nil
 }
 
-// fault is like queueTable.entryFault, but also shows the entry.
-func (w *queueWalk) fault(offset int64, e consumequeue.Entry, s Severity, format string, args ...any) {
+// addFault is like queueTable.addEntryFault, but also shows the entry.
+func (w *queueWalk) addFault(offset int64, e consumequeue.Entry, s Severity, format string, args ...any) {
 	name, position := w.queue.faultLocation(offset)
-	w.report.fault(s, ConsumeQueue, name, position,
+	w.report.addFault(s, ConsumeQueue, name, position,
 		"the entry at queue offset %d, %s, %s", offset, entryText(e), fmt.Sprintf(format, args...))
 }
 
-// describe says what the log contains at an offset, for reporting a queue entry or index item that
+// describeOffset says what the log contains at an offset, for reporting a queue entry or index item that
 // matches no record.
-func (l *logWalk) describe(offset int64) (string, error) {
+func (l *logWalk) describeOffset(offset int64) (string, error) {
 	rec, foundInstead, err := l.recordAt(offset)
 	if foundInstead != "" || err != nil {
 		return foundInstead, err

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// listLimit is the maximum number of notes, and of faults in each Part, that a report lists.
+// maxListed is the maximum number of notes, and of faults in each Part, that a report lists.
 // FaultCount includes the faults that are not listed.
-const listLimit = 20
+const maxListed = 20
 
 // A Part identifies the component of the store in which a fault was found.
 type Part string
@@ -59,7 +59,7 @@ type Fault struct {
 	What     string   `json:"what"`
 	Severity Severity `json:"severity,omitempty"` // empty in a FaultLine
 
-	offset int64 // only for faults in the commit log
+	logOffset int64 // only for faults in the commit log
 }
 
 func (f Fault) String() string { return fmt.Sprintf("%s at byte %d: %s", f.File, f.Position, f.What) }
@@ -76,18 +76,18 @@ type Report struct {
 	Index      IndexReport  `json:"index"`
 	State      State        `json:"state"`
 
-	byPart       map[Part]int // number of faults, including unlisted ones
-	faultyQueues map[string]bool
+	faultsPerPart map[Part]int // number of faults, including unlisted ones
+	faultyQueues  map[string]bool
 }
 
 // newReport returns an empty report. Its slices are not nil, so that JSON shows [] instead of null.
 func newReport(dir string) *Report {
 	return &Report{
-		Dir:          dir,
-		Faults:       []Fault{},
-		Notes:        []string{},
-		byPart:       make(map[Part]int),
-		faultyQueues: make(map[string]bool),
+		Dir:           dir,
+		Faults:        []Fault{},
+		Notes:         []string{},
+		faultsPerPart: make(map[Part]int),
+		faultyQueues:  make(map[string]bool),
 	}
 }
 
@@ -95,7 +95,7 @@ func (r *Report) clone() *Report {
 	c := *r
 	c.Faults = slices.Clone(r.Faults)
 	c.Notes = slices.Clone(r.Notes)
-	c.byPart = maps.Clone(r.byPart)
+	c.faultsPerPart = maps.Clone(r.faultsPerPart)
 	c.faultyQueues = maps.Clone(r.faultyQueues)
 	return &c
 }
@@ -139,12 +139,12 @@ type IndexReport struct {
 	PhysicalEnd int64 `json:"physicalEnd"`
 }
 
-func (r *Report) fault(s Severity, part Part, file string, position int64, format string, args ...any) {
+func (r *Report) addFault(s Severity, part Part, file string, position int64, format string, args ...any) {
 	r.add(Fault{Part: part, File: file, Position: position, Severity: s}, format, args...)
 }
 
 // add counts a fault and updates the report's severity and its set of faulty queues. It lists the
-// fault with the given text, unless listLimit has been reached for that part of the store.
+// fault with the given text, unless maxListed has been reached for that part of the store.
 func (r *Report) add(f Fault, format string, args ...any) {
 	r.FaultCount++
 	pathParts := strings.Split(f.File, "/") // consumequeue/<topic>/<queue id>/…
@@ -155,15 +155,15 @@ func (r *Report) add(f Fault, format string, args ...any) {
 	if slices.Index(severities, f.Severity) > slices.Index(severities, r.Severity) {
 		r.Severity = f.Severity
 	}
-	r.byPart[f.Part]++
-	if r.byPart[f.Part] <= listLimit {
+	r.faultsPerPart[f.Part]++
+	if r.faultsPerPart[f.Part] <= maxListed {
 		f.What = fmt.Sprintf(format, args...)
 		r.Faults = append(r.Faults, f)
 	}
 }
 
-func (r *Report) note(format string, args ...any) {
-	if len(r.Notes) < listLimit {
+func (r *Report) addNote(format string, args ...any) {
+	if len(r.Notes) < maxListed {
 		r.Notes = append(r.Notes, fmt.Sprintf(format, args...))
 	}
 }

@@ -117,7 +117,7 @@ func IndexHasTags(ctx context.Context, dir string) (bool, error) {
 // eachMessage calls visit for each valid entry of the queue, except pre-fill entries.
 func (q *queue) eachMessage(visit func(offset int64, e consumequeue.Entry) error) error {
 	for offset := range q.offsets() {
-		e, err := q.read(offset)
+		e, err := q.entryAt(offset)
 		if err != nil {
 			return err
 		}

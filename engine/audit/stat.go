@@ -127,7 +127,7 @@ func (l *logWalk) summarizeQueue(q *queue) (stat QueueStat, logEnd int64, err er
 	for _, f := range q.files {
 		stat.Bytes += f.size
 	}
-	stat.Min, stat.Next, err = q.bounds(l.report.CommitLog.Min)
+	stat.Min, stat.Next, err = q.boundsFrom(l.report.CommitLog.Min)
 	if err != nil {
 		return stat, 0, err
 	}
@@ -145,7 +145,7 @@ func (l *logWalk) summarizeQueue(q *queue) (stat QueueStat, logEnd int64, err er
 // timeAndEnd returns the store time of the message at a queue offset, and the log offset after it.
 // The time is 0 if the log has no readable record there.
 func (l *logWalk) timeAndEnd(q *queue, offset int64) (storeMs, end int64, err error) {
-	e, err := q.read(offset)
+	e, err := q.entryAt(offset)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -153,17 +153,17 @@ func (l *logWalk) timeAndEnd(q *queue, offset int64) (storeMs, end int64, err er
 	return rec.StoreTimestamp, e.End(), err
 }
 
-// bounds returns the queue offset of the first message whose record is at or after the log offset
+// boundsFrom returns the queue offset of the first message whose record is at or after the log offset
 // logMin, and the queue offset after the last message.
-func (q *queue) bounds(logMin int64) (first, next int64, err error) {
-	first, err = q.search(q.first, q.limit, func(_ int64, e consumequeue.Entry) (bool, error) {
+func (q *queue) boundsFrom(logMin int64) (first, next int64, err error) {
+	first, err = q.search(q.firstOffset, q.filesEndOffset, func(_ int64, e consumequeue.Entry) (bool, error) {
 		unexpired := !e.IsPrefill() && e.PhysicalOffset >= logMin
 		return unexpired || isEmpty(e), nil // empty entries follow the last message
 	})
 	if err != nil {
 		return 0, 0, err
 	}
-	next, err = q.search(q.first, q.limit, func(_ int64, e consumequeue.Entry) (bool, error) {
+	next, err = q.search(q.firstOffset, q.filesEndOffset, func(_ int64, e consumequeue.Entry) (bool, error) {
 		return isEmpty(e), nil
 	})
 	return first, next, err
@@ -179,7 +179,7 @@ func (s *Stat) scanTail(ctx context.Context, l *logWalk, from int64) error {
 		return nil // no log file holds that offset, so there is nothing to scan
 	}
 	l.files = l.files[i:]
-	l.start = from - l.files[0].base
+	l.startPosition = from - l.files[0].base
 	l.visit = func(rec *message.Record) error {
 		deleted := l.report.State.deletedWithTopic(rec)
 		if message.TransactionOf(rec.SysFlag).Queued() && !deleted {
@@ -187,7 +187,7 @@ func (s *Stat) scanTail(ctx context.Context, l *logWalk, from int64) error {
 		}
 		return nil
 	}
-	err := l.run(ctx) // keep the partial results even if the scan fails
+	err := l.scan(ctx) // keep the partial results even if the scan fails
 	s.CommitLog.End = l.report.CommitLog.End
 	s.CommitLog.LastStoreMs = max(s.CommitLog.LastStoreMs, l.report.CommitLog.LastStoreMs)
 	return err

@@ -14,7 +14,7 @@ func TestReadStat_DeletedQueueHasNoLag(t *testing.T) {
 	dir := written(t)
 	layout := storedir.Layout(dir)
 	// Without the queue files, every record is undispatched.
-	if err := os.RemoveAll(layout.ConsumeQueue()); err != nil {
+	if err := os.RemoveAll(layout.ConsumeQueueDir()); err != nil {
 		t.Fatal(err)
 	}
 	deleted := storedir.DeletedTopics{}

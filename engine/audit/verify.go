@@ -64,8 +64,8 @@ func CheckStore(path string) error {
 // checkStore returns an error wrapping ErrNoStore unless it finds a commit log or a checkpoint in
 // dir, a path returned by pin. Any error from Stat counts as a missing file.
 func checkStore(dir string) error {
-	log, logErr := fsutil.Stat(storedir.Layout(dir).CommitLog())
-	checkpoint, checkpointErr := fsutil.Stat(storedir.Layout(dir).Checkpoint())
+	log, logErr := fsutil.Stat(storedir.Layout(dir).CommitLogDir())
+	checkpoint, checkpointErr := fsutil.Stat(storedir.Layout(dir).CheckpointPath())
 	hasLog := logErr == nil && log.IsDir()
 	hasCheckpoint := checkpointErr == nil && !checkpoint.IsDir()
 	if hasLog || hasCheckpoint {
@@ -129,7 +129,7 @@ func Verify(ctx context.Context, path string, o Options) (*Report, error) {
 		return nil, err
 	}
 	for _, d := range newDeletions {
-		secondPass.note(
+		secondPass.addNote(
 			"the records of queue %s/%d before log offset %d belong to a topic that RocketMQ deleted (evidence: %s)",
 			d.Topic, d.ID, d.Before, d.Reason)
 	}
@@ -151,10 +151,10 @@ func (r *Report) audit(
 		return nil, nil, err
 	}
 	if logEnd != nil {
-		log.limit = *logEnd
+		log.stopOffset = *logEnd
 	}
-	log.history = r.State.history()
-	logFileBytes := max(log.files.mostCommonSize(), storedir.LeastLogBytes)
+	log.history = r.State.shutdownHistory()
+	logFileBytes := max(log.files.mostCommonSize(), storedir.MinLogFileBytes)
 	log.files.auditSizes(r, CommitLog, logFileBytes)
 	queues, err := loadQueues(r, dir)
 	if err != nil {
@@ -174,7 +174,7 @@ func (r *Report) audit(
 		}
 		return indexItems.checkRecord(rec)
 	}
-	if err := log.run(ctx); err != nil {
+	if err := log.scan(ctx); err != nil {
 		return nil, nil, err
 	}
 	if err := errors.Join(queues.checkRemaining(log), indexItems.checkRemaining()); err != nil {
@@ -205,12 +205,12 @@ func readState(r *Report, dir string, o Options) (state State, err error) {
 	if err := checkStore(dir); err != nil {
 		return state, err
 	}
-	err = fsutil.CheckLock(layout.Lock())
+	err = fsutil.CheckLock(layout.LockPath())
 	var locked *fsutil.LockedError
 	switch {
 	case errors.As(err, &locked) && o.EvenLocked:
 		state.LockedBy = &locked.HolderPID
-		r.note("%v; concurrent writes may be reported as corruption", err)
+		r.addNote("%v; concurrent writes may be reported as corruption", err)
 	case err != nil:
 		return state, fmt.Errorf("audit: %w", err)
 	}
@@ -218,7 +218,7 @@ func readState(r *Report, dir string, o Options) (state State, err error) {
 		return state, fmt.Errorf("audit: %w", err)
 	}
 	if state.Abort && locked == nil { // an open store always has the marker
-		r.note("the abort marker exists, so the store was not shut down cleanly; opening it truncates any partly written records and adds missing queue entries and index items")
+		r.addNote("the abort marker exists, so the store was not shut down cleanly; opening it truncates any partly written records and adds missing queue entries and index items")
 	}
 	if state.Unsupported, err = layout.Unsupported(); err != nil {
 		return state, fmt.Errorf("audit: %w", err)
@@ -239,13 +239,13 @@ func (s *State) readCheckpoint(r *Report, layout storedir.Layout) {
 	case err == nil:
 		s.Checkpoint = &c
 		if c.Replicated {
-			r.note("the log is replicated, so records after the confirm offset, %d, may be missing from the consume queues and the index",
+			r.addNote("the log is replicated, so records after the confirm offset, %d, may be missing from the consume queues and the index",
 				c.ConfirmOffset)
 		}
 	case errors.Is(err, fs.ErrNotExist):
-		r.note("the store has no checkpoint file")
+		r.addNote("the store has no checkpoint file")
 	default:
-		r.fault(Fatal, Root, "checkpoint", 0, "%v", err)
+		r.addFault(Fatal, Root, "checkpoint", 0, "%v", err)
 	}
 }
 
@@ -253,23 +253,23 @@ func (s *State) readCheckpoint(r *Report, layout storedir.Layout) {
 func (s *State) readConfig(r *Report, layout storedir.Layout) {
 	var err error
 	if s.DelayOffset, err = layout.LoadDelayOffsets(); err != nil {
-		r.fault(Fatal, Root, "config/delayOffset.json", 0, "%v", err)
+		r.addFault(Fatal, Root, "config/delayOffset.json", 0, "%v", err)
 	}
 	if s.Skipped, err = layout.LoadSkipped(); err != nil {
-		r.fault(Fatal, Root, "config/skippedRanges.json", 0, "%v", err)
+		r.addFault(Fatal, Root, "config/skippedRanges.json", 0, "%v", err)
 	}
 	for _, gap := range s.Skipped {
-		r.note("the log is corrupt from offset %d to %d, and the store skips that range", gap.From, gap.To)
+		r.addNote("the log is corrupt from offset %d to %d, and the store skips that range", gap.From, gap.To)
 	}
 	if s.DeletedTopics, err = layout.LoadDeletedTopics(); err != nil {
-		r.fault(Fatal, Root, "config/deletedTopics.json", 0, "%v", err)
+		r.addFault(Fatal, Root, "config/deletedTopics.json", 0, "%v", err)
 	}
 	// The audit does not use the last two files. It only checks that they can be read.
 	if _, err := layout.LoadQueueEnds(); err != nil {
-		r.fault(Fatal, Root, "config/queueEnds.json", 0, "%v", err)
+		r.addFault(Fatal, Root, "config/queueEnds.json", 0, "%v", err)
 	}
 	if _, err := layout.LoadClockJumps(); err != nil {
-		r.fault(Recoverable, Root, "config/clockSteps.json", 0, "%v; opening the store rebuilds the file", err)
+		r.addFault(Recoverable, Root, "config/clockSteps.json", 0, "%v; opening the store rebuilds the file", err)
 	}
 }
 
@@ -279,12 +279,12 @@ func (r *Report) addUnsupported(u *storedir.UnsupportedError) {
 	severity := Unchecked
 	switch u.Feature {
 	case storedir.PendingTimers: // timer messages are checked like any other record
-		r.note("only RocketMQ 5 can open this store, because it has %s; see %s", u.Feature, name)
+		r.addNote("only RocketMQ 5 can open this store, because it has %s; see %s", u.Feature, name)
 		return
 	case storedir.LogElsewhere: // cannot be distinguished from lost files
 		severity = Fatal
 	}
-	r.fault(severity, Root, name, 0,
+	r.addFault(severity, Root, name, 0,
 		"this path belongs to an unsupported RocketMQ feature, so it was not checked and this engine cannot open the store: %s",
 		u.Feature)
 }
@@ -307,7 +307,7 @@ func (s *State) isConfirmed(rec *message.Record) bool {
 
 // deletedWithTopic reports whether the record's topic was deleted after the record was written.
 func (s *State) deletedWithTopic(rec *message.Record) bool {
-	return rec.PhysicalOffset < s.DeletedTopics[string(rec.Topic)].BeforeIn(rec.QueueID)
+	return rec.PhysicalOffset < s.DeletedTopics[string(rec.Topic)].QueueDeletedBefore(rec.QueueID)
 }
 
 // needsEntry reports whether a record must have an entry in the consume queue files.
@@ -316,8 +316,8 @@ func (s *State) needsEntry(rec *message.Record) bool {
 	return !unsupportedQueues && s.isConfirmed(rec)
 }
 
-// positions returns the durable offsets saved in the checkpoint, or zeros if there are none.
-func (s *State) positions() storedir.Positions {
+// durablePositions returns the durable offsets saved in the checkpoint, or zeros if there are none.
+func (s *State) durablePositions() storedir.Positions {
 	if s.Checkpoint == nil {
 		return storedir.Positions{}
 	}
@@ -339,7 +339,7 @@ func (r *Report) skippedRangeAt(offset int64) (gap commitlog.Range, ok bool) {
 // delivered must lie within that queue.
 func (r *Report) auditState(queues *queueTable) {
 	if c := r.State.Checkpoint; c != nil && min(c.CommitLogMs, c.ConsumeQueueMs, c.IndexMs) < 0 {
-		r.fault(Rebuildable, Root, "checkpoint", 0,
+		r.addFault(Rebuildable, Root, "checkpoint", 0,
 			"the checkpoint has a negative timestamp: commit log %d, consume queues %d, index %d",
 			c.CommitLogMs, c.ConsumeQueueMs, c.IndexMs)
 	}
@@ -347,10 +347,10 @@ func (r *Report) auditState(queues *queueTable) {
 		queueID := int32(level - 1) // levels start at 1
 		queueEnd := int64(0)        // a missing queue counts as empty
 		if q := queues.byName[message.ScheduleTopic][queueID]; q != nil {
-			queueEnd = q.end
+			queueEnd = q.nextOffset
 		}
 		if deliveredTo := r.State.DelayOffset[level]; deliveredTo < 0 || deliveredTo > queueEnd {
-			r.fault(Recoverable, Root, "config/delayOffset.json", 0,
+			r.addFault(Recoverable, Root, "config/delayOffset.json", 0,
 				"delay level %d is recorded as delivered up to queue offset %d, but its queue ends at %d",
 				level, deliveredTo, queueEnd)
 		}

@@ -64,15 +64,15 @@ func AcquireLock(path string) (*DirLock, error) {
 //   - Otherwise nothing is locked yet, but Claim fails if another process has created the file.
 func ReserveLock(path string) (*DirLock, error) {
 	l := &DirLock{path: path, dirs: make(map[string]*os.File)}
-	if err := l.reserve(); err != nil {
+	if err := l.lockIfExists(); err != nil {
 		return nil, errors.Join(err, l.Release())
 	}
 	return l, nil
 }
 
-// reserve locks the lock file and its directory. If the file does not exist, it only checks that
+// lockIfExists locks the lock file and its directory. If the file does not exist, it only checks that
 // nobody holds the lock. The caller must call Release even after an error.
-func (l *DirLock) reserve() error {
+func (l *DirLock) lockIfExists() error {
 	f, err := open(l.path, os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return CheckLock(l.path) // the directory may be locked even without a lock file
@@ -91,7 +91,7 @@ func (l *DirLock) reserve() error {
 // The caller must call Release even if Claim fails.
 func (l *DirLock) Claim() error {
 	if l.file == nil { // ReserveLock found no lock file
-		err := l.create()
+		err := l.createAndLock()
 		if errors.Is(err, fs.ErrExist) { // someone else has opened the store since
 			return &LockedError{Path: l.path}
 		}
@@ -105,9 +105,9 @@ func (l *DirLock) Claim() error {
 	return nil
 }
 
-// create creates the lock file and locks it before linking it into the directory.
+// createAndLock creates the lock file and locks it before linking it into the directory.
 // It then locks the directory too.
-func (l *DirLock) create() error {
+func (l *DirLock) createAndLock() error {
 	f, err := CreateNew(l.path)
 	if err != nil {
 		return fmt.Errorf("fsutil: lock: %w", err)

@@ -21,7 +21,7 @@ type DiskUsage struct {
 
 // Usage returns the capacity and free space of the file system that contains path.
 func Usage(path string) (DiskUsage, error) {
-	s, err := queryOSPath(path, statfs)
+	s, err := withOSPathValue(path, statfs)
 	if err != nil {
 		return DiskUsage{}, fmt.Errorf("fsutil: disk usage of %s: %w", path, err)
 	}

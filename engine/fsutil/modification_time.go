@@ -41,7 +41,7 @@ func NewModTimes(markerPath string) *ModTimes {
 }
 
 // Advance gives the file at path a time that it did not have before. Call it after the last write.
-func (m *ModTimes) Advance(path string) error { return m.advance(path, m.floorUnix) }
+func (m *ModTimes) Advance(path string) error { return m.advancePast(path, m.floorUnix) }
 
 // AdvanceAll calls Advance for every file below dir, following symbolic links. It continues after a
 // failure and returns the first error.
@@ -74,13 +74,13 @@ func (m *ModTimes) AdvanceMarker() error {
 	latestUnix := m.latestUnix
 	m.mu.Unlock()
 	// advancePast adds one second, so latestUnix-1 is enough for the marker to reach latestUnix.
-	return m.advance(m.markerPath, max(m.floorUnix, latestUnix-1))
+	return m.advancePast(m.markerPath, max(m.floorUnix, latestUnix-1))
 }
 
-// advance sets the modification time of a file to max(its current time, floorUnix) plus one second.
+// advancePast sets the modification time of a file to max(its current time, floorUnix) plus one second.
 // It ignores a floor that is more than maxLeadSeconds after the file's time, so that an old file
 // keeps its age. A missing file is not an error.
-func (m *ModTimes) advance(path string, floorUnix int64) error {
+func (m *ModTimes) advancePast(path string, floorUnix int64) error {
 	err := withOSPath(path, func(osPath string) error {
 		info, err := os.Stat(osPath)
 		if err != nil {

@@ -181,11 +181,11 @@ func OpenDescriptor(path string, flags int, mode uint32) (fd int, err error) {
 	return fd, openErr
 }
 
-// queryOSPath runs call on a path that may lie in a pinned directory; see [Pin]. It translates the
+// withOSPathValue runs call on a path that may lie in a pinned directory; see [Pin]. It translates the
 // path for the operating system. For example, if "/data" is pinned with descriptor 7, then
 // "/data/index" becomes "/proc/self/fd/7/index". A path in a *fs.PathError from call is translated
 // back.
-func queryOSPath[T any](path string, call func(osPath string) (T, error)) (result T, err error) {
+func withOSPathValue[T any](path string, call func(osPath string) (T, error)) (result T, err error) {
 	pinned, relativePath := findPin(path)
 	if pinned == nil {
 		return call(path)
@@ -208,8 +208,8 @@ func queryOSPath[T any](path string, call func(osPath string) (T, error)) (resul
 	return result, err
 }
 
-// withOSPath is like queryOSPath, for a call that returns only an error.
+// withOSPath is like withOSPathValue, for a call that returns only an error.
 func withOSPath(path string, call func(osPath string) error) error {
-	_, err := queryOSPath(path, func(osPath string) (struct{}, error) { return struct{}{}, call(osPath) })
+	_, err := withOSPathValue(path, func(osPath string) (struct{}, error) { return struct{}{}, call(osPath) })
 	return err
 }

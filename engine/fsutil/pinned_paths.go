@@ -24,23 +24,23 @@ func open(path string, flags int, mode uint32) (*os.File, error) {
 }
 
 // ReadFile is like os.ReadFile.
-func ReadFile(path string) ([]byte, error) { return queryOSPath(path, os.ReadFile) }
+func ReadFile(path string) ([]byte, error) { return withOSPathValue(path, os.ReadFile) }
 
 // Stat is like os.Stat.
-func Stat(path string) (fs.FileInfo, error) { return queryOSPath(path, os.Stat) }
+func Stat(path string) (fs.FileInfo, error) { return withOSPathValue(path, os.Stat) }
 
 // Lstat is like os.Lstat. A pinned directory is never reported as a symbolic link.
-func Lstat(path string) (fs.FileInfo, error) { return queryOSPath(path, os.Lstat) }
+func Lstat(path string) (fs.FileInfo, error) { return withOSPathValue(path, os.Lstat) }
 
 // List is like os.ReadDir. The Info method of an entry may be called only while the pin exists.
-func List(dir string) ([]fs.DirEntry, error) { return queryOSPath(dir, os.ReadDir) }
+func List(dir string) ([]fs.DirEntry, error) { return withOSPathValue(dir, os.ReadDir) }
 
 // Readlink is like os.Readlink.
-func Readlink(path string) (string, error) { return queryOSPath(path, os.Readlink) }
+func Readlink(path string) (string, error) { return withOSPathValue(path, os.Readlink) }
 
 // RealPath returns the path that a file has at the moment, without symbolic links. The result is
 // absolute if path is pinned, and is meant for the operating system or for [Pin].
-func RealPath(path string) (string, error) { return queryOSPath(path, filepath.EvalSymlinks) }
+func RealPath(path string) (string, error) { return withOSPathValue(path, filepath.EvalSymlinks) }
 
 // Unlink is like os.Remove. Unlike [Remove], it does not sync the directory.
 func Unlink(path string) error { return withOSPath(path, os.Remove) }

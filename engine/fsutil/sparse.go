@@ -12,19 +12,19 @@ import (
 // blocks if the file system reports them. Unwritten blocks count as data once they have been read
 // into the page cache. NextData changes the file offset of f.
 func NextData(f *os.File, off, size int64) (int64, error) {
-	return seek(f, off, size, seekData, off) // without SEEK_DATA, assume that there is data at off
+	return seekDataOrHole(f, off, size, seekData, off) // without SEEK_DATA, assume that there is data at off
 }
 
 // NextHole returns the offset of the first hole in f at or after off (SEEK_HOLE), or size if there
 // is none. It changes the file offset of f.
 func NextHole(f *os.File, off, size int64) (int64, error) {
-	return seek(f, off, size, seekHole, size) // without SEEK_HOLE, assume that there is no hole
+	return seekDataOrHole(f, off, size, seekHole, size) // without SEEK_HOLE, assume that there is no hole
 }
 
-// seek returns the offset of the next data or hole in f, depending on whether lseek is seekData or
+// seekDataOrHole returns the offset of the next data or hole in f, depending on whether lseek is seekData or
 // seekHole. If the file system does not support the query, it returns fallback.
 // If there is no such offset before size, the length of the file, it returns size.
-func seek(f *os.File, off, size int64, lseek func(fd int, off int64) (int64, error), fallback int64) (int64, error) {
+func seekDataOrHole(f *os.File, off, size int64, lseek func(fd int, off int64) (int64, error), fallback int64) (int64, error) {
 	if off >= size {
 		return size, nil
 	}

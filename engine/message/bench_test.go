@@ -118,7 +118,7 @@ func TestPrepareAndEncode_DoNotAllocate(t *testing.T) {
 				}
 			})
 			encode := testing.AllocsPerRun(100, func() { p.Encode(dst, m, 1, 2, 3) })
-			if encode != 0 || (prepare != 0 && !p.dropCRC) {
+			if encode != 0 || (prepare != 0 && !p.dropOldCRC) {
 				t.Errorf("%s, CRC %v: Prepare %v, Encode %v allocations", name, appendCRC, prepare, encode)
 			}
 		}

@@ -203,7 +203,7 @@ func SizeLimit(b []byte) int64 {
 		return math.MaxInt32
 	}
 	sysFlag := int32(binary.BigEndian.Uint32(b[offSysFlag:]))
-	bodyStart := headBytes(sysFlag) // depends on whether the hosts are IPv4 or IPv6
+	bodyStart := bytesBeforeBody(sysFlag) // depends on whether the hosts are IPv4 or IPv6
 	if len(b) < bodyStart {
 		return math.MaxInt32
 	}
@@ -225,7 +225,7 @@ func (r *Record) verify(b []byte, end int, o CheckOptions) *CheckError {
 	if o.Checksum == ChecksumNone {
 		return nil
 	}
-	storedCRC, hasRecordCRC := recordCRC(r.Properties)
+	storedCRC, hasRecordCRC := parseRecordCRC(r.Properties)
 	useRecordCRC := o.Checksum == ChecksumRecord || (o.Checksum == ChecksumStrongest && hasRecordCRC)
 	switch {
 	case useRecordCRC:
@@ -233,7 +233,7 @@ func (r *Record) verify(b []byte, end int, o CheckOptions) *CheckError {
 			const gotNoCRC, wantAny = -1, 0
 			return newCheckError(DefectRecordCRC, gotNoCRC, wantAny)
 		}
-		if got := int64(Checksum32(b[:end-crcTailBytes])); got != storedCRC {
+		if got := int64(Checksum32(b[:end-crcPropertyBytes])); got != storedCRC {
 			return newCheckError(DefectRecordCRC, got, storedCRC)
 		}
 	case len(r.Body) > 0: // as in RocketMQ, the CRC of an empty body is not verified

@@ -17,31 +17,31 @@ func Checksum32(b []byte) uint32 { return crc32.ChecksumIEEE(b) & crcMask }
 // The ten digits are the checksum in decimal, least significant digit first. The checksum covers
 // all bytes of the record before this property.
 const (
-	crcDigits     = 10
-	crcNameBytes  = len(PropertyRecordCRC) + 1
-	crcTailBytes  = crcNameBytes + crcDigits + 1
-	crcTailPrefix = PropertyRecordCRC + "\x01"
+	crcDigits         = 10
+	crcNameBytes      = len(PropertyRecordCRC) + 1
+	crcPropertyBytes  = crcNameBytes + crcDigits + 1
+	crcPropertyPrefix = PropertyRecordCRC + "\x01"
 )
 
-// putRecordCRC writes the record CRC property to dst[0:crcTailBytes]. The value is in decimal,
+// putRecordCRC writes the record CRC property to dst[0:crcPropertyBytes]. The value is in decimal,
 // least significant digit first.
 func putRecordCRC(dst []byte, crc uint32) {
-	dst = dst[:crcTailBytes]
-	copy(dst, crcTailPrefix)
+	dst = dst[:crcPropertyBytes]
+	copy(dst, crcPropertyPrefix)
 	for i := crcNameBytes; i < crcNameBytes+crcDigits; i++ {
 		dst[i] = '0' + byte(crc%10)
 		crc /= 10
 	}
-	dst[crcTailBytes-1] = propertySeparator
+	dst[crcPropertyBytes-1] = propertySeparator
 }
 
-// recordCRC parses the record CRC property at the end of b. It returns false if there is none.
-func recordCRC(b []byte) (crc int64, ok bool) {
-	if len(b) < crcTailBytes {
+// parseRecordCRC parses the record CRC property at the end of b. It returns false if there is none.
+func parseRecordCRC(b []byte) (crc int64, ok bool) {
+	if len(b) < crcPropertyBytes {
 		return 0, false
 	}
-	tail := b[len(b)-crcTailBytes:]
-	if string(tail[:crcNameBytes]) != crcTailPrefix || tail[crcTailBytes-1] != propertySeparator {
+	tail := b[len(b)-crcPropertyBytes:]
+	if string(tail[:crcNameBytes]) != crcPropertyPrefix || tail[crcPropertyBytes-1] != propertySeparator {
 		return 0, false
 	}
 	// The least significant digit is stored first.

@@ -20,12 +20,12 @@ func TestRecordCRC_StoresLeastSignificantDigitFirst(t *testing.T) {
 		7:          "__CRC32#\x017000000000\x02",
 		0x7FFFFFFF: "__CRC32#\x017463847412\x02",
 	} {
-		got := make([]byte, crcTailBytes)
+		got := make([]byte, crcPropertyBytes)
 		putRecordCRC(got, crc)
 		if string(got) != want {
 			t.Errorf("%d: %q, want %q", crc, got, want)
 		}
-		if back, ok := recordCRC(got); !ok || back != int64(crc) {
+		if back, ok := parseRecordCRC(got); !ok || back != int64(crc) {
 			t.Errorf("%q reads as %d, %v", got, back, ok)
 		}
 	}
@@ -36,7 +36,7 @@ func TestRecordCRC_StoresLeastSignificantDigitFirst(t *testing.T) {
 		"__CRC32#\x015200315101\x01",
 		"__CRC32!\x015200315101\x02",
 	} {
-		if crc, ok := recordCRC([]byte(s)); ok {
+		if crc, ok := parseRecordCRC([]byte(s)); ok {
 			t.Errorf("%q reads as %d", s, crc)
 		}
 	}

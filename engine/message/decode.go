@@ -110,15 +110,15 @@ func (r *Record) parse(b []byte) (end int, fault *CheckError) {
 	}
 	// As in RocketMQ, every field must lie within b, and the body may not exceed the record size.
 	if len(b) < offBornHost { // b ends within the fields that have fixed offsets
-		return 0, badField("head", len(b), offBornHost)
+		return 0, newFieldError("head", len(b), offBornHost)
 	}
 	r.SysFlag = int32(be.Uint32(b[offSysFlag:]))
-	bodyStart := headBytes(r.SysFlag) // depends on whether the hosts are IPv4 or IPv6
+	bodyStart := bytesBeforeBody(r.SysFlag) // depends on whether the hosts are IPv4 or IPv6
 	if len(b) < bodyStart {
-		return 0, badField("head", len(b), bodyStart)
+		return 0, newFieldError("head", len(b), bodyStart)
 	}
 	if size < bodyStart {
-		return 0, badField("total size", size, bodyStart)
+		return 0, newFieldError("total size", size, bodyStart)
 	}
 	r.BodyCRC = be.Uint32(b[offBodyCRC:])
 	r.QueueID = int32(be.Uint32(b[offQueueID:]))
@@ -136,7 +136,7 @@ func (r *Record) parse(b []byte) (end int, fault *CheckError) {
 	// The body, the topic and the properties follow, each preceded by its length.
 	bodyBytes := int(int32(be.Uint32(b[bodyStart-bodyLenBytes:])))
 	if room := min(len(b)-bodyStart, size); bodyBytes < 0 || bodyBytes > room {
-		return 0, badField("body length", bodyBytes, room)
+		return 0, newFieldError("body length", bodyBytes, room)
 	}
 	end = bodyStart + bodyBytes
 	r.Body = b[bodyStart:end:end]
@@ -152,7 +152,7 @@ func (r *Record) parse(b []byte) (end int, fault *CheckError) {
 // field begins with a signed length of 1 or 2 bytes. name identifies the field in errors.
 func prefixedField(b []byte, pos, prefixBytes int, name string) (value []byte, end int, fault *CheckError) {
 	if len(b)-pos < prefixBytes {
-		return nil, 0, badField(name, len(b)-pos, prefixBytes)
+		return nil, 0, newFieldError(name, len(b)-pos, prefixBytes)
 	}
 	length := int(int8(b[pos]))
 	if prefixBytes == 2 {
@@ -160,12 +160,12 @@ func prefixedField(b []byte, pos, prefixBytes int, name string) (value []byte, e
 	}
 	pos += prefixBytes
 	if room := len(b) - pos; length < 0 || length > room {
-		return nil, 0, badField(name, length, room)
+		return nil, 0, newFieldError(name, length, room)
 	}
 	end = pos + length
 	return b[pos:end:end], end, nil
 }
 
-func badField(field string, got, want int) *CheckError {
+func newFieldError(field string, got, want int) *CheckError {
 	return &CheckError{Defect: DefectField, Field: field, Got: int64(got), Want: int64(want)}
 }

@@ -21,7 +21,7 @@ type Plan struct {
 	Light   bool    // the message is also added to light queues; see LightTopicPrefix
 
 	propertiesBytes int32 // value of the properties length field
-	dropCRC         bool  // the message carries an old record CRC, which Encode omits
+	dropOldCRC      bool  // the message carries an old record CRC, which Encode omits
 
 	appendCRC    bool
 	addSeparator bool   // Encode inserts a separator before the record CRC
@@ -62,21 +62,21 @@ func (p *Plan) Prepare(m *Message, limits *Limits) error {
 	}
 
 	// Some properties change how the message is stored.
-	special := m.Properties.special()
-	if special.innerNum {
+	special := m.Properties.findSpecial()
+	if special.isInnerBatch {
 		return fmt.Errorf("%w: RocketMQ inner batches are not supported", ErrIllegal)
 	}
-	p.Delayed = special.delay
-	p.Timed = special.timed
+	p.Delayed = special.hasDelay
+	p.Timed = special.wantsExactTime
 	p.NoWait = special.noWait
-	p.dropCRC = special.recordCRC // a CRC from an earlier record would not match the new one
-	p.Light = special.light && m.goesToLightQueues()
+	p.dropOldCRC = special.hasRecordCRC // a CRC from an earlier record would not match the new one
+	p.Light = special.listsLightQueues && m.goesToLightQueues()
 	if p.Light {
 		if err := checkLightQueues(m); err != nil {
 			return err
 		}
 	}
-	p.Size = headBytes(p.SysFlag) + len(m.Body) + p.Version.topicLenBytes() + len(m.Topic) + propertiesLenBytes
+	p.Size = bytesBeforeBody(p.SysFlag) + len(m.Body) + p.Version.topicLenBytes() + len(m.Topic) + propertiesLenBytes
 	if err := p.planProperties(m.Properties); err != nil { // adds their length to p.Size
 		return err
 	}
@@ -93,7 +93,7 @@ func (p *Plan) Prepare(m *Message, limits *Limits) error {
 // planProperties computes how many bytes the properties will take in the record, and adds them to
 // p.Size. If the properties change, a second call replaces the length that the first one added.
 func (p *Plan) planProperties(properties Properties) error {
-	if p.dropCRC {
+	if p.dropOldCRC {
 		properties = properties.Delete(PropertyRecordCRC)
 	}
 	propertiesBytes := len(properties)
@@ -102,7 +102,7 @@ func (p *Plan) planProperties(properties Properties) error {
 		if p.addSeparator {
 			propertiesBytes++
 		}
-		propertiesBytes += crcTailBytes
+		propertiesBytes += crcPropertyBytes
 	}
 	if propertiesBytes > maxPropertiesBytes {
 		return fmt.Errorf("%w: %d bytes, but the limit is %d",
@@ -151,7 +151,7 @@ func (p *Plan) Encode(dst []byte, m *Message, queueOffset, physicalOffset, store
 	n += putTopic(dst[n:], p.Version, m.Topic)
 	be.PutUint16(dst[n:], uint16(p.propertiesBytes))
 	n += propertiesLenBytes
-	if p.dropCRC {
+	if p.dropOldCRC {
 		n += m.Properties.copyWithout(dst[n:], PropertyRecordCRC)
 	} else {
 		n += copy(dst[n:], m.Properties)
@@ -165,7 +165,7 @@ func (p *Plan) Encode(dst []byte, m *Message, queueOffset, physicalOffset, store
 		// yet, so start from its precomputed CRC and add the bytes that follow it.
 		crc := crc32.Update(p.headerCRC, crc32.IEEETable, dst[offBodyCRC:n])
 		putRecordCRC(dst[n:], crc&crcMask)
-		n += crcTailBytes
+		n += crcPropertyBytes
 	}
 	if n != p.Size {
 		panic("message: the message was modified between Prepare and Encode")

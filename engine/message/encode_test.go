@@ -266,8 +266,8 @@ func TestRecordCRC_CoversTheWholeRecord(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := drawMessage(t)
 		b := mustEncode(t, &m, Limits{AppendCRC: true}, rapid.Int64().Draw(t, "queueOffset"), 4096, vectorStoreMs)
-		got, ok := recordCRC(b)
-		want := int64(crc32.ChecksumIEEE(b[:len(b)-crcTailBytes]) & crcMask)
+		got, ok := parseRecordCRC(b)
+		want := int64(crc32.ChecksumIEEE(b[:len(b)-crcPropertyBytes]) & crcMask)
 		if !ok || got != want {
 			t.Fatalf("record CRC %d (%v), want %d", got, ok, want)
 		}
@@ -360,7 +360,7 @@ func TestEncode_RoundTrips(t *testing.T) {
 		want.BornHost, want.StoreHost = plainHost(m.BornHost), plainHost(m.StoreHost)
 		got.SysFlag &^= FlagBornHostV6 | FlagStoreHostV6
 		if limits.AppendCRC {
-			tail := len(got.Properties) - crcTailBytes
+			tail := len(got.Properties) - crcPropertyBytes
 			got.Properties = got.Properties[:tail]
 			if want.Properties.lacksFinalSeparator() {
 				want.Properties = append(want.Properties[:len(want.Properties):len(want.Properties)], propertySeparator)

@@ -24,7 +24,7 @@ func TestFormat_DocumentationMatchesConstants(t *testing.T) {
 			drawn[m[3]] = field{offset, width}
 		}
 	}
-	head := headBytes(0)
+	head := bytesBeforeBody(0)
 	for name, want := range map[string]field{
 		"total size":      {offSize, 4},
 		"magic":           {offMagic, 4},
@@ -61,7 +61,7 @@ func TestFormat_DocumentationMatchesConstants(t *testing.T) {
 	if n := head + V1.topicLenBytes() + propertiesLenBytes; n != 91 {
 		t.Errorf("smallest record is %d bytes, want 91", n)
 	}
-	if crcTailBytes != 20 || hostBytes6-hostBytes4 != 12 {
-		t.Errorf("record CRC %d bytes, IPv6 %d more; want 20, 12", crcTailBytes, hostBytes6-hostBytes4)
+	if crcPropertyBytes != 20 || hostBytes6-hostBytes4 != 12 {
+		t.Errorf("record CRC %d bytes, IPv6 %d more; want 20, 12", crcPropertyBytes, hostBytes6-hostBytes4)
 	}
 }

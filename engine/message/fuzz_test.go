@@ -84,7 +84,7 @@ func FuzzDecode(f *testing.F) {
 		// Decoding drops the upper 16 bits of a port, so restore them before comparing.
 		want := bytes.Clone(b[:r.Size])
 		clear(want[offBornHost+hostBytes(r.SysFlag, FlagBornHostV6)-4:][:2])
-		clear(want[headBytes(r.SysFlag)-afterHostsBytes-4:][:2])
+		clear(want[bytesBeforeBody(r.SysFlag)-afterHostsBytes-4:][:2])
 		if !bytes.Equal(again, want) {
 			t.Fatalf("\n got %x\nwant %x", again, want)
 		}

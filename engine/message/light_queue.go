@@ -39,7 +39,7 @@ func (r *Record) LightPositions() iter.Seq[QueuePosition] {
 			var offsetText []byte
 			offsetText, remainingOffsets, _ = bytes.Cut(remainingOffsets, []byte(lightSeparator))
 			offset, err := strconv.ParseInt(string(offsetText), 10, 64)
-			if err != nil || offset < 0 || checkName(string(name), maxTopicBytes) != nil {
+			if err != nil || offset < 0 || checkTopicName(string(name), maxTopicBytes) != nil {
 				continue
 			}
 			position := QueuePosition{Topic: name, QueueOffset: offset} // a light queue has id 0
@@ -61,7 +61,7 @@ func (r *Record) LightPositions() iter.Seq[QueuePosition] {
 // property. If the CRC is disabled, they never write these bytes (apache/rocketmq#8350), which then
 // hold zeros or parts of an earlier message.
 func (p Properties) WithoutPadding() Properties {
-	tailStart := len(p) - crcTailBytes
+	tailStart := len(p) - crcPropertyBytes
 	if tailStart <= 0 || p[tailStart-1] != propertySeparator {
 		return p // padding can only follow a complete property
 	}
@@ -69,7 +69,7 @@ func (p Properties) WithoutPadding() Properties {
 	// property, such as "__CR" followed by zeros.
 	tailWithoutZeros := bytes.TrimRight(p[tailStart:], "\x00")
 	tailPrefix := tailWithoutZeros[:min(len(tailWithoutZeros), crcNameBytes)]
-	startsRecordCRC := len(tailPrefix) > 0 && strings.HasPrefix(crcTailPrefix, string(tailPrefix))
+	startsRecordCRC := len(tailPrefix) > 0 && strings.HasPrefix(crcPropertyPrefix, string(tailPrefix))
 	if startsRecordCRC {
 		return p
 	}
@@ -133,7 +133,7 @@ func checkLightQueues(m *Message) error {
 			return fmt.Errorf("%w: property %s lists topic %q, but light queue topics must begin with %s",
 				ErrIllegal, PropertyLightQueues, name, LightTopicPrefix)
 		}
-		if err := checkName(name, maxTopicBytes); err != nil {
+		if err := checkTopicName(name, maxTopicBytes); err != nil {
 			return fmt.Errorf("property %s: %w", PropertyLightQueues, err)
 		}
 	}

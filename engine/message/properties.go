@@ -30,11 +30,11 @@ const propertyInnerNum = "INNER_NUM"
 // Names of the properties that request an exact delivery time. Such messages need the timer service
 // of RocketMQ 5, which this store does not implement.
 const (
-	timerPrefix       = "TIMER_"
-	PropertyDeliverMs = timerPrefix + "DELIVER_MS" // epoch ms
-	PropertyDelaySec  = timerPrefix + "DELAY_SEC"
-	PropertyDelayMs   = timerPrefix + "DELAY_MS"
-	propertyTimerOut  = timerPrefix + "OUT_MS" // the timer has already processed the message
+	timerPrefix            = "TIMER_"
+	PropertyDeliverMs      = timerPrefix + "DELIVER_MS" // epoch ms
+	PropertyDelaySec       = timerPrefix + "DELAY_SEC"
+	PropertyDelayMs        = timerPrefix + "DELAY_MS"
+	propertyTimerProcessed = timerPrefix + "OUT_MS" // the timer has already processed the message
 )
 
 const (
@@ -229,24 +229,24 @@ func (p Properties) copyWithout(dst []byte, name string) (n int) {
 }
 
 // specialProperties has a flag for each property that affects how a message is stored.
-type specialProperties struct{ innerNum, light, recordCRC, delay, timed, noWait bool }
+type specialProperties struct{ isInnerBatch, listsLightQueues, hasRecordCRC, hasDelay, wantsExactTime, noWait bool }
 
-// special finds the properties that affect how a message is stored, such as a delay level. It runs
+// findSpecial finds the properties that affect how a message is stored, such as a delay level. It runs
 // for every message, so it makes a single pass and compares a name only if its first byte matches.
-func (p Properties) special() (found specialProperties) {
+func (p Properties) findSpecial() (found specialProperties) {
 	for rest := []byte(p); len(rest) > 0; {
 		// rest starts at the name of a property.
 		switch rest[0] {
 		case propertyInnerNum[0]: // PropertyLightQueues has the same first byte
-			found.innerNum = found.innerNum || hasName(rest, propertyInnerNum)
-			found.light = found.light || hasName(rest, PropertyLightQueues)
+			found.isInnerBatch = found.isInnerBatch || hasName(rest, propertyInnerNum)
+			found.listsLightQueues = found.listsLightQueues || hasName(rest, PropertyLightQueues)
 		case PropertyRecordCRC[0]:
-			found.recordCRC = found.recordCRC || hasName(rest, PropertyRecordCRC)
+			found.hasRecordCRC = found.hasRecordCRC || hasName(rest, PropertyRecordCRC)
 		case PropertyDelay[0]:
-			found.delay = found.delay || hasName(rest, PropertyDelay)
+			found.hasDelay = found.hasDelay || hasName(rest, PropertyDelay)
 		case timerPrefix[0]: // TAGS has the same first byte
 			if bytes.HasPrefix(rest, []byte(timerPrefix)) {
-				found.timed = p.timed() // depends on several properties, so it searches all of p
+				found.wantsExactTime = p.wantsExactTime() // depends on several properties, so it searches all of p
 			}
 		case PropertyWait[0]:
 			if hasName(rest, PropertyWait) {
@@ -266,11 +266,11 @@ func (p Properties) special() (found specialProperties) {
 	return found
 }
 
-// timed reports whether the message requests an exact delivery time and has not yet been processed
+// wantsExactTime reports whether the message requests an exact delivery time and has not yet been processed
 // by RocketMQ's timer.
-func (p Properties) timed() bool {
+func (p Properties) wantsExactTime() bool {
 	requested := p.has(PropertyDeliverMs) || p.has(PropertyDelaySec) || p.has(PropertyDelayMs)
-	return requested && !p.has(propertyTimerOut)
+	return requested && !p.has(propertyTimerProcessed)
 }
 
 // lacksFinalSeparator reports whether the separator after the last property is missing.

@@ -42,12 +42,12 @@ func checkTopic(topic string) error {
 	if strings.HasPrefix(topic, RetryTopicPrefix) {
 		maxBytes = maxTopicBytes
 	}
-	return checkName(topic, maxBytes)
+	return checkTopicName(topic, maxBytes)
 }
 
-// checkName checks that a topic is a valid directory name and does not exceed the given length in
+// checkTopicName checks that a topic is a valid directory name and does not exceed the given length in
 // bytes.
-func checkName(topic string, maxBytes int) error {
+func checkTopicName(topic string, maxBytes int) error {
 	if len(topic) > maxBytes {
 		return fmt.Errorf("%w: the topic has %d bytes, but the limit is %d", ErrIllegal, len(topic), maxBytes)
 	}

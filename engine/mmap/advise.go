@@ -62,14 +62,14 @@ func (r *region) Populate(off, n int64, mode PopulateMode) error {
 		if err := retryInterrupted(func() error { return populate(mem, mode) }); err != nil {
 			return populateError(err)
 		}
-		if populateWorks.Load() {
+		if populateVerified.Load() {
 			return nil
 		}
 		// Some emulators report success but do nothing, so check that the pages are in memory.
 		if lastPageAbsent(mem) {
 			return fmt.Errorf("%w: madvise succeeded, but the pages are not in memory", errors.ErrUnsupported)
 		}
-		populateWorks.Store(true)
+		populateVerified.Store(true)
 		return nil
 	})
 }
@@ -82,8 +82,8 @@ func lastPageAbsent(mem []byte) bool {
 	return err == nil && state[0]&residentBit == 0
 }
 
-// populateWorks is true once a call of Populate has been seen to bring pages into memory.
-var populateWorks atomic.Bool
+// populateVerified is true once a call of Populate has been seen to bring pages into memory.
+var populateVerified atomic.Bool
 
 // populateError marks EINVAL from madvise as errors.ErrUnsupported. The range has already been
 // validated, so EINVAL means that the kernel does not support MADV_POPULATE_*.

@@ -12,13 +12,13 @@ import (
 // lie within b or its address is not a multiple of 4. The slice returned by Region.Bytes is
 // page-aligned.
 func LoadUint32BE(b []byte, off int) uint32 {
-	return swap32(atomic.LoadUint32(word32(b, off)))
+	return convertBigEndian(atomic.LoadUint32(word32(b, off)))
 }
 
 // StoreUint32BE atomically writes v to b[off] in big-endian byte order. See LoadUint32BE for the
 // ordering guarantee and the alignment requirement.
 func StoreUint32BE(b []byte, off int, v uint32) {
-	atomic.StoreUint32(word32(b, off), swap32(v))
+	atomic.StoreUint32(word32(b, off), convertBigEndian(v))
 }
 
 // word32 returns a pointer to the four bytes at b[off]. It panics if they are not aligned.
@@ -30,8 +30,8 @@ func word32(b []byte, off int) *uint32 {
 	return (*uint32)(p)
 }
 
-// swap32 converts between native and big-endian byte order, in either direction.
-func swap32(v uint32) uint32 {
+// convertBigEndian converts between native and big-endian byte order, in either direction.
+func convertBigEndian(v uint32) uint32 {
 	var w [4]byte
 	binary.BigEndian.PutUint32(w[:], v)
 	return binary.NativeEndian.Uint32(w[:])

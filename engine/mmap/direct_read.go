@@ -43,8 +43,8 @@ func (r *region) Gather(path string, reads []Read) error {
 	return nil
 }
 
-// expectedBytes returns the number of bytes of a read that lie within the mapping.
-func (r *region) expectedBytes(read Read) int {
+// bytesWithinMapping returns the number of bytes of a read that lie within the mapping.
+func (r *region) bytesWithinMapping(read Read) int {
 	var n int64
 	for _, p := range read.Buffers {
 		n += int64(len(p))
@@ -65,9 +65,9 @@ func preadv(fd int, read Read) (n int, err error) {
 // the total number of bytes read. It submits the reads together, and repeats any incomplete one
 // with a blocking call.
 func (r *region) readDirect(path string, reads []Read) (total int, err error) {
-	// withFile keeps the region mapped during the reads. It validates only the first read's range.
+	// withFileRange keeps the region mapped during the reads. It validates only the first read's range.
 	first := reads[0]
-	err = r.withFile("read directly", first.Off, int64(r.expectedBytes(first)), func([]byte) error {
+	err = r.withFileRange("read directly", first.Off, int64(r.bytesWithinMapping(first)), func([]byte) error {
 		fd, err := openDirect(path)
 		if err != nil {
 			return err
@@ -75,7 +75,7 @@ func (r *region) readDirect(path string, reads []Read) (total int, err error) {
 		defer unix.Close(fd)
 		bytesRead := readConcurrently(fd, reads)
 		for i, read := range reads {
-			want := r.expectedBytes(read) // excludes any part past the end of the mapping
+			want := r.bytesWithinMapping(read) // excludes any part past the end of the mapping
 			if bytesRead[i] < want {
 				// not submitted, or failed for a reason that preadv will report
 				bytesRead[i], err = preadv(fd, read)

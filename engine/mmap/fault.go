@@ -80,7 +80,7 @@ func faultOf(panicValue any) *FaultError {
 	for key := range liveRegions.Range { // a linear search is enough, because faults are rare
 		r := key.(*region)
 		mappedBytes := uintptr(roundUpToPage(int64(len(r.mem))))
-		offset := addr - r.start() // an address below start wraps around to a large number
+		offset := addr - r.startAddress() // an address below start wraps around to a large number
 		if offset < mappedBytes {
 			return &FaultError{Addr: addr, File: r.name, Offset: int64(offset)}
 		}
@@ -95,4 +95,4 @@ var liveRegions sync.Map // the keys are *region
 // register adds r to liveRegions, so that a fault in r is reported as a FaultError.
 func (r *region) register() { liveRegions.Store(r, nil) }
 
-func (r *region) start() uintptr { return uintptr(unsafe.Pointer(unsafe.SliceData(r.mem))) }
+func (r *region) startAddress() uintptr { return uintptr(unsafe.Pointer(unsafe.SliceData(r.mem))) }

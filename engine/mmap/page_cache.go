@@ -1,7 +1,7 @@
 package mmap
 
 func (r *region) StartWriteback(off, n int64) error {
-	return r.withFile("start writeback", off, n, func([]byte) error {
+	return r.withFileRange("start writeback", off, n, func([]byte) error {
 		return r.withDescriptor(func(fd int) error { return startWriteback(fd, off, n) })
 	})
 }

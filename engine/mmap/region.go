@@ -37,19 +37,19 @@ func (r *region) Bytes() []byte {
 }
 
 func (r *region) Sync(off, n int64) error {
-	return r.withFile("sync", off, n, func(mem []byte) error {
+	return r.withFileRange("sync", off, n, func(mem []byte) error {
 		return retryInterrupted(func() error { return unix.Msync(mem, unix.MS_SYNC) })
 	})
 }
 
 func (r *region) SyncData(off, n int64) error {
-	return r.withFile("sync data", off, n, func([]byte) error {
+	return r.withFileRange("sync data", off, n, func([]byte) error {
 		return r.withDescriptor(fdatasync)
 	})
 }
 
 func (r *region) WriteAt(p []byte, off int64) (written int, err error) {
-	err = r.withFile("write", off, int64(len(p)), func([]byte) (err error) {
+	err = r.withFileRange("write", off, int64(len(p)), func([]byte) (err error) {
 		written, err = r.file.WriteAt(p, off)
 		return err
 	})
@@ -57,7 +57,7 @@ func (r *region) WriteAt(p []byte, off int64) (written int, err error) {
 }
 
 func (r *region) ReadAt(p []byte, off int64) (read int, err error) {
-	err = r.withFile("read", off, int64(len(p)), func([]byte) (err error) {
+	err = r.withFileRange("read", off, int64(len(p)), func([]byte) (err error) {
 		read, err = r.file.ReadAt(p, off)
 		return err
 	})
@@ -108,8 +108,8 @@ func (r *region) Unmap() error {
 	return nil
 }
 
-// withFile is like withRange, but returns errors.ErrUnsupported for anonymous memory.
-func (r *region) withFile(op string, off, n int64, call func(mem []byte) error) error {
+// withFileRange is like withRange, but returns errors.ErrUnsupported for anonymous memory.
+func (r *region) withFileRange(op string, off, n int64, call func(mem []byte) error) error {
 	return r.withRange(op, off, n, func(mem []byte) error {
 		if r.file == nil {
 			return errors.ErrUnsupported

@@ -39,11 +39,11 @@ func CheckAcknowledged(s *Script, results, dump io.Reader) (messages int, err er
 		if err != nil {
 			return messages, fmt.Errorf("decode the put result after %d messages: %w", messages, err)
 		}
-		if r.Number < 0 || r.Number >= len(s.Operations) || r.Status != "PUT_OK" {
+		if r.OperationNumber < 0 || r.OperationNumber >= len(s.Operations) || r.Status != "PUT_OK" {
 			return messages, fmt.Errorf("invalid result for operation %d: status is %s; want PUT_OK and an operation number below %d",
-				r.Number, r.Status, len(s.Operations))
+				r.OperationNumber, r.Status, len(s.Operations))
 		}
-		intact, err := checkPut(s.Operations[r.Number].Messages, r, records)
+		intact, err := checkPut(s.Operations[r.OperationNumber].Messages, r, records)
 		messages += intact
 		if err != nil {
 			return messages, err
@@ -59,12 +59,12 @@ func checkPut(messages []Message, result Result, records map[int64]recordLine) (
 		got, ok := records[offset]
 		if !ok {
 			return i, fmt.Errorf("%w: message %d of operation %d: no record at offset %d",
-				errLost, i, result.Number, offset)
+				errLost, i, result.OperationNumber, offset)
 		}
 		want := expectedRecord(&messages[i], got)
 		if diff := cmp.Diff(want, got, cmpopts.EquateComparable(Host{})); diff != "" {
 			return i, fmt.Errorf("%w: message %d of operation %d, record at offset %d (-want +got):\n%s",
-				errLost, i, result.Number, offset, diff)
+				errLost, i, result.OperationNumber, offset, diff)
 		}
 		offset += int64(got.Size)
 	}
@@ -87,14 +87,14 @@ func readRecords(dump io.Reader) (map[int64]recordLine, error) {
 	return records, s.Err()
 }
 
-// highestLevel is the number of delay levels in RocketMQ's default configuration.
-const highestLevel = 18
+// maxDelayLevel is the number of delay levels in RocketMQ's default configuration.
+const maxDelayLevel = 18
 
 // expectedRecord returns the record that a store should have written for message m. Fields that the
 // store assigns, such as offsets and the store time, are copied from the record that was actually
 // found. A delayed message is expected in the schedule topic, in the queue for its delay level.
 func expectedRecord(m *Message, got recordLine) recordLine {
-	encoded := m.encode()
+	encoded := m.engineMessage()
 	want := got
 	want.Topic = m.Topic
 	want.QueueID = m.QueueID
@@ -124,7 +124,7 @@ func expectedRecord(m *Message, got recordLine) recordLine {
 	level, err := strconv.Atoi(want.Properties[message.PropertyDelay]) // fails if there is no delay
 	delayed := err == nil && level > 0 && message.TransactionOf(want.SysFlag).Queued()
 	if delayed {
-		want.moveToScheduleTopic(min(level, highestLevel))
+		want.moveToScheduleTopic(min(level, maxDelayLevel))
 	}
 	return want
 }

@@ -11,13 +11,13 @@ import (
 // the number of bytes and messages written. The Java program prints the same JSON. Status is the
 // name of a RocketMQ PutMessageStatus.
 type Result struct {
-	Kind        string `json:"kind"` // always "put"
-	Number      int    `json:"n"`
-	Status      string `json:"status"`
-	Offset      int64  `json:"offset"`
-	Bytes       int    `json:"bytes"`
-	QueueOffset int64  `json:"queueOffset"`
-	Messages    int    `json:"messages"`
+	Kind            string `json:"kind"` // always "put"
+	OperationNumber int    `json:"n"`
+	Status          string `json:"status"`
+	Offset          int64  `json:"offset"`
+	Bytes           int    `json:"bytes"`
+	QueueOffset     int64  `json:"queueOffset"`
+	Messages        int    `json:"messages"`
 }
 
 // Options returns a copy of o with the file sizes and delay levels from the script header.
@@ -45,7 +45,7 @@ func (s *Script) Apply(store *engine.Store, release Release, onResult func(Resul
 			}
 			continue
 		}
-		result, err := op.apply(store)
+		result, err := op.put(store)
 		if err != nil {
 			return fmt.Errorf("operation %d (%s to queue %s/%d): %w",
 				op.Number, op.Kind, op.Messages[0].Topic, op.Messages[0].QueueID, err)
@@ -57,11 +57,11 @@ func (s *Script) Apply(store *engine.Store, release Release, onResult func(Resul
 	return nil
 }
 
-// apply runs a put or batch operation on the store and sums up its results.
-func (o *Operation) apply(s *engine.Store) (Result, error) {
+// put runs a put or batch operation on the store and sums up its results.
+func (o *Operation) put(s *engine.Store) (Result, error) {
 	var batch []message.Message
 	for i := range o.Messages {
-		batch = append(batch, *o.Messages[i].encode())
+		batch = append(batch, *o.Messages[i].engineMessage())
 	}
 	var putResults []engine.PutResult
 	var err error
@@ -75,12 +75,12 @@ func (o *Operation) apply(s *engine.Store) (Result, error) {
 		return Result{}, err
 	}
 	result := Result{
-		Kind:        "put",
-		Number:      o.Number,
-		Status:      "PUT_OK",
-		Messages:    len(putResults),
-		Offset:      putResults[0].PhysicalOffset,
-		QueueOffset: putResults[0].QueueOffset,
+		Kind:            "put",
+		OperationNumber: o.Number,
+		Status:          "PUT_OK",
+		Messages:        len(putResults),
+		Offset:          putResults[0].PhysicalOffset,
+		QueueOffset:     putResults[0].QueueOffset,
 	}
 	for _, p := range putResults {
 		result.Bytes += int(p.Size)

@@ -20,8 +20,8 @@ type BytesComparison struct {
 	Records, Blanks, Queues, Entries int
 
 	RewrittenProperties int // records with equal properties that are encoded differently
-	Sizes               int // records whose size differs because of that encoding
-	DelayedTagsCodes    int // queue entries with different delivery times
+	SizeDifferences     int // records whose size differs because of that encoding
+	DeliveryTimeDiffs   int // queue entries with different delivery times
 }
 
 // CompareBytes compares the commit logs and consume queues of two store directories that were
@@ -69,7 +69,7 @@ func (c *comparison) compareLogs() error {
 // their offsets may differ only if some message records differ in size.
 func (c *comparison) compareBlanks() error {
 	c.Blanks = len(c.a.blanks)
-	mayBeShifted := c.Sizes > 0
+	mayBeShifted := c.SizeDifferences > 0
 	if len(c.a.blanks) != len(c.b.blanks) && !mayBeShifted {
 		return fmt.Errorf("%w: %d blank records in %s, %d in %s",
 			errDiffers, len(c.a.blanks), c.a.dir, len(c.b.blanks), c.b.dir)
@@ -126,7 +126,7 @@ func (r *record) comparableBytes(dropProperties bool) []byte {
 
 // compareRecords checks that two stores wrote the same record for a message, and counts the
 // accepted differences in c. It must be called in log order, because it uses the count of earlier
-// size differences, c.Sizes.
+// size differences, c.SizeDifferences.
 func (c *comparison) compareRecords(x, y *record) error {
 	// A store re-encodes the properties of messages for light queues (LMQ) and of delayed messages.
 	// Their bytes may then differ, as long as they decode to the same values.
@@ -135,7 +135,7 @@ func (c *comparison) compareRecords(x, y *record) error {
 	ignoreProperties := mayBeRewritten && maps.Equal(propertyMap(x.Properties), propertyMap(y.Properties))
 	a, b := x.comparableBytes(ignoreProperties), y.comparableBytes(ignoreProperties)
 	// A difference in size shifts the later records. Until then, the offsets must be equal.
-	earlierSizesEqual := c.Sizes == 0
+	earlierSizesEqual := c.SizeDifferences == 0
 	misplaced := x.PhysicalOffset != y.PhysicalOffset && earlierSizesEqual
 	if !bytes.Equal(a, b) || misplaced {
 		firstDiff := firstDifference(a, b)
@@ -146,7 +146,7 @@ func (c *comparison) compareRecords(x, y *record) error {
 		c.RewrittenProperties++
 	}
 	if x.Size != y.Size {
-		c.Sizes++
+		c.SizeDifferences++
 	}
 	return nil
 }
@@ -190,8 +190,8 @@ func (c *comparison) compareQueues() error {
 // same message in its own commit log, and give that record's size. The tags codes must be equal,
 // except for delayed messages.
 func (c *comparison) compareEntries(x, y queueEntry) error {
-	indexX, okX := c.a.recordIndex[x.PhysicalOffset]
-	indexY, okY := c.b.recordIndex[y.PhysicalOffset]
+	indexX, okX := c.a.indexByOffset[x.PhysicalOffset]
+	indexY, okY := c.b.indexByOffset[y.PhysicalOffset]
 	if !okX || !okY || indexX != indexY {
 		return fmt.Errorf("%w: one entry points to offset %d (record %d), the other to offset %d (record %d)",
 			errDiffers, x.PhysicalOffset, indexX, y.PhysicalOffset, indexY)
@@ -211,12 +211,12 @@ func (c *comparison) compareEntries(x, y queueEntry) error {
 		return fmt.Errorf("%w: the queue entry's tags code is %#x in the first store and %#x in the second",
 			errDiffers, uint64(x.TagsCode), uint64(y.TagsCode))
 	}
-	c.DelayedTagsCodes++
+	c.DeliveryTimeDiffs++
 	return nil
 }
 
 // String returns a summary in one line.
 func (r BytesComparison) String() string {
 	return fmt.Sprintf("%d records, %d blank records and %d entries in %d queues match, apart from store times, %d delivery times and the encoding of %d lists of properties",
-		r.Records, r.Blanks, r.Entries, r.Queues, r.DelayedTagsCodes, r.RewrittenProperties)
+		r.Records, r.Blanks, r.Entries, r.Queues, r.DeliveryTimeDiffs, r.RewrittenProperties)
 }

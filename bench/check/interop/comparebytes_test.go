@@ -15,17 +15,17 @@ func TestCompareBytes_AcceptsStoresFromSameScript(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r.Records < 300 || r.Blanks < 2 || r.Queues < 6 || r.Entries < 200 || r.DelayedTagsCodes == 0 {
+	if r.Records < 300 || r.Blanks < 2 || r.Queues < 6 || r.Entries < 200 || r.DeliveryTimeDiffs == 0 {
 		t.Errorf("got %+v, want the whole script to be compared, including delayed messages", r)
 	}
-	if r.RewrittenProperties+r.Sizes > 0 {
+	if r.RewrittenProperties+r.SizeDifferences > 0 {
 		t.Errorf("got %+v, want only timestamps to differ", r)
 	}
 }
 
 // A single flipped bit is detected in message records, blank records and queue entries.
 func TestCompareBytes_DetectsFlippedBit(t *testing.T) {
-	script := Generate(Spec{Seed: 9, Operations: 300, NoRewritten: true})
+	script := Generate(Spec{Seed: 9, Operations: 300, NoDelayedOrLight: true})
 	original, _ := writeStore(t, script)
 	c, err := readContents(original)
 	if err != nil {

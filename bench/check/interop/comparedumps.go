@@ -20,14 +20,14 @@ const maxLineBytes = 4 << 20
 
 // A DumpComparison is the result of CompareDumps.
 type DumpComparison struct {
-	Lines   int // number of matching lines
-	Untimed int // matching lines in which one side has no delivery time (V4 only)
+	Lines                int // number of matching lines
+	MissingDeliveryTimes int // matching lines in which one side has no delivery time (V4 only)
 }
 
 // CompareDumps compares two store dumps line by line and fails at the first difference. Lines are
 // compared as text, because the Go and Java programs write fields in the same order.
 //
-// One difference is accepted for RocketMQ 4, and counted in the result's Untimed field. When that
+// One difference is accepted for RocketMQ 4, and counted in the result's MissingDeliveryTimes field. When that
 // release rebuilds the queue entries of delayed messages after a crash, it omits their delivery
 // time.
 func CompareDumps(a, b io.Reader, r Release) (c DumpComparison, err error) {
@@ -43,7 +43,7 @@ func CompareDumps(a, b io.Reader, r Release) (c DumpComparison, err error) {
 			return c, nil
 		case hasBoth && bytes.Equal(left.Bytes(), right.Bytes()): // the lines match
 		case hasBoth && r == V4 && differOnlyInDeliveryTime(left.Bytes(), right.Bytes()):
-			c.Untimed++
+			c.MissingDeliveryTimes++
 		default:
 			// Text returns "" for a scanner that has reached the end of its input.
 			return c, fmt.Errorf("%w in line %d (-first +second):\n%s",

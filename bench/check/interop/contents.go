@@ -14,11 +14,11 @@ import (
 // contents holds the commit log records and consume queue entries of one store, read directly from
 // its files.
 type contents struct {
-	dir         string
-	records     []record
-	blanks      []record
-	recordIndex map[int64]int // maps a physical offset to an index in records
-	queues      map[string][]queueEntry
+	dir           string
+	records       []record
+	blanks        []record
+	indexByOffset map[int64]int // maps a physical offset to an index in records
+	queues        map[string][]queueEntry
 }
 
 // A record is a decoded commit log record together with its log offset and raw bytes.
@@ -29,16 +29,16 @@ type record struct {
 }
 
 func readContents(dir string) (*contents, error) {
-	c := &contents{dir: dir, recordIndex: make(map[int64]int), queues: make(map[string][]queueEntry)}
-	if err := c.readLog(enginetest.Layout(dir).CommitLog()); err != nil {
+	c := &contents{dir: dir, indexByOffset: make(map[int64]int), queues: make(map[string][]queueEntry)}
+	if err := c.readLog(enginetest.Layout(dir).CommitLogDir()); err != nil {
 		return nil, err
 	}
-	return c, c.readQueues(enginetest.Layout(dir).ConsumeQueue())
+	return c, c.readQueues(enginetest.Layout(dir).ConsumeQueueDir())
 }
 
-// readFiles concatenates the files of a commit log or consume queue directory and returns the bytes
+// concatFiles concatenates the files of a commit log or consume queue directory and returns the bytes
 // and the offset of the first file. Each file must be named by its offset, without gaps.
-func readFiles(dir string) (data []byte, base int64, err error) {
+func concatFiles(dir string) (data []byte, base int64, err error) {
 	entries, err := os.ReadDir(dir) // in offset order, because all names have the same length
 	if err != nil {
 		return nil, 0, err
@@ -66,7 +66,7 @@ func readFiles(dir string) (data []byte, base int64, err error) {
 // readLog splits the commit log into message records and blank records. It stops where only zeros
 // remain.
 func (c *contents) readLog(dir string) error {
-	log, base, err := readFiles(dir)
+	log, base, err := concatFiles(dir)
 	if err != nil {
 		return err
 	}
@@ -80,7 +80,7 @@ func (c *contents) readLog(dir string) error {
 		if isBlank {
 			c.blanks = append(c.blanks, r)
 		} else {
-			c.recordIndex[r.offset] = len(c.records)
+			c.indexByOffset[r.offset] = len(c.records)
 			c.records = append(c.records, r)
 		}
 		position += size
@@ -118,7 +118,7 @@ func (c *contents) readQueues(root string) error {
 		return err
 	}
 	for _, dir := range dirs {
-		b, _, err := readFiles(dir)
+		b, _, err := concatFiles(dir)
 		if err != nil {
 			return err
 		}
@@ -127,7 +127,7 @@ func (c *contents) readQueues(root string) error {
 			return err
 		}
 		// The entries end where the unused part of the last file begins, which is all zeros.
-		for ; len(b) >= entryBytes && !allZero(b[:entryBytes]); b = b[entryBytes:] {
+		for ; len(b) >= queueEntryBytes && !allZero(b[:queueEntryBytes]); b = b[queueEntryBytes:] {
 			c.queues[name] = append(c.queues[name], decodeEntry(b))
 		}
 		if !allZero(b) {
@@ -144,7 +144,7 @@ type queueEntry struct {
 	TagsCode       int64
 }
 
-const entryBytes = 20
+const queueEntryBytes = 20
 
 func decodeEntry(b []byte) queueEntry {
 	const sizeAt, tagsCodeAt = 8, 12 // byte positions in the entry

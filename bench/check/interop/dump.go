@@ -164,7 +164,7 @@ func (d *dumper) writeMessages(q engine.QueueName, first, next int64) (storeTime
 			stored := &got.Messages[i]
 			d.write(messageLine{
 				queueHeader: headerOf("message", q),
-				At:          queueOffset,
+				QueueOffset: queueOffset,
 				Offset:      stored.PhysicalOffset,
 				Size:        int32(stored.Size),
 				TagsCode:    codes[i],
@@ -195,7 +195,7 @@ func (d *dumper) writeReadsAtEnds(q engine.QueueName, first, next int64) error {
 		if err != nil {
 			return err
 		}
-		d.write(getLine{queueHeader: headerOf("get", q), At: at, Status: string(got.Status), Next: got.Next})
+		d.write(getLine{queueHeader: headerOf("get", q), QueueOffset: at, Status: string(got.Status), Next: got.Next})
 		got.Release()
 	}
 	return nil

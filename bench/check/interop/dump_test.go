@@ -139,7 +139,7 @@ func TestCompareDumps_AcceptsMissingDeliveryTimeOnlyForV4(t *testing.T) {
 	line := func(topic string, at, tagsCode int64) io.Reader {
 		b, _ := json.Marshal(messageLine{
 			queueHeader: queueHeader{Kind: "message", Topic: topic},
-			At:          at,
+			QueueOffset: at,
 			TagsCode:    tagsCode,
 		})
 		return bytes.NewReader(b)
@@ -159,7 +159,7 @@ func TestCompareDumps_AcceptsMissingDeliveryTimeOnlyForV4(t *testing.T) {
 		"release 5":     {message.ScheduleTopic, 1, 0, V5, false},
 	} {
 		got, err := CompareDumps(line(c.topic, 1, time), line(c.topic, c.at, c.code), c.release)
-		if (err == nil) != c.accepted || (got.Untimed == 1) != c.accepted {
+		if (err == nil) != c.accepted || (got.MissingDeliveryTimes == 1) != c.accepted {
 			t.Errorf("%s: got %+v, error %v; want accepted = %v", name, got, err, c.accepted)
 		}
 	}

@@ -47,18 +47,18 @@ type (
 
 	messageLine struct {
 		queueHeader
-		At       int64  `json:"at"`
-		Offset   int64  `json:"offset"`
-		Size     int32  `json:"size"`
-		TagsCode int64  `json:"tagsCode"`
-		SHA256   string `json:"sha256"`
+		QueueOffset int64  `json:"at"`
+		Offset      int64  `json:"offset"`
+		Size        int32  `json:"size"`
+		TagsCode    int64  `json:"tagsCode"`
+		SHA256      string `json:"sha256"`
 	}
 
 	getLine struct {
 		queueHeader
-		At     int64  `json:"at"`
-		Status string `json:"status"`
-		Next   int64  `json:"next"`
+		QueueOffset int64  `json:"at"`
+		Status      string `json:"status"`
+		Next        int64  `json:"next"`
 	}
 
 	timeLine struct {

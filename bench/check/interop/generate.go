@@ -14,19 +14,19 @@ import (
 type Spec struct {
 	Seed       uint64
 	Operations int // default 400
-	// NoRewritten omits the messages whose properties a store re-encodes: delayed messages and
+	// NoDelayedOrLight omits the messages whose properties a store re-encodes: delayed messages and
 	// those for light message queues (LMQ). Re-encoding can change the record size and shift all
 	// later offsets.
-	NoRewritten bool
-	Extension   bool   // enable consume queue extension files
-	DelayLevels string // see Header.DelayLevels
+	NoDelayedOrLight bool
+	QueueExtension   bool   // enable consume queue extension files
+	DelayLevels      string // see Header.DelayLevels
 }
 
 // File sizes for generated scripts. They are small enough that a few hundred operations fill
 // several files of each kind.
 const (
 	logFileBytes   = 64 << 10
-	queueFileBytes = 100 * entryBytes
+	queueFileBytes = 100 * queueEntryBytes
 	extFileBytes   = 30*20 + 7
 	indexSlots     = 100
 	indexItems     = 400
@@ -45,14 +45,14 @@ func Generate(spec Spec) *Script {
 	script := &Script{Header: Header{
 		Kind:                  "script",
 		Seed:                  spec.Seed,
-		Operations:            spec.Operations,
+		OperationCount:        spec.Operations,
 		CommitLogFileBytes:    logFileBytes,
 		ConsumeQueueFileBytes: queueFileBytes,
 		IndexSlots:            indexSlots,
 		IndexItems:            indexItems,
 		DelayLevels:           spec.DelayLevels,
 	}}
-	if spec.Extension {
+	if spec.QueueExtension {
 		script.Header.ConsumeQueueExtFileBytes = extFileBytes
 	}
 	g := generator{spec: spec, rng: splitMix64(spec.Seed)}
@@ -78,7 +78,7 @@ func Steps(steps ...string) (*Script, error) {
 	}}
 	add := func(o Operation) {
 		o.Number = len(script.Operations)
-		o.Since = V4
+		o.MinRelease = V4
 		script.Operations = append(script.Operations, o)
 	}
 	host := Host(netip.MustParseAddrPort("10.0.0.1:10911"))
@@ -109,30 +109,30 @@ func Steps(steps ...string) (*Script, error) {
 			add(Operation{Kind: "put", Messages: []Message{m}})
 		}
 	}
-	script.Header.Operations = len(script.Operations)
+	script.Header.OperationCount = len(script.Operations)
 	return script, nil
 }
 
 // A generator produces the pseudo-random operations of a script.
 type generator struct {
-	spec Spec
-	rng  splitMix64
-	n    int
+	spec            Spec
+	rng             splitMix64
+	operationNumber int
 }
 
 // intN returns a pseudo-random number in [0, n), from the top 31 bits of the next random value.
 func (g *generator) intN(n int) int { return int((g.rng.next() >> 33) % uint64(n)) }
 
-// percent returns true with a probability of n percent.
-func (g *generator) percent(n int) bool { return g.intN(100) < n }
+// percentChance returns true with a probability of n percent.
+func (g *generator) percentChance(n int) bool { return g.intN(100) < n }
 
 // pick returns a pseudo-random element of list.
 func pick[T any](g *generator, list ...T) T { return list[g.intN(len(list))] }
 
 // operation returns the n-th operation of the script: a batch, or a put of one kind of message.
 func (g *generator) operation(n int) Operation {
-	g.n = n
-	o := Operation{Kind: "put", Number: n, Since: V4}
+	g.operationNumber = n
+	o := Operation{Kind: "put", Number: n, MinRelease: V4}
 	// Each special kind of message has a fixed position in every 50 operations, so that short
 	// scripts are likely to contain all kinds. A roll that selects an earlier case takes priority.
 	position := n % 50
@@ -154,7 +154,7 @@ func (g *generator) operation(n int) Operation {
 		o.Messages = []Message{g.withLongTopic()}
 	case position == 41:
 		o.Messages = []Message{g.withLongRetryTopic()}
-		o.Since = V5
+		o.MinRelease = V5
 	default:
 		o.Messages = []Message{g.message()}
 	}
@@ -164,7 +164,7 @@ func (g *generator) operation(n int) Operation {
 // delayed returns a message with a long delay, or an ordinary one if the spec forbids delays.
 func (g *generator) delayed() Message {
 	m := g.message()
-	if g.spec.NoRewritten {
+	if g.spec.NoDelayedOrLight {
 		return m
 	}
 	// By default there are 18 delay levels, so the store must lower 25 to 18.
@@ -173,13 +173,13 @@ func (g *generator) delayed() Message {
 }
 
 // forLightQueues returns a message that lists light queues (LMQ), to which the store adds it as
-// well as to its own queue. With Spec.NoRewritten, the message lists none.
+// well as to its own queue. With Spec.NoDelayedOrLight, the message lists none.
 func (g *generator) forLightQueues() Message {
 	m := g.message()
 	// RocketMQ 4.9 drops the WAIT property when it adds light queue offsets to a message, so omit it.
 	isWait := func(p [2]string) bool { return p[0] == message.PropertyWait }
 	m.Properties = slices.DeleteFunc(m.Properties, isWait)
-	if !g.spec.NoRewritten {
+	if !g.spec.NoDelayedOrLight {
 		m.addProperty(message.PropertyLightQueues, pick(g, "%LMQ%one", "%LMQ%two,%LMQ%one", "%LMQ%二"))
 	}
 	return m
@@ -208,20 +208,20 @@ func (g *generator) message() Message {
 	m := Message{
 		Topic:      pick(g, "AaTopic", "BBTopic", "订单"), // the first two have the same Java hash
 		QueueID:    int32(g.intN(2)),
-		BornMs:     firstBornMs + int64(g.n),
+		BornMs:     firstBornMs + int64(g.operationNumber),
 		BornHost:   g.host(bornV6Percent),
 		StoreHost:  g.host(storeV6Percent),
 		BodySeed:   int64(g.rng.next() >> 1), // not negative
 		BodyBytes:  g.bodyBytes(),
 		Properties: [][2]string{}, // [] instead of null in JSON
 	}
-	if g.percent(30) {
+	if g.percentChance(30) {
 		m.Flag = int32(g.rng.next())
 	}
-	if g.percent(10) {
+	if g.percentChance(10) {
 		m.ReconsumeTimes = int32(g.intN(16))
 	}
-	if g.percent(3) { // only the flags are set, because stores never decompress bodies
+	if g.percentChance(3) { // only the flags are set, because stores never decompress bodies
 		compressionType := pick[int32](g, 0, 0x100, 0x200, 0x300)
 		m.SysFlag |= message.FlagCompressed | compressionType
 	}
@@ -248,7 +248,7 @@ func (g *generator) bodyBytes() int {
 func (g *generator) host(v6Percent int) Host {
 	port := uint16(1024 + g.intN(60000))
 	var addr netip.Addr
-	if g.percent(v6Percent) {
+	if g.percentChance(v6Percent) {
 		addr = netip.AddrFrom16([16]byte{0x20, 1, 0xd, 0xb8, 15: byte(1 + g.intN(200))}) // 2001:db8::x
 	} else {
 		addr = netip.AddrFrom4([4]byte{10, 0, byte(g.intN(200)), byte(1 + g.intN(200))})
@@ -259,7 +259,7 @@ func (g *generator) host(v6Percent int) Host {
 // addProperties gives m a random selection of properties: a unique key, keys, tags and others.
 func (g *generator) addProperties(m *Message) {
 	uniqueKey := fmt.Sprintf("%016X%016X", g.spec.Seed, g.rng.next())
-	if g.percent(80) {
+	if g.percentChance(80) {
 		m.addProperty(message.PropertyUniqueKey, uniqueKey)
 	}
 	randomKey := func() string { return "key-" + strconv.Itoa(g.intN(40)) }
@@ -287,13 +287,13 @@ func (g *generator) addProperties(m *Message) {
 	case roll < 60:
 		m.addProperty(message.PropertyTags, "") // readers ignore an empty value
 	}
-	if g.percent(3) {
+	if g.percentChance(3) {
 		m.addProperty(message.PropertyWait, pick(g, "true", "false"))
 	}
-	if g.percent(5) {
+	if g.percentChance(5) {
 		m.addProperty("user", "值 <&> \u2028") // characters that JSON encoders may escape
 	}
-	m.OpenEnded = g.percent(20)
+	m.OmitLastSeparator = g.percentChance(20)
 }
 
 func (m *Message) addProperty(name, value string) {

@@ -9,19 +9,19 @@ import (
 
 // A Message holds the fields of a message that a producer sets. Times are Unix milliseconds.
 type Message struct {
-	Topic          string      `json:"topic"`
-	QueueID        int32       `json:"queueId"`
-	Flag           int32       `json:"flag"`
-	SysFlag        int32       `json:"sysFlag"`
-	BornMs         int64       `json:"bornMs"`
-	BornHost       Host        `json:"bornHost"`
-	StoreHost      Host        `json:"storeHost"`
-	ReconsumeTimes int32       `json:"reconsumeTimes"`
-	PreparedOffset int64       `json:"preparedOffset"`
-	Properties     [][2]string `json:"properties"` // name-value pairs, in stored order
-	OpenEnded      bool        `json:"openEnded"`  // omit the separator after the last property
-	BodyBytes      int         `json:"bodyBytes"`
-	BodySeed       int64       `json:"bodySeed"`
+	Topic             string      `json:"topic"`
+	QueueID           int32       `json:"queueId"`
+	Flag              int32       `json:"flag"`
+	SysFlag           int32       `json:"sysFlag"`
+	BornMs            int64       `json:"bornMs"`
+	BornHost          Host        `json:"bornHost"`
+	StoreHost         Host        `json:"storeHost"`
+	ReconsumeTimes    int32       `json:"reconsumeTimes"`
+	PreparedOffset    int64       `json:"preparedOffset"`
+	Properties        [][2]string `json:"properties"` // name-value pairs, in stored order
+	OmitLastSeparator bool        `json:"openEnded"`  // omit the separator after the last property
+	BodyBytes         int         `json:"bodyBytes"`
+	BodySeed          int64       `json:"bodySeed"`
 }
 
 // A Host is an IP address and port. Its text form, such as "0a000001:10911", gives every byte of
@@ -47,14 +47,14 @@ func (h *Host) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// encode converts m to the engine's message type and generates its body.
-func (m *Message) encode() *message.Message {
+// engineMessage converts m to the engine's message type and generates its body.
+func (m *Message) engineMessage() *message.Message {
 	var properties message.Properties
 	for _, pair := range m.Properties {
 		// The byte 1 ends a name, and the byte 2 ends a value.
 		properties = append(properties, pair[0]+"\x01"+pair[1]+"\x02"...)
 	}
-	if m.OpenEnded && len(properties) > 0 {
+	if m.OmitLastSeparator && len(properties) > 0 {
 		properties = properties[:len(properties)-1]
 	}
 	return &message.Message{

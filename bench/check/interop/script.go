@@ -21,7 +21,7 @@ const (
 type Header struct {
 	Kind                  string `json:"kind"` // always "script"
 	Seed                  uint64 `json:"seed"`
-	Operations            int    `json:"operations"`
+	OperationCount        int    `json:"operations"`
 	CommitLogFileBytes    int64  `json:"commitLogFileBytes"`
 	ConsumeQueueFileBytes int64  `json:"consumeQueueFileBytes"`
 	// ConsumeQueueExtFileBytes is the size of a consume queue extension file. Zero disables
@@ -37,11 +37,11 @@ type Header struct {
 // An Operation is one call to the store in a test script: a put of one message, a put of a batch,
 // or the deletion of a topic. Only puts print a result.
 type Operation struct {
-	Kind     string    `json:"kind"` // put, batch or delete
-	Number   int       `json:"n"`
-	Since    Release   `json:"since"`
-	Messages []Message `json:"messages,omitempty"`
-	Topic    string    `json:"topic,omitempty"` // the topic to delete
+	Kind       string    `json:"kind"` // put, batch or delete
+	Number     int       `json:"n"`
+	MinRelease Release   `json:"since"`
+	Messages   []Message `json:"messages,omitempty"`
+	Topic      string    `json:"topic,omitempty"` // the topic to delete
 }
 
 // A Script is a store configuration and a list of operations to run on that store.
@@ -85,9 +85,9 @@ func Read(r io.Reader) (*Script, error) {
 		}
 		s.Operations = append(s.Operations, o)
 	}
-	if len(s.Operations) != s.Header.Operations {
+	if len(s.Operations) != s.Header.OperationCount {
 		return nil, fmt.Errorf("%w: found %d operations, but the header declares %d",
-			errInvalidScript, len(s.Operations), s.Header.Operations)
+			errInvalidScript, len(s.Operations), s.Header.OperationCount)
 	}
 	return s, nil
 }
@@ -96,7 +96,7 @@ func Read(r io.Reader) (*Script, error) {
 func (s *Script) supportedBy(r Release) []Operation {
 	var supported []Operation
 	for _, op := range s.Operations {
-		if op.Since <= r { // the names of the releases sort by age
+		if op.MinRelease <= r { // the names of the releases sort by age
 			supported = append(supported, op)
 		}
 	}

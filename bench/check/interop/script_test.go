@@ -45,7 +45,7 @@ func TestGenerate_IncludesEveryKindOfMessage(t *testing.T) {
 		"rollback":       func(_ Operation, m Message) bool { return transactionOf(m) == message.TransactionRollback },
 		"delayed":        func(_ Operation, m Message) bool { return m.value(message.PropertyDelay) != "" },
 		"topic 127":      func(_ Operation, m Message) bool { return len(m.Topic) == 127 },
-		"topic over 127": func(o Operation, m Message) bool { return len(m.Topic) > 127 && o.Since == V5 },
+		"topic over 127": func(o Operation, m Message) bool { return len(m.Topic) > 127 && o.MinRelease == V5 },
 		"big body":       func(_ Operation, m Message) bool { return m.BodyBytes > 8000 },
 		"empty body":     func(_ Operation, m Message) bool { return m.BodyBytes == 0 },
 		"several keys": func(_ Operation, m Message) bool {
@@ -56,7 +56,7 @@ func TestGenerate_IncludesEveryKindOfMessage(t *testing.T) {
 		},
 		"IPv6 born":  func(_ Operation, m Message) bool { return strings.Contains(hostText(m.BornHost), "20010db8") },
 		"IPv6 store": func(_ Operation, m Message) bool { return strings.Contains(hostText(m.StoreHost), "20010db8") },
-		"open ended": func(_ Operation, m Message) bool { return m.OpenEnded },
+		"open ended": func(_ Operation, m Message) bool { return m.OmitLastSeparator },
 		"compressed": func(_ Operation, m Message) bool { return m.SysFlag&message.FlagCompressed != 0 },
 		"no wait":    func(_ Operation, m Message) bool { return m.value(message.PropertyWait) == "false" },
 	}
@@ -112,7 +112,7 @@ func TestApply_StoresEveryOperation(t *testing.T) {
 			defer view.Release()
 			m := o.Messages[0]
 			body := generateBody(m.BodyBytes, m.BodySeed)
-			if r.Number != o.Number || r.Messages != len(o.Messages) || !bytes.Equal(view.Body, body) {
+			if r.OperationNumber != o.Number || r.Messages != len(o.Messages) || !bytes.Equal(view.Body, body) {
 				return fmt.Errorf("operation %d: got result %+v and a body of %d bytes, want %d bytes",
 					o.Number, r, len(view.Body), m.BodyBytes)
 			}

@@ -12,15 +12,15 @@ import (
 // misses describes the steps that missed the objective.
 type misses struct {
 	list         []miss
-	steps        int
-	excused      int
+	totalSteps   int
+	excusedCount int
 	medianStolen time.Duration // the median of all steps
 }
 
 type miss struct {
 	result.Step
-	life, number int // from 1
-	excused      bool
+	life, stepNumber int // from 1
+	excused          bool
 }
 
 // misses collects the steps that missed the objective. It marks a step as excused if CPU time
@@ -30,21 +30,21 @@ func (r *Report) misses() (missed misses) {
 	for i, l := range r.lives {
 		for j, step := range l.steps {
 			stolenTimes = append(stolenTimes, step.Usage.StolenCPU)
-			if !step.Met {
-				missed.list = append(missed.list, miss{Step: step, life: i + 1, number: j + 1})
+			if !step.MetObjective {
+				missed.list = append(missed.list, miss{Step: step, life: i + 1, stepNumber: j + 1})
 			}
 		}
 	}
-	missed.steps = len(stolenTimes)
-	if missed.steps > 0 {
+	missed.totalSteps = len(stolenTimes)
+	if missed.totalSteps > 0 {
 		slices.Sort(stolenTimes)
-		missed.medianStolen = stolenTimes[missed.steps/2]
+		missed.medianStolen = stolenTimes[missed.totalSteps/2]
 	}
 	for i, m := range missed.list {
 		extraStolen := m.Usage.StolenCPU - missed.medianStolen
 		if explainedByStolenTime(extraStolen, m.Step, r.options.Plan.Objective) {
 			missed.list[i].excused = true
-			missed.excused++
+			missed.excusedCount++
 		}
 	}
 	return missed
@@ -57,14 +57,14 @@ func (r *Report) misses() (missed misses) {
 // A generator that fell behind its schedule gets no such allowance, because the store itself can
 // delay the generator.
 func explainedByStolenTime(extraStolen time.Duration, step result.Step, objective result.Objective) bool {
-	objective.Put += extraStolen
-	objective.EndToEnd += extraStolen
+	objective.PutP99 += extraStolen
+	objective.EndToEndP99 += extraStolen
 	return extraStolen > 0 && len(objective.Missed(&step)) == 0
 }
 
 func (all misses) String() string {
 	return fmt.Sprintf("%d of %d steps missed the objective, and stolen time excuses %d",
-		len(all.list), all.steps, all.excused)
+		len(all.list), all.totalSteps, all.excusedCount)
 }
 
 // writeTable writes a row of tab-separated cells for each miss, if there are any.
@@ -83,10 +83,10 @@ func (all misses) writeTable(w io.Writer) {
 		if m.excused {
 			remark = "excused"
 		}
-		fmt.Fprintf(w, "%d\t%d\t%s\t%s\t%s\t%s\t%q %s\n", m.life, m.number,
-			duration(m.Latency[result.Append].P99),
-			duration(m.Latency[result.EndToEnd].P99),
-			duration(m.Latency[result.Lateness].P99),
-			stolen, m.Missed, remark)
+		fmt.Fprintf(w, "%d\t%d\t%s\t%s\t%s\t%s\t%q %s\n", m.life, m.stepNumber,
+			formatDuration(m.Latency[result.Append].P99),
+			formatDuration(m.Latency[result.EndToEnd].P99),
+			formatDuration(m.Latency[result.Lateness].P99),
+			stolen, m.MissedCriteria, remark)
 	}
 }

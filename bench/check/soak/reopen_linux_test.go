@@ -36,7 +36,7 @@ func TestReopen_AfterAKillUnderFullLoad(t *testing.T) {
 
 func measureReopen(t *testing.T, config string, queues int) {
 	ctx := t.Context()
-	load, loadErr := workload.Spec{Topics: queues / 8, Queues: 8, Log: 1 << 30, Groups: []workload.Group{{}}}.Resolve()
+	load, loadErr := workload.Spec{Topics: queues / 8, QueuesPerTopic: 8, LogSize: 1 << 30, Groups: []workload.Group{{}}}.Resolve()
 	program, programErr := study.Program(ctx, os.Args[0], result.Config{Base: config})
 	model, err := disk.Parse("gp3")
 	must(t, errors.Join(loadErr, programErr, err))
@@ -45,7 +45,7 @@ func measureReopen(t *testing.T, config string, queues int) {
 	defer func() { must(t, gp3.Close()) }()
 	first := result.Load{Offered: 10_000, Duration: 2 * time.Second}
 	session, err := generator.Start(ctx, generator.Plan{
-		Workload: load, Program: program, Dir: gp3.Dir(), Emulated: gp3.Usage, MemoryLimit: 256 << 20,
+		Workload: load, Program: program, Dir: gp3.Dir(), EmulatedDiskUsage: gp3.Usage, MemoryLimit: 256 << 20,
 		Objective: result.DefaultObjective, Steps: []result.Load{first}, Timeout: 2 * time.Minute,
 	})
 	must(t, err)
@@ -58,7 +58,7 @@ func measureReopen(t *testing.T, config string, queues int) {
 	// Raise the rate until the store no longer follows, and kill it at the highest that it reached.
 	var step result.Step
 	var highest float64
-	for next := first; highest >= result.RateShare*step.Offered; next.Offered *= 1.5 {
+	for next := first; highest >= result.MinAchievedShare*step.Offered; next.Offered *= 1.5 {
 		step, err = session.Step(ctx, next)
 		must(t, err)
 		highest = max(highest, min(step.Achieved, step.Dispatched))

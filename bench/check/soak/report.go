@@ -81,7 +81,7 @@ func (r *Report) verdicts() []verdict {
 func (r *Report) messagesVerdict() verdict {
 	var readBack int64
 	for _, l := range r.lives {
-		readBack += l.readBack
+		readBack += l.messagesReadBack
 	}
 	evidence := fmt.Sprintf("%s messages were read back after %d kills; no acknowledged message is lost or corrupt",
 		chart.Count(readBack), len(r.lives))
@@ -91,7 +91,7 @@ func (r *Report) messagesVerdict() verdict {
 // leakVerdict checks that the use of a resource does not keep growing.
 func (r *Report) leakVerdict(res resource) verdict {
 	name := resourceNames[res]
-	if minLife := r.options.shortestLife(res); r.options.KillEvery < minLife {
+	if minLife := r.options.minLifeForLeakCheck(res); r.options.KillEvery < minLife {
 		return verdict{name, notEvaluated, fmt.Sprintf("this check needs at least %v between kills", minLife)}
 	}
 	withinLife, acrossLives := growth(res, r.lives)
@@ -102,8 +102,8 @@ func (r *Report) leakVerdict(res resource) verdict {
 
 // diskVerdict checks that one kind of file never took more disk space than retention allows.
 func (r *Report) diskVerdict(res resource) verdict {
-	peakBytes := peak(res, r.lives...)
-	limitBytes := r.options.diskBounds()[res]
+	peakBytes := peakUse(res, r.lives...)
+	limitBytes := r.options.maxDiskBytes()[res]
 	evidence := fmt.Sprintf("the files used at most %s of disk space; the limit is %s",
 		res.format(peakBytes), res.format(limitBytes))
 	return verdict{resourceNames[res], passedIf(peakBytes <= limitBytes), evidence}
@@ -121,8 +121,8 @@ func (r *Report) auditVerdict() verdict {
 func (r *Report) objectiveVerdict() verdict {
 	missed := r.misses()
 	limits := r.options.Plan.Objective
-	evidence := fmt.Sprintf("%v; the p99 limits are %v and %v", missed, limits.Put, limits.EndToEnd)
-	allExcused := len(missed.list) == missed.excused
+	evidence := fmt.Sprintf("%v; the p99 limits are %v and %v", missed, limits.PutP99, limits.EndToEndP99)
+	allExcused := len(missed.list) == missed.excusedCount
 	return verdict{"objective", passedIf(allExcused), evidence}
 }
 
@@ -165,7 +165,7 @@ func (r *Report) writeResources(w io.Writer) {
 				early, late := l.minimumUse(res, secondQuarter), l.minimumUse(res, lastQuarter)
 				fmt.Fprintf(w, "\t%s, %s", res.format(early), res.format(late))
 			default:
-				fmt.Fprint(w, "\t", res.format(peak(res, l)))
+				fmt.Fprint(w, "\t", res.format(peakUse(res, l)))
 			}
 		}
 	}
@@ -182,12 +182,12 @@ func (l life) latencyRow() string {
 		putP99 = max(putP99, put.P99)
 		putMax = max(putMax, put.Max)
 		endToEndP99 = max(endToEndP99, step.Latency[result.EndToEnd].P99)
-		if step.Met {
+		if step.MetObjective {
 			stepsMet++
 		}
 	}
 	return fmt.Sprintf("%s\t%d of %d\t%s\t%s\t%s\t%s\t%s", chart.Count(puts), stepsMet, len(l.steps),
-		duration(putP99), duration(putMax), duration(endToEndP99), duration(l.reopenTime), chart.Count(l.readBack))
+		formatDuration(putP99), formatDuration(putMax), formatDuration(endToEndP99), formatDuration(l.reopenTime), chart.Count(l.messagesReadBack))
 }
 
 // writeConditions writes the workload, the machine, the commit and the start time of the run.
@@ -206,14 +206,14 @@ func (r *Report) writeConditions(w io.Writer) {
 	fmt.Fprintf(w, "soak\t%s on %s, %d lives of %v that each end with SIGKILL\n",
 		load.Name, o.Config, o.Lives(), o.KillEvery)
 	fmt.Fprintf(w, "load\t%s messages/s on %d queues, log %s, %s\n",
-		chart.Count(int64(o.Plan.Steps[0].Offered)), load.Topics*load.Queues, human.Size(int64(load.Log)), limit)
+		chart.Count(int64(o.Plan.Steps[0].Offered)), load.Topics*load.QueuesPerTopic, human.Size(int64(load.LogSize)), limit)
 	fmt.Fprintf(w, "machine\t%d CPUs (%s), %s %s, %s, %s\n",
 		machine.CPUs, machine.CPUModel, machine.OS, machine.Kernel, machine.Dir.FileSystem, machine.GoVersion)
 	fmt.Fprintf(w, "commit\t%s\nstarted\t%s\n", commit, r.began.UTC().Format(time.RFC3339))
 }
 
-// duration formats d, which is 0 if it was not measured.
-func duration(d time.Duration) string {
+// formatDuration formats d, which is 0 if it was not measured.
+func formatDuration(d time.Duration) string {
 	if d == 0 {
 		return "-"
 	}

@@ -19,7 +19,7 @@ import (
 type resource int
 
 const (
-	memory resource = iota // in bytes; see readMappings
+	memory resource = iota // in bytes; see parseSmaps
 	descriptors
 	mappings
 	logDisk
@@ -55,7 +55,7 @@ func sampleResources(pid int, dir string) (usage sample, err error) {
 	smaps, smapsErr := os.ReadFile(filepath.Join(proc, "smaps"))
 	openFiles, openErr := os.ReadDir(filepath.Join(proc, "fd"))
 	usage[descriptors] = int64(len(openFiles))
-	usage[mappings], usage[memory], err = readMappings(string(smaps))
+	usage[mappings], usage[memory], err = parseSmaps(string(smaps))
 	errs := []error{smapsErr, openErr, err}
 	for r, name := range map[resource]string{logDisk: "commitlog", queueDisk: "consumequeue", indexDisk: "index"} {
 		usage[r], err = fsutil.Allocated(filepath.Join(dir, name))
@@ -64,13 +64,13 @@ func sampleResources(pid int, dir string) (usage sample, err error) {
 	return usage, errors.Join(errs...)
 }
 
-// readMappings parses the text of /proc/PID/smaps. It returns the number of shared mappings and the
+// parseSmaps parses the text of /proc/PID/smaps. It returns the number of shared mappings and the
 // resident anonymous memory. A store maps all its files as shared. Private mappings are not
 // counted: they include thread stacks, which Go creates during a stall and never frees.
 //
 // The memory excludes the engine's cache of old records, which has a fixed size but may take any
 // time to fill. The cache is recognized by MADV_NOHUGEPAGE, which Go's heap does not have.
-func readMappings(smaps string) (sharedCount, anonymousBytes int64, err error) {
+func parseSmaps(smaps string) (sharedCount, anonymousBytes int64, err error) {
 	var anonymousKiB int64 // of the current mapping; used when its VmFlags line is reached
 	for line := range strings.Lines(smaps) {
 		key, value, _ := strings.Cut(line, ":")
@@ -113,8 +113,8 @@ func (l life) minimumUse(r resource, quarter int) (least int64) {
 	return least
 }
 
-// peak returns the maximum use of resource r over all samples of the given processes.
-func peak(r resource, lives ...life) (most int64) {
+// peakUse returns the maximum use of resource r over all samples of the given processes.
+func peakUse(r resource, lives ...life) (most int64) {
 	for _, l := range lives {
 		for _, s := range l.samples {
 			most = max(most, s[r])
@@ -139,7 +139,7 @@ func growth(r resource, lives []life) (within, across int64) {
 	return within, across
 }
 
-// shortestLife returns how long a process must run under load before a leak of resource r can
+// minLifeForLeakCheck returns how long a process must run under load before a leak of resource r can
 // be distinguished from a temporary increase in its use.
 //
 // The leak check divides the running time into quarters and compares their minimum use, so a
@@ -148,11 +148,11 @@ func growth(r resource, lives []life) (within, across int64) {
 //     remains mapped until retention has deleted all its messages.
 //   - Go's heap may grow until the first garbage collection, which the runtime forces after two
 //     minutes.
-func (o Options) shortestLife(r resource) time.Duration {
+func (o Options) minLifeForLeakCheck(r resource) time.Duration {
 	load := o.Plan.Workload
 	bytesPerSecond := o.Plan.Steps[0].Offered * load.RecordBytes()
 	// A message expires after about a whole log and one more file have been written.
-	logTurnoverSeconds := float64(load.Log+load.File) / bytesPerSecond
+	logTurnoverSeconds := float64(load.LogSize+load.FileSize) / bytesPerSecond
 	longestIncreaseSeconds := logTurnoverSeconds + o.Store.CleanInterval.Seconds()
 	if r == memory {
 		longestIncreaseSeconds = max(longestIncreaseSeconds, (2 * time.Minute).Seconds())
@@ -161,13 +161,13 @@ func (o Options) shortestLife(r resource) time.Duration {
 	return 4 * quarter
 }
 
-// diskBounds returns upper limits on the disk space of the commit log, the queues and the index.
+// maxDiskBytes returns upper limits on the disk space of the commit log, the queues and the index.
 // If retention works, the limits hold however long the store runs.
 //
 // The commit log may exceed its retention size by three files: the current file, the preallocated
 // next file, and a file that awaits deletion. The index and each queue may have two extra files: a
 // partly expired file and a partly filled file.
-func (o Options) diskBounds() (bounds sample) {
+func (o Options) maxDiskBytes() (bounds sample) {
 	const (
 		queueEntryBytes = 20
 		indexSlotBytes  = 4
@@ -177,10 +177,10 @@ func (o Options) diskBounds() (bounds sample) {
 	)
 	load := o.Plan.Workload
 	store := o.Store
-	bounds[logDisk] = int64(load.Log + extraLogFiles*load.File)
+	bounds[logDisk] = int64(load.LogSize + extraLogFiles*load.FileSize)
 	messages := float64(bounds[logDisk]) / load.RecordBytes()
 
-	queues := int64(load.Topics * load.Queues)
+	queues := int64(load.Topics * load.QueuesPerTopic)
 	bounds[queueDisk] = int64(messages)*queueEntryBytes + queues*extraFiles*store.ConsumeQueueFileBytes
 
 	indexFiles := messages/float64(store.IndexItems) + extraFiles

@@ -36,15 +36,15 @@ type Options struct {
 // Lives returns the number of processes that will run the load and be killed.
 func (o Options) Lives() int { return int((o.Duration + o.KillEvery - 1) / o.KillEvery) }
 
-// usualStep is the duration of a step, unless a life is too short for one step in each quarter.
-const usualStep = 5 * time.Second
+// usualStepDuration is the duration of a step, unless a life is too short for one step in each quarter.
+const usualStepDuration = 5 * time.Second
 
 // stepPlan divides the time between two kills into steps of equal duration. It returns the load of
 // one step and the number of steps.
 func (o Options) stepPlan() (load result.Load, count int) {
 	load = o.Plan.Steps[0]
 	const minSteps = 4 // the leak check needs a sample from each quarter of that time
-	count = max(int(o.KillEvery/usualStep), minSteps)
+	count = max(int(o.KillEvery/usualStepDuration), minSteps)
 	load.Duration = o.KillEvery / time.Duration(count)
 	return load, count
 }
@@ -53,16 +53,16 @@ func (o Options) stepPlan() (load result.Load, count int) {
 // file system that contains dir has too little free space for the store.
 func (o Options) Check(dir string) error {
 	load := o.Plan.Workload
-	bounds := o.diskBounds()
+	bounds := o.maxDiskBytes()
 	need := bounds[logDisk] + bounds[queueDisk] + bounds[indexDisk]
 	free := int64(host.VolumeOf(dir).AvailableBytes)
 	switch {
 	case len(o.Plan.Steps) != 1:
 		return fmt.Errorf("workload %s: got %d steps, but a soak run needs one fixed rate; give it with --rate",
 			load.Name, len(o.Plan.Steps))
-	case load.Delayed > 0:
+	case load.DelayedShare > 0:
 		return fmt.Errorf("workload %s: delayed is %v, but a soak run does not support delayed messages, because they may be delivered twice after a restart; set delayed to 0",
-			load.Name, load.Delayed)
+			load.Name, load.DelayedShare)
 	case need > free:
 		return fmt.Errorf("%s: the store may grow to %s, but only %s is free", dir, human.Size(need), human.Size(free))
 	}
@@ -75,8 +75,8 @@ type life struct {
 	samples []sample // one from the start of each step
 
 	// These fields describe the restart after the kill, and are zero if the restart failed.
-	reopenTime time.Duration
-	readBack   int64
+	reopenTime       time.Duration
+	messagesReadBack int64
 }
 
 // Run performs the soak run and does not delete the store afterwards. A failed check is recorded in
@@ -142,6 +142,6 @@ func (r *Report) runLife(ctx context.Context, session *generator.Session) error 
 		return fmt.Errorf("read the store after the kill: %w", err)
 	}
 	l.reopenTime = reopenTime
-	l.readBack = messages
+	l.messagesReadBack = messages
 	return nil
 }

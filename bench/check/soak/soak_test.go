@@ -47,7 +47,7 @@ func optionsFor(t *testing.T, load workload.Spec, rate float64, set map[string]s
 		Workload:  load,
 		Program:   program,
 		Dir:       t.TempDir(),
-		Steps:     load.Loads([]float64{rate}),
+		Steps:     load.StepLoads([]float64{rate}),
 		Objective: result.DefaultObjective,
 	}
 	return Options{Plan: plan, Store: store, Progress: func(time.Duration, int, result.Step) {}}
@@ -59,7 +59,7 @@ func tinyRun(t *testing.T) Options {
 		t.Skip("needs /proc")
 	}
 	o := optionsFor(t, workload.Spec{
-		Topics: 2, Queues: 2, Lookups: 100, Log: 1 << 20, File: 256 << 10, CatchUp: 1 << 20,
+		Topics: 2, QueuesPerTopic: 2, LookupRate: 100, LogSize: 1 << 20, FileSize: 256 << 10, CatchUpRate: 1 << 20,
 		Groups: []workload.Group{{}, {Lag: workload.Lag{Oldest: true}}},
 	}, 2000, map[string]string{
 		"maxBodyBytes":          "8KiB",
@@ -84,9 +84,9 @@ func TestRun_ReadsTheStoreBackAfterEachKill(t *testing.T) {
 	}
 	for i, l := range r.lives {
 		for of := range resourceCount {
-			if l.readBack == 0 || peak(of, l) == 0 {
+			if l.messagesReadBack == 0 || peakUse(of, l) == 0 {
 				t.Errorf("life %d: %d messages were read back and %s is %d, want both positive",
-					i+1, l.readBack, resourceNames[of], peak(of, l))
+					i+1, l.messagesReadBack, resourceNames[of], peakUse(of, l))
 			}
 		}
 	}
@@ -131,7 +131,7 @@ func TestRun_CancellationIsNotAFailure(t *testing.T) {
 // healthyHour returns the report of an hour at 50,000 messages/s. Every 384 s all queues
 // begin a new file, and keep the old one for another 40 s.
 func healthyHour(t *testing.T, change func(s *sample, life, second int)) *Report {
-	o := optionsFor(t, workload.Spec{Topics: 16, Queues: 4, Log: 2 << 30}, 50_000, nil)
+	o := optionsFor(t, workload.Spec{Topics: 16, QueuesPerTopic: 4, LogSize: 2 << 30}, 50_000, nil)
 	o.Duration, o.KillEvery = time.Hour, 10*time.Minute
 	r := &Report{options: o, audit: &audit.Report{}, lives: make([]life, o.Lives())}
 	for now := range 3600 {
@@ -210,11 +210,11 @@ func TestVerdicts_SayWhenLivesAreTooShortForFloors(t *testing.T) {
 
 func TestVerdicts_FailOnOneMissedStepAndOnFaults(t *testing.T) {
 	r := healthyHour(t, func(*sample, int, int) {})
-	r.lives[2].steps = []result.Step{{Met: true}, {Met: true}}
+	r.lives[2].steps = []result.Step{{MetObjective: true}, {MetObjective: true}}
 	if r.Failed() {
 		t.Errorf("steps that met the objective failed the run: %v", r.verdicts())
 	}
-	r.lives[2].steps[1] = result.Step{FailedPuts: 1, Missed: []result.Criterion{result.NoFailedPut}}
+	r.lives[2].steps[1] = result.Step{FailedPuts: 1, MissedCriteria: []result.Criterion{result.NoFailedPut}}
 	r.audit.FaultCount, r.audit.Faults = 1, make([]audit.Fault, 1)
 	if got, want := withOutcome(r, failed), []string{"objective", "audit"}; !slices.Equal(got, want) {
 		t.Errorf("the checks %v failed, want %v", got, want)
@@ -222,7 +222,7 @@ func TestVerdicts_FailOnOneMissedStepAndOnFaults(t *testing.T) {
 }
 
 func TestReadMappings_CountsMappedFilesAndTheHeapButNotTheCache(t *testing.T) {
-	count, bytes, err := readMappings(`c000000000-c004000000 rw-p 00000000 00:00 0
+	count, bytes, err := parseSmaps(`c000000000-c004000000 rw-p 00000000 00:00 0
 Anonymous:         60000 kB
 VmFlags: rd wr mr mw me ac
 7f0000000000-7f0016c00000 rw-p 00000000 00:00 0
@@ -257,8 +257,8 @@ func TestVerdicts_ExcuseOnlyLatencyThatUnusualStolenTimeCovers(t *testing.T) {
 		"a failed put":  {stolen: excess, failedPuts: 1},
 	} {
 		r := healthyHour(t, func(*sample, int, int) {})
-		slow := result.Summary{P99: r.options.Plan.Objective.Put + excess}
-		usual := result.Step{Met: true, Usage: result.Usage{StolenCPU: c.usual}}
+		slow := result.Summary{P99: r.options.Plan.Objective.PutP99 + excess}
+		usual := result.Step{MetObjective: true, Usage: result.Usage{StolenCPU: c.usual}}
 		r.lives[0].steps = []result.Step{usual, usual, {
 			FailedPuts: c.failedPuts, Usage: result.Usage{StolenCPU: c.stolen},
 			Latency: map[result.Metric]result.Summary{result.Append: slow, result.Lateness: slow},

@@ -19,21 +19,21 @@ func compareBatches(v *violations, batches [][]put, powerFailed bool, byID map[r
 		storedCount := 0
 		var previousEnd int64
 		for i, p := range batch {
-			r, ok := byID[recordID{p.ID, plain}]
+			r, ok := byID[recordID{p.ID, kindPlain}]
 			if !ok {
 				continue
 			}
 			allEarlierStored := storedCount == i
 			contiguous := allEarlierStored && r.Offset == previousEnd
 			if i > 0 && !contiguous {
-				v.add("%v at log offset %d does not follow the earlier messages of its batch", r.ID, r.Offset)
+				v.failf("%v at log offset %d does not follow the earlier messages of its batch", r.ID, r.Offset)
 			}
 			storedCount++
 			previousEnd = r.end()
 		}
 		partial := storedCount > 0 && storedCount < len(batch)
 		if partial && !powerFailed {
-			v.add("only %d of the %d messages in the batch of %v are stored", storedCount, len(batch), batch[0].ID)
+			v.failf("only %d of the %d messages in the batch of %v are stored", storedCount, len(batch), batch[0].ID)
 		}
 	}
 }
@@ -49,9 +49,9 @@ const batchTimeout = 200 * time.Millisecond
 // before the store can clean up.
 type batchCutter struct {
 	mmap.Mapper
-	buffers bool        // the store appends to transient buffers
-	kill    func()      // does not return
-	armed   atomic.Bool // the kill is due
+	usesBuffers bool        // the store appends to transient buffers
+	kill        func()      // does not return
+	killDue     atomic.Bool // the kill is due
 
 	mu    sync.Mutex
 	files map[int64]*cuttableFile // the mapped commit log files by log offset; guarded by mu
@@ -71,7 +71,7 @@ func (c *batchCutter) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, e
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.files[base] = &cuttableFile{Region: region, cutter: c, base: base}
+	c.files[base] = &cuttableFile{Region: region, killer: c, logOffset: base}
 	return c.files[base], nil
 }
 
@@ -126,8 +126,8 @@ func encodedSizes(batch []message.Message) (first, total int64, err error) {
 // A cuttableFile is the mapping of a commit log file in which a batchCutter can set a kill point.
 type cuttableFile struct {
 	mmap.Region
-	cutter    *batchCutter
-	base      int64
+	killer    *batchCutter
+	logOffset int64
 	killPoint atomic.Int64 // position in the file, or 0 for none
 }
 
@@ -136,20 +136,20 @@ type cuttableFile struct {
 func (f *cuttableFile) WriteAt(p []byte, off int64) (int, error) {
 	killPoint := f.killPoint.Load() // 0 if none is set
 	switch {
-	case killPoint > 0 && !f.cutter.buffers:
+	case killPoint > 0 && !f.killer.usesBuffers:
 		// Without transient buffers, appends use the mapping. It is write-protected from the kill
 		// point on. This call means that an append has faulted there and the store is cleaning up.
-		f.cutter.kill()
+		f.killer.kill()
 	case off < killPoint && killPoint < off+int64(len(p)): // this write crosses the kill point
 		_, _ = f.Region.WriteAt(p[:killPoint-off], off) // a failed or short write is fine too
-		f.cutter.kill()
+		f.killer.kill()
 	}
 	return f.Region.WriteAt(p, off)
 }
 
 func (f *cuttableFile) Unmap() error {
-	f.cutter.mu.Lock()
-	delete(f.cutter.files, f.base)
-	f.cutter.mu.Unlock()
+	f.killer.mu.Lock()
+	delete(f.killer.files, f.logOffset)
+	f.killer.mu.Unlock()
 	return f.Region.Unmap()
 }

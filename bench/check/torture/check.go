@@ -30,13 +30,13 @@ type Checks struct {
 	Audits  int64 `json:"audits"`
 }
 
-// errSmallLimit means that retention deleted records before they could be checked. It indicates a
+// errLogLimitTooSmall means that retention deleted records before they could be checked. It indicates a
 // bad Options.MaxLogBytes, not a defect in the store.
-var errSmallLimit = errors.New("the commit log size limit is smaller than the data written in one round")
+var errLogLimitTooSmall = errors.New("the commit log size limit is smaller than the data written in one round")
 
 // checkLogStart checks that retention has not deleted too much of the commit log, and remembers the
 // log's new start offset. Files may be deleted only if maxLogBytes is set, and only to meet that
-// limit. It returns errSmallLimit if records were deleted before they could be checked.
+// limit. It returns errLogLimitTooSmall if records were deleted before they could be checked.
 func (c *checker) checkLogStart(maxLogBytes int64) error {
 	log := c.store.Snapshot().CommitLog
 	logStart := log.MinOffset
@@ -45,16 +45,16 @@ func (c *checker) checkLogStart(maxLogBytes int64) error {
 	leastKeptBytes := maxLogBytes / 2       // a loose bound, because retention deletes whole files
 	switch {
 	case logStart < c.ledger.Min || logStart%fileBytes != 0:
-		c.add("the commit log starts at offset %d, want a file boundary at or after its previous start, %d",
+		c.failf("the commit log starts at offset %d, want a file boundary at or after its previous start, %d",
 			logStart, c.ledger.Min)
 	case filesDeleted && maxLogBytes == 0:
-		c.add("the commit log starts at offset %d, want %d", logStart, c.ledger.Min)
+		c.failf("the commit log starts at offset %d, want %d", logStart, c.ledger.Min)
 	case filesDeleted && log.AppendedOffset-logStart < leastKeptBytes:
-		c.add("retention deleted too much: the commit log covers only [%d, %d), but maxLogBytes is %d",
+		c.failf("retention deleted too much: the commit log covers only [%d, %d), but maxLogBytes is %d",
 			logStart, log.AppendedOffset, maxLogBytes)
-	case filesDeleted && logStart > c.ledger.end():
+	case filesDeleted && logStart > c.ledger.logEnd():
 		return fmt.Errorf("%w: records from offset %d to %d were deleted before they were checked; use a limit above %d bytes",
-			errSmallLimit, c.ledger.end(), logStart, maxLogBytes)
+			errLogLimitTooSmall, c.ledger.logEnd(), logStart, maxLogBytes)
 	}
 	c.ledger.Min = logStart
 	return nil
@@ -68,7 +68,7 @@ const deliveryTimeout = 20 * time.Second
 // is not delivered in time is a violation, not an error.
 func (c *checker) waitForDeliveries(ctx context.Context) (records []storedRecord, err error) {
 	deadline := time.Now().Add(deliveryTimeout)
-	nextOffset := c.ledger.end()
+	nextOffset := c.ledger.logEnd()
 	for {
 		if err := c.waitForDispatch(ctx, deadline); err != nil {
 			return records, err
@@ -85,7 +85,7 @@ func (c *checker) waitForDeliveries(ctx context.Context) (records []storedRecord
 		}
 		if time.Now().After(deadline) {
 			for offset := range undelivered {
-				c.add("the delayed message at log offset %d was not delivered within %v", offset, deliveryTimeout)
+				c.failf("the delayed message at log offset %d was not delivered within %v", offset, deliveryTimeout)
 			}
 			return records, nil
 		}
@@ -99,9 +99,9 @@ func undeliveredOffsets(records []storedRecord) map[int64]bool {
 	undelivered := make(map[int64]bool)
 	for _, r := range records {
 		switch r.Kind {
-		case waiting:
+		case kindScheduled:
 			undelivered[r.Offset] = true
-		case delivered:
+		case kindDelivered:
 			delete(undelivered, r.Source)
 		}
 	}
@@ -135,16 +135,16 @@ func (c *checker) waitForDispatch(ctx context.Context, deadline time.Time) error
 func (c *checker) readLogFrom(from int64) (records []storedRecord, next int64, err error) {
 	log := c.store.Snapshot().CommitLog
 	if err := log.CheckWatermarks(); err != nil {
-		c.add("%v", err)
+		c.failf("%v", err)
 	}
 	if log.MinOffset != c.ledger.Min {
-		c.add("the commit log starts at offset %d, want %d", log.MinOffset, c.ledger.Min)
+		c.failf("the commit log starts at offset %d, want %d", log.MinOffset, c.ledger.Min)
 	}
 	fileBytes := c.store.Options().CommitLogFileBytes
 	for offset := from; offset < log.CommittedOffset; {
 		nextFile := (offset/fileBytes + 1) * fileBytes
 		insideFullFile := offset%fileBytes != 0 && nextFile <= log.CommittedOffset
-		r, err := c.read(offset)
+		r, err := c.readAndVerify(offset)
 		switch {
 		case err == nil:
 			records = append(records, r)
@@ -159,38 +159,38 @@ func (c *checker) readLogFrom(from int64) (records []storedRecord, next int64, e
 	return records, log.CommittedOffset, nil
 }
 
-// read reads the record at a log offset and adds a violation if it differs from the message that
+// readAndVerify reads the record at a log offset and adds a violation if it differs from the message that
 // was put. It returns an error only if the store cannot read the record.
-func (c *checker) read(offset int64) (storedRecord, error) {
+func (c *checker) readAndVerify(offset int64) (storedRecord, error) {
 	view, err := c.store.At(offset)
 	if err != nil {
 		return storedRecord{}, err
 	}
 	defer view.Release()
 	c.counts.Records++
-	r, err := c.content.identify(&view.Record)
+	r, err := c.content.verifyRecord(&view.Record)
 	if err != nil {
-		c.add("record at log offset %d: %v", offset, err)
+		c.failf("record at log offset %d: %v", offset, err)
 	}
 	return r, nil
 }
 
-// recheck reads the i-th previously verified record again, by log offset and by its keys. If
+// recheckRecord reads the i-th previously verified record again, by log offset and by its keys. If
 // retention has deleted the record, the read must fail with ErrNotFound.
-func (c *checker) recheck(i int) {
+func (c *checker) recheckRecord(i int) {
 	want := c.ledger.Records[i]
-	got, err := c.read(want.Offset)
+	got, err := c.readAndVerify(want.Offset)
 	switch {
 	case want.Offset < c.ledger.Min:
 		if !errors.Is(err, engine.ErrNotFound) {
-			c.add("%v was deleted (the commit log starts at %d), but reading its offset %d returned %v, want ErrNotFound",
+			c.failf("%v was deleted (the commit log starts at %d), but reading its offset %d returned %v, want ErrNotFound",
 				want.ID, c.ledger.Min, want.Offset, err)
 		}
 		return
 	case err != nil:
-		c.add("%v: %v", want.ID, err)
+		c.failf("%v: %v", want.ID, err)
 	case got != want:
-		c.add("the record at log offset %d changed: got %+v, want %+v", want.Offset, got, want)
+		c.failf("the record at log offset %d changed: got %+v, want %+v", want.Offset, got, want)
 	}
 	c.checkKeys(want)
 }
@@ -199,8 +199,8 @@ func (c *checker) recheck(i int) {
 // records of c.ledger.Records[firstNewRecord:], with and without a tag filter. It also reads a
 // random sample of the older records in each queue.
 func (c *checker) checkQueues(firstNewRecord int, rng *rand.Rand) {
-	firstLiveRecord := c.ledger.firstLive()
-	for queue, ledgerIndexes := range c.ledger.queues {
+	firstLiveRecord := c.ledger.firstRetainedIndex()
+	for queue, ledgerIndexes := range c.ledger.indexesByQueue {
 		// The message at queue offset n is c.ledger.Records[ledgerIndexes[n]]. Find the queue
 		// offsets of the first unexpired message and of the first new one.
 		minOffset, _ := slices.BinarySearch(ledgerIndexes, firstLiveRecord)
@@ -229,7 +229,7 @@ func (c *checker) checkEntries(queue engine.QueueName, ledgerIndexes []int, minO
 		err := c.store.Get(&result, queue.Topic, queue.ID, int64(queueOffset), end-queueOffset, nil)
 		rightBounds := result.Min == int64(minOffset) && result.Max == int64(len(ledgerIndexes))
 		if err != nil || result.Status != engine.Found || !rightBounds {
-			c.add("read of queue %v at offset %d returned status %v, offset range %d to %d, error %v; want range %d to %d",
+			c.failf("read of queue %v at offset %d returned status %v, offset range %d to %d, error %v; want range %d to %d",
 				queue, queueOffset, result.Status, result.Min, result.Max, err, minOffset, len(ledgerIndexes))
 			result.Release()
 			return
@@ -238,14 +238,14 @@ func (c *checker) checkEntries(queue engine.QueueName, ledgerIndexes []int, minO
 			view := &result.Messages[i]
 			want := c.ledger.Records[ledgerIndexes[queueOffset]]
 			if view.PhysicalOffset != want.Offset || view.QueueOffset != int64(queueOffset) {
-				c.add("reading queue %v at offset %d returned the record at log offset %d with queue offset %d, want the record at log offset %d",
+				c.failf("reading queue %v at offset %d returned the record at log offset %d with queue offset %d, want the record at log offset %d",
 					queue, queueOffset, view.PhysicalOffset, view.QueueOffset, want.Offset)
 			}
 			c.counts.ByQueue++
 			queueOffset++
 		}
 		if result.Next != int64(queueOffset) {
-			c.add("read of queue %v returned next offset %d, want %d", queue, result.Next, queueOffset)
+			c.failf("read of queue %v returned next offset %d, want %d", queue, result.Next, queueOffset)
 		}
 		result.Release()
 	}
@@ -255,8 +255,8 @@ func (c *checker) checkEntries(queue engine.QueueName, ledgerIndexes []int, minO
 // exactly the messages with that tag. ledgerIndexes maps each queue offset to the index of the
 // expected record in c.ledger.Records.
 func (c *checker) checkTagFilter(queue engine.QueueName, ledgerIndexes []int, begin int) {
-	tag := fmt.Sprintf("tag-%d", (int(queue.ID)+begin)%tags) // any tag will do; this varies it
-	var want, got []int64                                    // log offsets
+	tag := fmt.Sprintf("tag-%d", (int(queue.ID)+begin)%tagCount) // any tag will do; this varies it
+	var want, got []int64                                        // log offsets
 	for _, i := range ledgerIndexes[begin:] {
 		r := c.ledger.Records[i]
 		value, _ := c.content.message(r.ID).Properties.Get(message.PropertyTags)
@@ -272,7 +272,7 @@ func (c *checker) checkTagFilter(queue engine.QueueName, ledgerIndexes []int, be
 		}
 		result.Release()
 		if err != nil || result.Next <= at {
-			c.add("read of queue %v at offset %d with a tag filter failed or made no progress: status %v, next offset %d, error %v",
+			c.failf("read of queue %v at offset %d with a tag filter failed or made no progress: status %v, next offset %d, error %v",
 				queue, at, result.Status, result.Next, err)
 			return
 		}
@@ -280,7 +280,7 @@ func (c *checker) checkTagFilter(queue engine.QueueName, ledgerIndexes []int, be
 	}
 	c.counts.ByTag += int64(len(got))
 	if !slices.Equal(got, want) {
-		c.add("read of queue %v from offset %d with tag %s returned the records at log offsets %v, want %v",
+		c.failf("read of queue %v from offset %d with tag %s returned the records at log offsets %v, want %v",
 			queue, begin, tag, got, want)
 	}
 }
@@ -293,7 +293,7 @@ func (c *checker) checkKeys(want storedRecord) {
 	const earliestMs = 0
 	offsets := c.queryOffsets(want, string(uniqueKey), earliestMs, want.StoreMs+1)
 	if len(offsets) != 1 || offsets[0] != want.Offset {
-		c.add("%v at log offset %d: a query by its unique key returned the offsets %v, want only this message",
+		c.failf("%v at log offset %d: a query by its unique key returned the offsets %v, want only this message",
 			want.ID, want.Offset, offsets)
 	}
 	for key := range properties.Keys() {
@@ -304,7 +304,7 @@ func (c *checker) checkKeys(want storedRecord) {
 			}
 		}
 		if matches != 1 {
-			c.add("%v at log offset %d: a query by its key %s returned it %d times, want once",
+			c.failf("%v at log offset %d: a query by its key %s returned it %d times, want once",
 				want.ID, want.Offset, key, matches)
 		}
 	}
@@ -328,7 +328,7 @@ func (c *checker) queryOffsets(want storedRecord, key string, beginMs, endMs int
 	})
 	c.counts.ByKey++
 	if err != nil {
-		c.add("%v: query by key %s: %v", want.ID, key, err)
+		c.failf("%v: query by key %s: %v", want.ID, key, err)
 	}
 	for i := range found.Messages {
 		offsets = append(offsets, found.Messages[i].PhysicalOffset)

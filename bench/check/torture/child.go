@@ -22,20 +22,20 @@ import (
 // A childSpec holds the instructions for a child process. The parent sends it as one line of JSON
 // on standard input, and keeps that pipe open for as long as the child may run.
 type childSpec struct {
-	Round       int     `json:"round"`
-	Number      int     `json:"number"` // index of the session in its round, from 0
-	Set         string  `json:"set"`
-	Session     Session `json:"session"`
-	Seed        uint64  `json:"seed"`
-	MaxLogBytes int64   `json:"maxLogBytes,omitempty"`
-	Large       bool    `json:"large,omitempty"`
-	Expiry      bool    `json:"expiry,omitempty"`
-	Image       image   `json:"image"` // includes the path of the store
-	Clone       string  `json:"clone"` // directory for the files that survive a power failure
-	// Record makes the child process keep a separate copy of the data that it syncs. That copy is
+	Round        int     `json:"round"`
+	SessionIndex int     `json:"number"` // index of the session in its round, from 0
+	OptionSet    string  `json:"set"`
+	Session      Session `json:"session"`
+	Seed         uint64  `json:"seed"`
+	MaxLogBytes  int64   `json:"maxLogBytes,omitempty"`
+	Large        bool    `json:"large,omitempty"`
+	Expiry       bool    `json:"expiry,omitempty"`
+	Image        image   `json:"image"` // includes the path of the store
+	CloneDir     string  `json:"clone"` // directory for the files that survive a power failure
+	// RecordSyncs makes the child process keep a separate copy of the data that it syncs. That copy is
 	// needed if a later process simulates a power failure.
-	Record bool  `json:"record,omitempty"`
-	Fault  Fault `json:"fault,omitempty"`
+	RecordSyncs bool  `json:"record,omitempty"`
+	Fault       Fault `json:"fault,omitempty"`
 	// Command, if set, makes the child run a maintenance command. The child then ignores the other
 	// fields and does not exit when standard input closes.
 	Command *commandSpec `json:"command,omitempty"`
@@ -54,14 +54,14 @@ func Child(in io.Reader, out io.Writer) error {
 		if _, err := spec.Command.execute(context.Background()); err != nil {
 			return err
 		}
-		newReporter(out).report(event{Kind: closed})
+		newReporter(out).report(event{Kind: storeClosed})
 		return nil
 	}
 	go func() {
 		_, _ = io.Copy(io.Discard, in) // returns when the parent closes the pipe or the read fails
 		os.Exit(1)
 	}()
-	options, err := optionsOf(spec.Set, spec.Seed, spec.MaxLogBytes, spec.Session.Overrides)
+	options, err := optionsOf(spec.OptionSet, spec.Seed, spec.MaxLogBytes, spec.Session.Overrides)
 	if err != nil {
 		return err
 	}
@@ -69,14 +69,14 @@ func Child(in io.Reader, out io.Writer) error {
 		expireQuickly(&options, spec.Session)
 	}
 	c := &child{
-		childSpec:   spec,
-		reporter:    newReporter(out),
-		options:     options,
-		content:     &content{seed: spec.Seed, large: spec.Large, expiry: spec.Expiry},
-		crashDue:    make(chan struct{}),
-		moreAcked:   make(chan struct{}),
-		resumed:     make(chan struct{}),
-		writersDone: make(chan struct{}),
+		childSpec:     spec,
+		reporter:      newReporter(out),
+		options:       options,
+		content:       &content{seed: spec.Seed, large: spec.Large, expiry: spec.Expiry},
+		crashDue:      make(chan struct{}),
+		extraAcksDone: make(chan struct{}),
+		shortageOver:  make(chan struct{}),
+		writersDone:   make(chan struct{}),
 	}
 	if err := c.setUpDisk(); err != nil {
 		return fmt.Errorf("torture child: %w", err)
@@ -95,30 +95,30 @@ type child struct {
 	simulatedDisk *mmaptest.Heap   // nil if the page cache survives the session
 	noSpaceErrors atomic.Int64     // disk calls that failed with ENOSPC
 	firstLogFile  *firstFile       // nil unless the round is large
-	cutter        *batchCutter
+	batchKiller   *batchCutter
 
-	starved     atomic.Bool // a put has failed for lack of a resource
-	acks        atomic.Int64
-	crashDue    chan struct{} // closed after Session.Acks acknowledged puts, to trigger the crash
-	moreAcked   chan struct{} // closed after Session.MoreAcks further acknowledged puts
-	resumed     chan struct{} // closed when the store has recovered from Session.Shortage, if any
-	stopped     atomic.Bool   // tells the writers not to start another put
-	writers     sync.WaitGroup
-	writersDone chan struct{} // closed when all writers have returned
+	putHitShortage atomic.Bool // a put has failed for lack of a resource
+	ackCount       atomic.Int64
+	crashDue       chan struct{} // closed after Session.Acks acknowledged puts, to trigger the crash
+	extraAcksDone  chan struct{} // closed after Session.ExtraAcks further acknowledged puts
+	shortageOver   chan struct{} // closed when the store has recovered from Session.Shortage, if any
+	stopWriting    atomic.Bool   // tells the writers not to start another put
+	writers        sync.WaitGroup
+	writersDone    chan struct{} // closed when all writers have returned
 }
 
 // setUpDisk changes c.options so that the store's disk calls pass through the fault injector
 // c.faults. The planned crash determines where the calls go from there.
 func (c *child) setUpDisk() error {
 	switch {
-	case !c.Session.keepsCache(): // a power failure needs a simulated disk
+	case !c.Session.keepsPageCache(): // a power failure needs a simulated disk
 		c.simulatedDisk = mmaptest.NewHeap()
 		c.simulatedDisk.LoseNames = true // unsynced directory entries may be lost too
-		if err := c.Image.load(c.simulatedDisk); err != nil {
+		if err := c.Image.loadInto(c.simulatedDisk); err != nil {
 			return err
 		}
 		c.faults = c.simulatedDisk.Faults
-	case c.Record: // use the real disk, and copy the synced data for a later power failure
+	case c.RecordSyncs: // use the real disk, and copy the synced data for a later power failure
 		if err := c.Image.create(); err != nil {
 			return err
 		}
@@ -127,31 +127,31 @@ func (c *child) setUpDisk() error {
 	default:
 		c.faults = mmaptest.NewFaults(enginetest.OSDisk{}, mmap.OS)
 	}
-	c.setRule(allowAll)
+	c.setFaultRule(noFaults)
 	var disk enginetest.Disk = c.faults
 	if c.Large { // track how much of the first log file has disk blocks
 		c.firstLogFile = &firstFile{Disk: disk, reporter: c.reporter}
 		disk = c.firstLogFile
 	}
-	c.cutter = &batchCutter{
-		Mapper:  c.faults,
-		buffers: c.options.SyncPath == engine.SyncPwrite,
-		kill:    c.killInBatch,
-		files:   make(map[int64]*cuttableFile),
+	c.batchKiller = &batchCutter{
+		Mapper:      c.faults,
+		usesBuffers: c.options.SyncPath == engine.SyncPwrite,
+		kill:        c.killInBatch,
+		files:       make(map[int64]*cuttableFile),
 	}
-	c.options = enginetest.WithSystem(c.options, c.cutter, disk)
+	c.options = enginetest.WithSystem(c.options, c.batchKiller, disk)
 	return nil
 }
 
-// setRule installs the fault injection rule for the store's disk calls. If the test is checking its
-// own ability to detect data loss (faultLie), syncs on a simulated disk are also made to do
+// setFaultRule installs the fault injection rule for the store's disk calls. If the test is checking its
+// own ability to detect data loss (faultSkipSyncs), syncs on a simulated disk are also made to do
 // nothing.
-func (c *child) setRule(r mmaptest.Rule) {
+func (c *child) setFaultRule(r mmaptest.Rule) {
 	c.faults.SetRule(func(op mmaptest.Op, path string) error {
 		if err := r(op, path); err != nil {
 			return err
 		}
-		if c.Fault == faultLie && c.simulatedDisk != nil && isSync(op) {
+		if c.Fault == faultSkipSyncs && c.simulatedDisk != nil && isSync(op) {
 			return mmaptest.ErrSkip
 		}
 		return nil
@@ -161,17 +161,17 @@ func (c *child) setRule(r mmaptest.Rule) {
 // runSession opens the store, puts messages until the crash is triggered, and waits for the crash.
 // It returns only if a clean shutdown was planned, or if the store fails to open or close.
 func (c *child) runSession() {
-	if c.Session.InOpen {
+	if c.Session.CrashInOpen {
 		c.triggerCrash() // returns at once; a goroutine ends the process later
 	}
-	store, err := engine.Open(c.Image.Store, c.options)
+	store, err := engine.Open(c.Image.StoreDir, c.options)
 	if err != nil {
-		c.violation("cannot open the store: %v", err)
+		c.reportViolation("cannot open the store: %v", err)
 		return
 	}
-	c.report(event{Kind: opened, Committed: store.Snapshot().Recovery.EndOffset})
-	c.noteIf("disk full while opening the store", c.noSpaceErrors.Load() > 0)
-	if c.Session.InOpen && c.Session.Ending == endDiskFull {
+	c.report(event{Kind: storeOpened, Committed: store.Snapshot().Recovery.EndOffset})
+	c.reportCoveredIf("disk full while opening the store", c.noSpaceErrors.Load() > 0)
+	if c.Session.CrashInOpen && c.Session.Ending == endDiskFull {
 		// The disk was full throughout Open. Let it have space again after a few more failed calls.
 		c.fillDisk(c.Session.NoSpaceCalls)
 	}
@@ -183,20 +183,20 @@ func (c *child) runSession() {
 	case <-c.crashDue: // the planned number of puts is acknowledged
 	case <-c.writersDone:
 	}
-	closesStore := c.Session.Ending == endClose || c.Session.InClose
+	closesStore := c.Session.Ending == endClose || c.Session.CrashInClose
 	if closesStore {
-		c.stopped.Store(true)
+		c.stopWriting.Store(true)
 		<-c.writersDone
 	}
-	if !c.Session.InOpen { // otherwise it was triggered before Open
+	if !c.Session.CrashInOpen { // otherwise it was triggered before Open
 		c.triggerCrash()
 	}
 	if closesStore {
 		if err := store.Close(); err != nil {
-			c.violation("cannot close the store: %v", err)
+			c.reportViolation("cannot close the store: %v", err)
 			return
 		}
-		c.report(event{Kind: closed})
+		c.report(event{Kind: storeClosed})
 	}
 	if c.Session.Ending != endClose {
 		select {} // until the crash
@@ -214,28 +214,28 @@ func (c *child) triggerCrash() {
 	case endClose: // a clean shutdown has no fault
 	case endKill:
 		if c.Session.killsInBatch() {
-			c.cutter.armed.Store(true)
-			c.scheduleCrash(c.kill, c.moreAcked, batchTimeout) // in case no suitable batch is put
+			c.batchKiller.killDue.Store(true)
+			c.scheduleCrash(c.kill, c.extraAcksDone, batchTimeout) // in case no suitable batch is put
 		} else {
-			c.scheduleCrash(c.kill, nil, time.Duration(c.Session.DelayUs)*time.Microsecond)
+			c.scheduleCrash(c.kill, nil, time.Duration(c.Session.KillDelayUs)*time.Microsecond)
 		}
 	case endDiskFull:
 		calls := c.Session.NoSpaceCalls
-		if c.Session.InOpen {
+		if c.Session.CrashInOpen {
 			calls = math.MaxInt // keep the disk full until Open returns
 		}
 		c.fillDisk(calls)
-		c.scheduleCrash(c.kill, c.moreAcked, sessionTimeout)
+		c.scheduleCrash(c.kill, c.extraAcksDone, sessionTimeout)
 	case endSyncFail:
-		c.setRule(syncFails(c.Session.Calls))
+		c.setFaultRule(syncFailureRule(c.Session.FailAtCall))
 		crash := c.failPower
-		if c.Session.KeepCache {
+		if c.Session.KillAfterSyncFail {
 			crash = c.kill
 		}
 		c.scheduleCrash(crash, c.writersDone, faultTimeout) // the writers stop after a failed sync
-	case endPower:
-		rule, powerFailed := powerOff(c.Session.Calls)
-		c.setRule(rule)
+	case endPowerFailure:
+		rule, powerFailed := powerFailureRule(c.Session.FailAtCall)
+		c.setFaultRule(rule)
 		c.scheduleCrash(c.failPower, powerFailed, faultTimeout)
 	}
 }
@@ -245,7 +245,7 @@ func (c *child) triggerCrash() {
 func (c *child) scheduleCrash(crash func(), crashNow <-chan struct{}, timeout time.Duration) {
 	var enoughWritten <-chan struct{}
 	if c.Large { // disk calls are rare in a large round, so also limit the number of puts
-		enoughWritten = c.moreAcked
+		enoughWritten = c.extraAcksDone
 	}
 	go func() {
 		select {
@@ -260,7 +260,7 @@ func (c *child) scheduleCrash(crash func(), crashNow <-chan struct{}, timeout ti
 // fillDisk simulates a full disk. The given number of upcoming disk calls that need space will fail
 // with ENOSPC.
 func (c *child) fillDisk(calls int) {
-	c.setRule(diskFull(calls, c.writesNeedSpace(), &c.noSpaceErrors))
+	c.setFaultRule(diskFullRule(calls, c.writesNeedSpace(), &c.noSpaceErrors))
 }
 
 // writesNeedSpace reports whether a write call to the commit log can fail on a full disk, because
@@ -271,74 +271,74 @@ func (c *child) writesNeedSpace() bool {
 
 // kill ends the process with SIGKILL, which preserves the page cache.
 func (c *child) kill() {
-	c.report(event{Kind: dying})
+	c.report(event{Kind: killAnnounced})
 	_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 }
 
 // killInBatch reports a kill within a batch for the summary, and kills the process. It never
 // returns.
 func (c *child) killInBatch() {
-	c.note("kill aimed at a batch")
+	c.reportCovered("kill aimed at a batch")
 	c.kill()
 	select {}
 }
 
-// settleTime is how long to wait after a simulated power failure before copying the surviving
+// pauseBeforeClone is how long to wait after a simulated power failure before copying the surviving
 // files. The pause lets running goroutines finish their memory writes and report the final
 // committed and flushed offsets.
-const settleTime = 20 * time.Millisecond
+const pauseBeforeClone = 20 * time.Millisecond
 
 // failPower simulates a power failure. It blocks all further disk calls, writes the surviving files
 // to a separate directory, and exits the process.
 func (c *child) failPower() {
-	rule, _ := powerOff(1) // from the next disk call on
-	c.setRule(rule)
-	c.stopped.Store(true)
-	time.Sleep(settleTime)
+	rule, _ := powerFailureRule(1) // from the next disk call on
+	c.setFaultRule(rule)
+	c.stopWriting.Store(true)
+	time.Sleep(pauseBeforeClone)
 	var rng *rand.Rand // chooses the unsynced data that survives; with nil, none does
-	if !c.Session.SyncedOnly {
+	if !c.Session.LoseAllUnsynced {
 		rng = rand.New(rand.NewPCG(c.Session.Seed, powerFailureStream))
 	}
 	// Block all other reports before copying. Otherwise a sync that is still running could be
 	// reported as complete although its data is missing from the copy.
 	c.reportLast(func() event {
-		if err := c.simulatedDisk.CrashClone(c.Image.Store, c.Clone, rng); err != nil {
-			return event{Kind: violation, Text: fmt.Sprintf("cannot simulate the power failure: %v", err)}
+		if err := c.simulatedDisk.CrashClone(c.Image.StoreDir, c.CloneDir, rng); err != nil {
+			return event{Kind: violationFound, Text: fmt.Sprintf("cannot simulate the power failure: %v", err)}
 		}
-		return event{Kind: cloned}
+		return event{Kind: crashCloneSaved}
 	})
 	os.Exit(0)
 }
 
-// watchInterval is how often a child polls the committed and flushed offsets of the commit log.
-const watchInterval = time.Millisecond
+// watermarkPollInterval is how often a child polls the committed and flushed offsets of the commit log.
+const watermarkPollInterval = time.Millisecond
 
 // reportWatermarks reports each change of the commit log's committed and flushed offsets to the
 // parent. Inconsistent offsets are a violation. It runs until the process ends.
 func (c *child) reportWatermarks(s *engine.Store) {
 	var last event
-	for range time.Tick(watchInterval) {
+	for range time.Tick(watermarkPollInterval) {
 		log := s.Snapshot().CommitLog
 		if err := log.CheckWatermarks(); err != nil {
-			c.violation("%v", err)
+			c.reportViolation("%v", err)
 		}
 		if log.CommittedOffset != last.Committed || log.FlushedOffset != last.Flushed {
-			last = event{Kind: watermark, Committed: log.CommittedOffset, Flushed: log.FlushedOffset}
+			last = event{Kind: watermarkMoved, Committed: log.CommittedOffset, Flushed: log.FlushedOffset}
 			c.report(last)
 		}
 	}
 }
 
 // countAcks adds n to the number of acknowledged puts. It closes c.crashDue when the total reaches
-// Session.Acks, and c.moreAcked after Session.MoreAcks further puts.
+// Session.AcksBeforeCrash, and c.extraAcksDone after Session.ExtraAcks further puts.
 func (c *child) countAcks(n int) {
-	after := int(c.acks.Add(int64(n)))
+	after := int(c.ackCount.Add(int64(n)))
 	before := after - n
 	justReached := func(limit int) bool { return before < limit && limit <= after }
-	if justReached(c.Session.Acks) {
+	if justReached(c.Session.AcksBeforeCrash) {
 		close(c.crashDue)
 	}
-	if justReached(c.Session.Acks + c.Session.MoreAcks) {
-		close(c.moreAcked)
+	if justReached(c.Session.AcksBeforeCrash + c.Session.ExtraAcks) {
+		close(c.extraAcksDone)
 	}
 }

@@ -22,27 +22,27 @@ var worker, oldWorker = workerOf(2, 0, 0), workerOf(1, 0, 0)
 func goodRound() (l *ledger, records []storedRecord, h *history) {
 	l = newLedger(9)
 	q, schedule := engine.QueueName{Topic: "t", ID: 0}, engine.QueueName{Topic: "SCHEDULE_TOPIC_XXXX", ID: 0}
-	l.add([]storedRecord{{ID: messageID{oldWorker, 0}, Kind: plain, Queue: q, Size: 100}})
+	l.add([]storedRecord{{ID: messageID{oldWorker, 0}, Kind: kindPlain, Queue: q, Size: 100}})
 	records = []storedRecord{
-		{ID: messageID{worker, 0}, Kind: plain, Queue: q, Offset: 100, Size: 50, QueueOffset: 1},
-		{ID: messageID{worker, 1}, Kind: plain, Queue: q, Offset: 150, Size: 50, QueueOffset: 2},
-		{ID: messageID{worker, 2}, Kind: waiting, Queue: schedule, Offset: 200, Size: 60},
-		{ID: messageID{worker, 3}, Kind: plain, Queue: q, Offset: 260, Size: 40, QueueOffset: 3},
-		{ID: messageID{worker, 2}, Kind: delivered, Queue: q, Offset: 300, Size: 60, QueueOffset: 4, Source: 200},
+		{ID: messageID{worker, 0}, Kind: kindPlain, Queue: q, Offset: 100, Size: 50, QueueOffset: 1},
+		{ID: messageID{worker, 1}, Kind: kindPlain, Queue: q, Offset: 150, Size: 50, QueueOffset: 2},
+		{ID: messageID{worker, 2}, Kind: kindScheduled, Queue: schedule, Offset: 200, Size: 60},
+		{ID: messageID{worker, 3}, Kind: kindPlain, Queue: q, Offset: 260, Size: 40, QueueOffset: 3},
+		{ID: messageID{worker, 2}, Kind: kindDelivered, Queue: q, Offset: 300, Size: 60, QueueOffset: 4, Source: 200},
 	}
 	h = &history{
 		childSpec: childSpec{
-			Round:   2,
-			Set:     "async-msync",
-			Session: Session{Ending: endKill, Overrides: Overrides{DelayLevels: "0s"}},
+			Round:     2,
+			OptionSet: "async-msync",
+			Session:   Session{Ending: endKill, Overrides: Overrides{DelayLevels: "0s"}},
 		},
-		async: true,
-		puts: map[messageID]eventKind{
-			{worker, 0}: acked,
-			{worker, 1}: acked,
-			{worker, 2}: acked,
-			{worker, 3}: sending,
-			{worker, 4}: rejected,
+		asyncFlush: true,
+		putStates: map[messageID]eventKind{
+			{worker, 0}: putAcked,
+			{worker, 1}: putAcked,
+			{worker, 2}: putAcked,
+			{worker, 3}: putStarted,
+			{worker, 4}: putRejected,
 		},
 	}
 	for _, r := range records[:3] {
@@ -57,7 +57,7 @@ func TestCompare_ReportsEachKindOfViolation(t *testing.T) {
 	next := func(id messageID) storedRecord {
 		return storedRecord{
 			ID:          id,
-			Kind:        plain,
+			Kind:        kindPlain,
 			Queue:       engine.QueueName{Topic: "t", ID: 0},
 			Offset:      360,
 			Size:        50,
@@ -73,27 +73,27 @@ func TestCompare_ReportsEachKindOfViolation(t *testing.T) {
 		"lost": {func(_ *ledger, r []storedRecord, _ *history) []storedRecord { return lost(r) },
 			"message 1 of worker 64 is lost"},
 		"unflushed messages lost in a power failure": {func(_ *ledger, r []storedRecord, h *history) []storedRecord {
-			h.Session, h.flushed = Session{Ending: endPower}, 150
+			h.Session, h.flushedEnd = Session{Ending: endPowerFailure}, 150
 			return lost(r)
 		}, ""},
 		"flushed message lost in a power failure": {func(_ *ledger, r []storedRecord, h *history) []storedRecord {
-			h.Session, h.flushed = Session{Ending: endPower}, 200
+			h.Session, h.flushedEnd = Session{Ending: endPowerFailure}, 200
 			return lost(r)
 		}, "message 1 of worker 64 is lost"},
 		"lost in a transient buffer": {func(_ *ledger, r []storedRecord, h *history) []storedRecord {
-			h.buffers, h.committed = true, 150
+			h.usesBuffers, h.committedEnd = true, 150
 			return lost(r)
 		}, ""},
 		"lost after a clean shutdown": {func(_ *ledger, r []storedRecord, h *history) []storedRecord {
-			h.buffers, h.closed = true, true
+			h.usesBuffers, h.finishedCleanly = true, true
 			return lost(r)
 		}, "message 1 of worker 64 is lost"},
 		"lost although its put waited for the sync": {func(_ *ledger, r []storedRecord, h *history) []storedRecord {
-			h.Session, h.syncedPutEnd = Session{Ending: endPower}, 200
+			h.Session, h.syncedPutEnd = Session{Ending: endPowerFailure}, 200
 			return lost(r)
 		}, "message 1 of worker 64 is lost"},
 		"gap": {func(_ *ledger, r []storedRecord, h *history) []storedRecord {
-			h.Session = Session{Ending: endPower}
+			h.Session = Session{Ending: endPowerFailure}
 			return slices.Delete(r, 0, 1)
 		}, "survived, but the earlier message 0 of worker 64"},
 		"twice": {func(_ *ledger, r []storedRecord, _ *history) []storedRecord { return append(r, next(r[3].ID)) },
@@ -135,7 +135,7 @@ func TestCompare_ReportsEachKindOfViolation(t *testing.T) {
 			return append(r, twice)
 		}, "message 2 of worker 64 is stored twice, at log offsets 300 and 360"},
 		"delivered early": {func(_ *ledger, r []storedRecord, h *history) []storedRecord {
-			h.closed, h.Session.Overrides.DelayLevels, r[4].StoreMs = true, "2s", 1000
+			h.finishedCleanly, h.Session.Overrides.DelayLevels, r[4].StoreMs = true, "2s", 1000
 			return r
 		}, "message 2 of worker 64 at log offset 300 was delivered 1000 ms early"},
 		"delivered from the wrong record": {func(_ *ledger, r []storedRecord, _ *history) []storedRecord {
@@ -146,7 +146,7 @@ func TestCompare_ReportsEachKindOfViolation(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l, records, h := goodRound()
 			var v violations
-			compare(&v, l, c.change(l, records, h), []*history{h})
+			compareWithPuts(&v, l, c.change(l, records, h), []*history{h})
 			found := strings.Join(v, "\n")
 			if (c.want == "") != (found == "") || !strings.Contains(found, c.want) {
 				t.Errorf("got violations %q, want %q", found, c.want)
@@ -159,10 +159,10 @@ func TestCompare_ReportsEachKindOfViolation(t *testing.T) {
 func TestCompare_RequiresRecoveredMessagesToSurvive(t *testing.T) {
 	for recovered, want := range map[int64]int{-1: 0, 150: 0, 260: 2} {
 		l, records, h := goodRound()
-		h.Session = Session{Ending: endPower}
+		h.Session = Session{Ending: endPowerFailure}
 		var v violations
-		powerFails := childSpec{Round: 2, Number: 1, Session: Session{Ending: endPower}}
-		compare(&v, l, records[:1], []*history{h, {childSpec: powerFails, recoveredEnd: recovered}})
+		powerFails := childSpec{Round: 2, SessionIndex: 1, Session: Session{Ending: endPowerFailure}}
+		compareWithPuts(&v, l, records[:1], []*history{h, {childSpec: powerFails, recoveredEnd: recovered}})
 		if len(v) != want {
 			t.Errorf("recovered up to offset %d: got violations %q, want %d of them", recovered, v, want)
 		}
@@ -171,8 +171,8 @@ func TestCompare_RequiresRecoveredMessagesToSurvive(t *testing.T) {
 
 func TestCompare_MeasuresLoss(t *testing.T) {
 	l, records, h := goodRound()
-	h.Session, h.flushed = Session{Ending: endPower}, 120
-	lost := compare(new(violations), l, records[:1], []*history{h})[0]
+	h.Session, h.flushedEnd = Session{Ending: endPowerFailure}, 120
+	lost := compareWithPuts(new(violations), l, records[:1], []*history{h})[0]
 	if lost != 2 {
 		t.Errorf("%d messages are lost, want 2", lost)
 	}
@@ -181,9 +181,9 @@ func TestCompare_MeasuresLoss(t *testing.T) {
 func TestViolations_ListIsBounded(t *testing.T) {
 	var v violations
 	for range 3 * maxListed {
-		v.add("again")
+		v.failf("again")
 	}
-	if l := v.listed(); len(l) != maxListed+1 || l[maxListed] != "and 40 more" {
+	if l := v.truncated(); len(l) != maxListed+1 || l[maxListed] != "and 40 more" {
 		t.Errorf("got %q, want the first violations and a count of the rest", l)
 	}
 }
@@ -200,7 +200,7 @@ func TestLedger_RoundTrips(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sameRecords := slices.Equal(got.Records, want.Records) && maps.Equal(got.byID, want.byID)
+	sameRecords := slices.Equal(got.Records, want.Records) && maps.Equal(got.indexByID, want.indexByID)
 	if got.Seed != 9 || got.Min != 100 || !sameRecords {
 		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}
@@ -215,11 +215,11 @@ func TestLedger_RoundTrips(t *testing.T) {
 // Each event must be a single write, so that a crashing child process leaves no partial event.
 func TestReporter_WritesEachEventAtomically(t *testing.T) {
 	for _, e := range []event{
-		{Kind: acked, Puts: []put{
+		{Kind: putAcked, Puts: []put{
 			{ID: messageID{1, 2}, Offset: 3, QueueOffset: 4, Size: 1 << 40},
 			{ID: messageID{5, 6}},
 		}},
-		{Kind: watermark, Committed: 7, Flushed: 8}, {Kind: violation, Text: "line\nline"}, {Kind: dying},
+		{Kind: watermarkMoved, Committed: 7, Flushed: 8}, {Kind: violationFound, Text: "line\nline"}, {Kind: killAnnounced},
 	} {
 		w := &countingWriter{}
 		newReporter(w).report(e)
@@ -250,14 +250,14 @@ func TestCompare_AcceptsAPartOfABatchOnlyAfterAPowerFailure(t *testing.T) {
 		valid  bool
 	}{
 		"beginning after a kill":          {[]put{stored, missing}, endKill, false},
-		"beginning after a power failure": {[]put{stored, missing}, endPower, true},
-		"end after a power failure":       {[]put{missing, stored}, endPower, false},
+		"beginning after a power failure": {[]put{stored, missing}, endPowerFailure, true},
+		"end after a power failure":       {[]put{missing, stored}, endPowerFailure, false},
 	} {
 		l, records, h := goodRound()
 		h.Session.Ending = c.ending
-		h.add(event{Kind: sending, Puts: c.batch}, nil)
+		h.addEvent(event{Kind: putStarted, Puts: c.batch}, nil)
 		var v violations
-		compare(&v, l, records, []*history{h})
+		compareWithPuts(&v, l, records, []*history{h})
 		if (len(v) == 0) != c.valid {
 			t.Errorf("%s: violations %q", name, v)
 		}

@@ -27,10 +27,10 @@ func (id messageID) String() string {
 
 // Every generated message has a unique key, a tag, and one or two keys shared with other messages.
 const (
-	topics     = 4
-	queues     = 3 // per topic
-	tags       = 5
-	sharedKeys = 3000
+	topicCount     = 4
+	queuesPerTopic = 3 // per topic
+	tagCount       = 5
+	sharedKeyCount = 3000
 	// Topics from this index on have long names, which need the version 2 record format. They are
 	// retry topics, because only those may have such names.
 	firstLongTopic = 2
@@ -44,8 +44,8 @@ type content struct {
 	expiry bool // or for expiry rounds
 }
 
-// scale returns the factor by which bodies are longer than bodySizes says.
-func (c *content) scale() int {
+// bodyScale returns the factor by which bodies are longer than bodySizes says.
+func (c *content) bodyScale() int {
 	if c.large {
 		return largeScale
 	}
@@ -97,14 +97,14 @@ func (c *content) baseMessage(id messageID) *message.Message {
 	sizeRange := bodySizes[random.IntN(len(bodySizes))]
 	minBytes, maxBytes := sizeRange[0], sizeRange[1]
 	body := make([]byte, minBytes+random.IntN(maxBytes-minBytes+1))
-	binary.BigEndian.PutUint32(head[lengthAt:], uint32(len(body)*c.scale()))
+	binary.BigEndian.PutUint32(head[lengthAt:], uint32(len(body)*c.bodyScale()))
 	copy(body, head[:bodyHeadBytes])
 	_, _ = source.Read(body[bodyHeadBytes:]) // never fails
-	body = bytes.Repeat(body, c.scale())     // the scale is 1, except with Options.Large
+	body = bytes.Repeat(body, c.bodyScale()) // the scale is 1, except with Options.Large
 
-	topic := topicName(random.IntN(topics))
+	topic := topicName(random.IntN(topicCount))
 	properties := randomProperties(random)
-	queue := random.Int32N(queues)
+	queue := random.Int32N(queuesPerTopic)
 	if c.expiry { // many queues, most of which are rarely written
 		queue = int32(logUniform(random, expiryQueues))
 	}
@@ -133,8 +133,8 @@ func topicName(index int) string {
 // randomProperties returns a unique key, two shared keys and a tag.
 func randomProperties(random *rand.Rand) message.Properties {
 	unique := fmt.Sprintf("%016X%016X", random.Uint64(), random.Uint64())
-	keys := fmt.Sprintf("key-%d key-%d", random.IntN(sharedKeys), random.IntN(sharedKeys))
-	tag := fmt.Sprintf("tag-%d", random.IntN(tags))
+	keys := fmt.Sprintf("key-%d key-%d", random.IntN(sharedKeyCount), random.IntN(sharedKeyCount))
+	tag := fmt.Sprintf("tag-%d", random.IntN(tagCount))
 	return slices.Concat(
 		property(message.PropertyUniqueKey, unique),
 		property(message.PropertyKeys, keys),
@@ -162,9 +162,9 @@ func (c *content) idOf(body []byte) (id messageID, ok bool) {
 
 // traits are the optional features of a generated message.
 type traits struct {
-	delay  int  // delay level, or 0 if not delayed
-	noWait bool // the put does not wait for a sync
-	long   bool // the properties span whole disk sectors
+	delayLevel     int  // delay level, or 0 if not delayed
+	noWait         bool // the put does not wait for a sync
+	longProperties bool // the properties span whole disk sectors
 }
 
 // traits chooses the optional features of a message from a hash of its ID. One message in 32 is
@@ -176,13 +176,13 @@ func (c *content) traits(id messageID) (t traits) {
 	delayRoll, levelRoll, waitRoll, longRoll := hashBytes[0], hashBytes[1], hashBytes[2], hashBytes[3]
 	round, _ := sessionOf(id.Worker)
 	if delayRoll%32 == 0 && !c.expiry {
-		t.delay = 1
+		t.delayLevel = 1
 		if hasRealDelays(c.seed, round) {
-			t.delay += int(levelRoll % 2) // level 1 or 2
+			t.delayLevel += int(levelRoll % 2) // level 1 or 2
 		}
 	}
 	t.noWait = waitRoll%8 == 0
-	t.long = longRoll%8 == 0
+	t.longProperties = longRoll%8 == 0
 	return t
 }
 
@@ -194,14 +194,14 @@ var longProperty = property("padding", strings.Repeat("p", 1200))
 func (c *content) message(id messageID) *message.Message {
 	m := c.baseMessage(id)
 	t := c.traits(id)
-	if t.long {
+	if t.longProperties {
 		m.Properties = append(m.Properties, longProperty...)
 	}
 	if t.noWait {
 		m.Properties = append(m.Properties, property(message.PropertyWait, "false")...)
 	}
-	if t.delay > 0 {
-		m.Properties = append(m.Properties, property(message.PropertyDelay, strconv.Itoa(t.delay))...)
+	if t.delayLevel > 0 {
+		m.Properties = append(m.Properties, property(message.PropertyDelay, strconv.Itoa(t.delayLevel))...)
 	}
 	return m
 }
@@ -211,9 +211,9 @@ func (c *content) message(id messageID) *message.Message {
 type kind byte
 
 const (
-	plain     kind = 'p' // a message without a delay
-	waiting   kind = 'w' // a delayed message waiting in the schedule topic
-	delivered kind = 'd' // a delayed message after delivery to its real topic
+	kindPlain     kind = 'p' // a message without a delay
+	kindScheduled kind = 'w' // a delayed message waiting in the schedule topic
+	kindDelivered kind = 'd' // a delayed message after delivery to its real topic
 )
 
 // A storedRecord describes one record found in the commit log.
@@ -230,11 +230,11 @@ type storedRecord struct {
 
 func (r storedRecord) end() int64 { return r.Offset + r.Size }
 
-// identify finds the generated message that a commit log record holds. It returns an error if the
+// verifyRecord finds the generated message that a commit log record holds. It returns an error if the
 // record's queue, body or properties differ from that message.
-func (c *content) identify(rec *message.Record) (storedRecord, error) {
+func (c *content) verifyRecord(rec *message.Record) (storedRecord, error) {
 	r := storedRecord{
-		Kind:        plain,
+		Kind:        kindPlain,
 		Queue:       engine.QueueName{Topic: string(rec.Topic), ID: rec.QueueID},
 		Offset:      rec.PhysicalOffset,
 		Size:        int64(rec.Size),
@@ -249,13 +249,13 @@ func (c *content) identify(rec *message.Record) (storedRecord, error) {
 	r.ID = id
 	want := c.message(r.ID)
 	wantQueue := engine.QueueName{Topic: want.Topic, ID: want.QueueID}
-	if t := c.traits(r.ID); t.delay > 0 {
+	if t := c.traits(r.ID); t.delayLevel > 0 {
 		// A delayed message is stored twice: in the schedule topic, and later in its real topic.
-		r.Kind = delivered
+		r.Kind = kindDelivered
 		if r.Queue.Topic == message.ScheduleTopic {
-			r.Kind = waiting
+			r.Kind = kindScheduled
 			// The schedule topic has one queue per delay level, and level 1 is queue 0.
-			wantQueue = engine.QueueName{Topic: message.ScheduleTopic, ID: int32(t.delay - 1)}
+			wantQueue = engine.QueueName{Topic: message.ScheduleTopic, ID: int32(t.delayLevel - 1)}
 		}
 	}
 	// The store may append properties of its own to those that were put.
@@ -282,7 +282,7 @@ func storeMayAdd(name string, k kind) bool {
 	case message.PropertyRecordCRC:
 		return true
 	case message.PropertyRealTopic, message.PropertyRealQueue:
-		return k != plain // only a delayed message needs to record its destination
+		return k != kindPlain // only a delayed message needs to record its destination
 	}
 	return false
 }

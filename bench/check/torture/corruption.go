@@ -26,9 +26,9 @@ var corruptions = []Corruption{blockZeroed, bodyChanged}
 
 const (
 	blockBytes = 4096
-	// verifiedFiles is the number of commit log files that Open verifies after a clean shutdown.
+	// filesVerifiedByOpen is the number of commit log files that Open verifies after a clean shutdown.
 	// Corruption in those would make Open fail, and would never reach a reader.
-	verifiedFiles = 3
+	filesVerifiedByOpen = 3
 )
 
 // checkCorruption tests how reads handle a corrupt record, if the round plans that. It corrupts a
@@ -43,7 +43,7 @@ func (r *run) checkCorruption(ctx context.Context, v *violations, round Round, o
 	rng := rand.New(rand.NewPCG(r.Seed, uint64(round.Number)))
 	victim := oldRecords[rng.IntN(len(oldRecords))]
 	fileLogOffset := victim.Offset - victim.Offset%fileBytes
-	path := logFile(r.dir.store(), fileLogOffset)
+	path := logFile(r.dir.storePath(), fileLogOffset)
 	fileData, err := os.ReadFile(path)
 	if err != nil {
 		return err
@@ -60,7 +60,7 @@ func (r *run) checkCorruption(ctx context.Context, v *violations, round Round, o
 	patchLogEnd := patchLogStart + int64(len(corruptBytes))
 
 	// Skip the test if Open itself reads the patched range, because Open would then fail.
-	readByOpen, err := betweenIndexFiles(r.dir.store(), patchLogStart, patchLogEnd)
+	readByOpen, err := betweenIndexFiles(r.dir.storePath(), patchLogStart, patchLogEnd)
 	if err != nil {
 		return err
 	}
@@ -98,8 +98,8 @@ func (c Corruption) patch(fileData []byte, target int64) (position int64, data [
 // oldRecords returns the unexpired records, except those in the newest few log files. Open verifies
 // those files, so it would detect corruption there before any reader could.
 func (l *ledger) oldRecords(fileBytes int64) []storedRecord {
-	live := l.Records[l.firstLive():]
-	firstVerifiedFile := l.end()/fileBytes - verifiedFiles
+	live := l.Records[l.firstRetainedIndex():]
+	firstVerifiedFile := l.logEnd()/fileBytes - filesVerifiedByOpen
 	n := 0
 	for n < len(live) && live[n].Offset/fileBytes < firstVerifiedFile {
 		n++
@@ -135,18 +135,18 @@ func (c *checker) checkNearCorruption(want storedRecord, overlaps bool) {
 	m := c.content.message(want.ID)
 	switch {
 	case got.Next != want.QueueOffset+1: // Get must advance even past a corrupt record
-		c.add("%v at queue offset %d: Get returned the next offset %d and error %v",
+		c.failf("%v at queue offset %d: Get returned the next offset %d and error %v",
 			want.ID, want.QueueOffset, got.Next, err)
 	case overlaps && isCorruption(err):
 		c.checkLookupsReportCorruption(want, m.Properties)
 	case err != nil || len(got.Messages) != 1:
-		c.add("%v at log offset %d (corrupt: %t): Get returned status %v and error %v",
+		c.failf("%v at log offset %d (corrupt: %t): Get returned status %v and error %v",
 			want.ID, want.Offset, overlaps, got.Status, err)
 	case !bytes.Equal(got.Messages[0].Body, m.Body):
-		c.add("%v at log offset %d: Get returned a changed body", want.ID, want.Offset)
+		c.failf("%v at log offset %d: Get returned a changed body", want.ID, want.Offset)
 	case !overlaps:
-		if record, err := c.read(want.Offset); err != nil || record != want {
-			c.add("%v at log offset %d is intact, but At returned %+v and error %v", want.ID, want.Offset, record, err)
+		if record, err := c.readAndVerify(want.Offset); err != nil || record != want {
+			c.failf("%v at log offset %d is intact, but At returned %+v and error %v", want.ID, want.Offset, record, err)
 		}
 	}
 }
@@ -167,7 +167,7 @@ func (c *checker) checkLookupsReportCorruption(record storedRecord, properties m
 // wantCorruption adds a violation unless err, which the named method returned, reports corruption.
 func (c *checker) wantCorruption(record storedRecord, method string, err error) {
 	if !isCorruption(err) {
-		c.add("%v at log offset %d is corrupt, but %s returned the error %v", record.ID, record.Offset, method, err)
+		c.failf("%v at log offset %d is corrupt, but %s returned the error %v", record.ID, record.Offset, method, err)
 	}
 }
 

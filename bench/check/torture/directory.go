@@ -12,13 +12,13 @@ import (
 // A directory is the working directory of the crash test. The package comment lists its contents.
 type directory string
 
-func (d directory) store() string { return filepath.Join(string(d), "store") }
-func (d directory) clone() string { return filepath.Join(string(d), "clone") }
+func (d directory) storePath() string { return filepath.Join(string(d), "store") }
+func (d directory) clonePath() string { return filepath.Join(string(d), "clone") }
 
-// image returns the copy of the store's synced data, which determines what survives a simulated
+// syncedImage returns the copy of the store's synced data, which determines what survives a simulated
 // power failure.
-func (d directory) image() image {
-	return image{Store: d.store(), Dir: filepath.Join(string(d), "image")}
+func (d directory) syncedImage() image {
+	return image{StoreDir: d.storePath(), SyncedDir: filepath.Join(string(d), "image")}
 }
 
 // snapshotPath returns the path of the snapshot taken before the given round of the crash test.
@@ -37,11 +37,11 @@ func (d directory) violationPath(round int) string {
 // or round.
 var ErrDirectory = errors.New("cannot start the crash test in this directory")
 
-// start prepares the working directory for the given round of the crash test, where 0 means the
+// prepare prepares the working directory for the given round of the crash test, where 0 means the
 // next round. It returns the round number and the records verified so far. An earlier test in the
 // directory can be continued, or its last round repeated. An empty directory can start at any
 // round. If the error is ErrDirectory, nothing was changed.
-func (d directory) start(seed uint64, round int) (int, *ledger, error) {
+func (d directory) prepare(seed uint64, round int) (int, *ledger, error) {
 	if err := os.MkdirAll(string(d), 0o755); err != nil {
 		return 0, nil, fmt.Errorf("%w: %w", ErrDirectory, err)
 	}
@@ -52,7 +52,7 @@ func (d directory) start(seed uint64, round int) (int, *ledger, error) {
 	if len(entries) == 0 {
 		round = max(round, 1)
 		l := newLedger(seed)
-		return round, l, errors.Join(os.Mkdir(d.store(), 0o755), d.saveSnapshot(round, l))
+		return round, l, errors.Join(os.Mkdir(d.storePath(), 0o755), d.saveSnapshot(round, l))
 	}
 	return d.resume(seed, round, d.lastSnapshot(entries))
 }
@@ -79,7 +79,7 @@ func (d directory) resume(seed uint64, round, lastRound int) (int, *ledger, erro
 	// Restore the store from the snapshot, and discard the snapshot of the following round.
 	return round, l, errors.Join(
 		os.RemoveAll(d.snapshotPath(round+1)),
-		copyTree(filepath.Join(d.snapshotPath(round), "store"), d.store()),
+		copyTree(filepath.Join(d.snapshotPath(round), "store"), d.storePath()),
 	)
 }
 
@@ -112,7 +112,7 @@ func (d directory) saveSnapshot(round int, l *ledger) error {
 	if err != nil {
 		return fmt.Errorf("torture: %w", err)
 	}
-	if err := copyTree(d.store(), filepath.Join(partial, "store")); err != nil {
+	if err := copyTree(d.storePath(), filepath.Join(partial, "store")); err != nil {
 		return err
 	}
 	if err := l.write(filepath.Join(partial, "ledger")); err != nil {
@@ -124,13 +124,13 @@ func (d directory) saveSnapshot(round int, l *ledger) error {
 // replaceWithClone replaces the store with the files that survived a simulated power failure. All
 // of those files are durable, so it also deletes the separate copy of synced data.
 func (d directory) replaceWithClone() error {
-	return errors.Join(os.RemoveAll(d.store()), os.RemoveAll(d.image().Dir), os.Rename(d.clone(), d.store()))
+	return errors.Join(os.RemoveAll(d.storePath()), os.RemoveAll(d.syncedImage().SyncedDir), os.Rename(d.clonePath(), d.storePath()))
 }
 
 // keepFailedStore moves a store that failed its check to the directory violation-ROUND. It is not
 // an error if the store does not exist.
 func (d directory) keepFailedStore(round int) error {
-	err := errors.Join(os.RemoveAll(d.violationPath(round)), os.Rename(d.store(), d.violationPath(round)))
+	err := errors.Join(os.RemoveAll(d.violationPath(round)), os.Rename(d.storePath(), d.violationPath(round)))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("torture: %w", err)
 	}

@@ -80,7 +80,7 @@
 //
 // # Maintenance commands
 //
-// With Options.Commands, each round writes a new store and kills the repair, delete-expired or
+// With Options.KillCommands, each round writes a new store and kills the repair, delete-expired or
 // delete-topic command while it runs on that store. The kill occurs at a random disk call, after a
 // random delay, or while a repair swaps in its rebuilt directories. The next Open must find either
 // the old or the new state, with every message that was not expired or deleted, and running the

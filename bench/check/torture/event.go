@@ -12,18 +12,18 @@ import (
 type eventKind string
 
 const (
-	sending   eventKind = "sending"   // the put is about to start; after a crash it may or may not be stored
-	acked     eventKind = "acked"     // the put was acknowledged
-	uncertain eventKind = "uncertain" // the put failed, but the message may have been stored
-	rejected  eventKind = "rejected"  // the put failed without storing anything
-	tooLarge  eventKind = "tooLarge"  // the put was rejected because a body exceeds maxBodyBytes
-	opened    eventKind = "opened"    // recovery finished, and the commit log ends at Committed
-	watermark eventKind = "watermark" // the committed or flushed log offset advanced
-	closed    eventKind = "closed"    // the store was closed without error
-	cloned    eventKind = "cloned"    // power failed, and the surviving files are in the clone directory
-	dying     eventKind = "dying"     // the process is about to kill itself
-	tested    eventKind = "tested"    // the condition described in Text has occurred
-	violation eventKind = "violation" // the child detected a violation, described in Text
+	putStarted       eventKind = "sending"   // the put is about to start; after a crash it may or may not be stored
+	putAcked         eventKind = "acked"     // the put was acknowledged
+	putUncertain     eventKind = "uncertain" // the put failed, but the message may have been stored
+	putRejected      eventKind = "rejected"  // the put failed without storing anything
+	putTooLarge      eventKind = "tooLarge"  // the put was rejected because a body exceeds maxBodyBytes
+	storeOpened      eventKind = "opened"    // recovery finished, and the commit log ends at Committed
+	watermarkMoved   eventKind = "watermark" // the committed or flushed log offset advanced
+	storeClosed      eventKind = "closed"    // the store was closed without error
+	crashCloneSaved  eventKind = "cloned"    // power failed, and the surviving files are in the clone directory
+	killAnnounced    eventKind = "dying"     // the process is about to kill itself
+	conditionCovered eventKind = "tested"    // the condition described in Text has occurred
+	violationFound   eventKind = "violation" // the child detected a violation, described in Text
 )
 
 // An event is one line of JSON on a child's standard output.
@@ -49,9 +49,9 @@ func (p put) end() int64 { return p.Offset + p.Size }
 // A reporter sends events to the parent process. Each event is a single write to a pipe, so a crash
 // does not leave a partial event. It is safe for concurrent use.
 type reporter struct {
-	mu    sync.Mutex
-	out   *json.Encoder // guarded by mu
-	noted sync.Map      // the conditions that have been reported
+	mu      sync.Mutex
+	out     *json.Encoder // guarded by mu
+	covered sync.Map      // the conditions that have been reported
 }
 
 func newReporter(w io.Writer) *reporter { return &reporter{out: json.NewEncoder(w)} }
@@ -71,21 +71,21 @@ func (r *reporter) reportLast(makeEvent func() event) {
 	_ = r.out.Encode(makeEvent()) // an error means that the parent has stopped reading
 }
 
-func (r *reporter) violation(format string, args ...any) {
-	r.report(event{Kind: violation, Text: fmt.Sprintf(format, args...)})
+func (r *reporter) reportViolation(format string, args ...any) {
+	r.report(event{Kind: violationFound, Text: fmt.Sprintf(format, args...)})
 }
 
-// noteIf tells the parent process that the test has covered a condition, if occurred is true.
-func (r *reporter) noteIf(condition string, occurred bool) {
+// reportCoveredIf tells the parent process that the test has covered a condition, if occurred is true.
+func (r *reporter) reportCoveredIf(condition string, occurred bool) {
 	if occurred {
-		r.note(condition)
+		r.reportCovered(condition)
 	}
 }
 
-// note tells the parent process that the test has covered a condition, such as "shortage of space".
+// reportCovered tells the parent process that the test has covered a condition, such as "shortage of space".
 // Each condition is sent only once, so the summary counts the processes in which it occurred.
-func (r *reporter) note(condition string) {
-	if _, alreadyNoted := r.noted.LoadOrStore(condition, true); !alreadyNoted {
-		r.report(event{Kind: tested, Text: condition})
+func (r *reporter) reportCovered(condition string) {
+	if _, alreadyNoted := r.covered.LoadOrStore(condition, true); !alreadyNoted {
+		r.report(event{Kind: conditionCovered, Text: condition})
 	}
 }

@@ -26,8 +26,8 @@ func planExpiryRound(seed uint64, number, acks int) Round {
 		s := &r.Sessions[i]
 		s.FileLoss = ""
 		s.Shortage = Shortage{}
-		s.Overrides.MaxBodyBytes = largeBody // no message is rejected for its size
-		s.Acks = s.Acks + acks/2
+		s.Overrides.MaxBodyBytes = largeBodyLimit // no message is rejected for its size
+		s.AcksBeforeCrash = s.AcksBeforeCrash + acks/2
 		s.PauseUs = min(s.PauseUs, 400)
 	}
 	r.Corruption = ""
@@ -60,7 +60,7 @@ type queuePosition struct {
 // checkExpiry also counts the expired and the possibly lost messages for the summary.
 func (r *run) checkExpiry(ctx context.Context, v *violations, options engine.Options, sessions []*history) error {
 	// This file lists the queues whose last record was deleted before its entry was durable.
-	if exists(r.dir.store() + "/config/queueEnds.json") {
+	if exists(r.dir.storePath() + "/config/queueEnds.json") {
 		r.summary.Disturbances["a queue lost its last record before it was synced"]++
 	}
 	options.ConsumeQueueFileBytes = expiryQueueFileBytes
@@ -83,7 +83,7 @@ func (r *run) checkExpiry(ctx context.Context, v *violations, options engine.Opt
 				m := r.content.baseMessage(ack.ID)
 				position := queuePosition{engine.QueueName{Topic: m.Topic, ID: m.QueueID}, ack.QueueOffset}
 				if other, ok := messageAt[position]; ok {
-					v.add("%v and %v both got offset %d of queue %v", other, ack.ID, position.offset, position.queue)
+					v.failf("%v and %v both got offset %d of queue %v", other, ack.ID, position.offset, position.queue)
 				}
 				messageAt[position] = ack.ID
 				c.checkStoredOrExpired(ack, position, logStart)
@@ -111,7 +111,7 @@ func (c *checker) checkStoredOrExpired(ack put, at queuePosition, logStart int64
 		asExpected = got.Status == engine.Found && got.Messages[0].PhysicalOffset == ack.Offset
 	}
 	if err != nil || !asExpected {
-		c.add("%v at log offset %d has offset %d of queue %v, but a read there returned status %v, offset range %d to %d, error %v; the log starts at %d",
+		c.failf("%v at log offset %d has offset %d of queue %v, but a read there returned status %v, offset range %d to %d, error %v; the log starts at %d",
 			ack.ID, ack.Offset, at.offset, at.queue, got.Status, got.Min, got.Max, err, logStart)
 	}
 }

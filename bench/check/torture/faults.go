@@ -9,13 +9,13 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// allowAll is the fault rule that injects no fault.
-func allowAll(mmaptest.Op, string) error { return nil }
+// noFaults is the fault rule that injects no fault.
+func noFaults(mmaptest.Op, string) error { return nil }
 
-// powerOff returns a fault rule that simulates a power failure at the given disk call, counting
+// powerFailureRule returns a fault rule that simulates a power failure at the given disk call, counting
 // from 1. That call and all later ones block forever. The returned channel is closed when the power
 // fails.
-func powerOff(failingCall int) (rule mmaptest.Rule, off <-chan struct{}) {
+func powerFailureRule(failingCall int) (rule mmaptest.Rule, off <-chan struct{}) {
 	failed := make(chan struct{})
 	fail := sync.OnceFunc(func() { close(failed) })
 	var count atomic.Int64
@@ -29,10 +29,10 @@ func powerOff(failingCall int) (rule mmaptest.Rule, off <-chan struct{}) {
 	return rule, failed
 }
 
-// diskFull returns a fault rule that makes the given number of file allocations fail with ENOSPC.
+// diskFullRule returns a fault rule that makes the given number of file allocations fail with ENOSPC.
 // It adds each failure to the given counter. If files are sparse, writes fail too, because a sparse
 // file gets its blocks when it is written.
-func diskFull(callsToFail int, sparse bool, failures *atomic.Int64) mmaptest.Rule {
+func diskFullRule(callsToFail int, sparse bool, failures *atomic.Int64) mmaptest.Rule {
 	var count atomic.Int64
 	return func(op mmaptest.Op, _ string) error {
 		fillsHole := sparse && op == mmaptest.OpWrite
@@ -48,9 +48,9 @@ func diskFull(callsToFail int, sparse bool, failures *atomic.Int64) mmaptest.Rul
 // isSync reports whether op syncs a mapped file.
 func isSync(op mmaptest.Op) bool { return op == mmaptest.OpSync || op == mmaptest.OpSyncData }
 
-// syncFails returns a fault rule that makes syncs of commit log files fail with EIO. The argument
+// syncFailureRule returns a fault rule that makes syncs of commit log files fail with EIO. The argument
 // is the number of the first sync to fail, counting from 1.
-func syncFails(firstFailingSync int) mmaptest.Rule {
+func syncFailureRule(firstFailingSync int) mmaptest.Rule {
 	var count atomic.Int64
 	return func(op mmaptest.Op, path string) error {
 		if isSync(op) && strings.Contains(path, "commitlog") && count.Add(1) >= int64(firstFailingSync) {

@@ -43,7 +43,7 @@ func (i image) loseFiles(loss FileLoss, rng *rand.Rand) (lostCount int, err erro
 	if strings.HasPrefix(string(loss), "index") {
 		dir = "index"
 	}
-	paths, err := regularFiles(filepath.Join(i.Store, dir))
+	paths, err := regularFiles(filepath.Join(i.StoreDir, dir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil
 	}
@@ -104,7 +104,7 @@ func (l FileLoss) affects(path, chosen string) bool {
 // if the log still has one of the queue's messages, or if nothing has expired yet. Otherwise only
 // the queue's own files record its next offset. Unreadable files and directories count as empty.
 func (i image) rebuildable(dir string) bool {
-	logFiles, _ := os.ReadDir(filepath.Join(i.Store, "commitlog"))
+	logFiles, _ := os.ReadDir(filepath.Join(i.StoreDir, "commitlog"))
 	if len(logFiles) == 0 {
 		return false
 	}
@@ -136,7 +136,7 @@ func (i image) truncate(path string, rng *rand.Rand) error {
 		return err
 	}
 	size := rng.Int64N(max(info.Size(), 1)) // Int64N(0) would panic
-	copyPath, err := i.copyPath(f)
+	copyPath, err := i.syncedCopyPath(f)
 	if err := errors.Join(err, f.Truncate(size)); err != nil {
 		return err
 	}

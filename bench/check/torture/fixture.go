@@ -29,10 +29,10 @@ const (
 // of the store's acknowledged messages. The older half of the messages has expired, including all
 // messages of one topic.
 type fixture struct {
-	dir, command string
-	messages     []fixtureMessage
-	keepFrom     int64           // log offset of the first unexpired commit log file
-	delivery     map[int64]int64 // delivery times of the delayed messages, by log offset
+	dir, command      string
+	messages          []fixtureMessage
+	unexpiredLogStart int64           // log offset of the first unexpired commit log file
+	deliveryTimes     map[int64]int64 // delivery times of the delayed messages, by log offset
 }
 
 type fixtureMessage struct {
@@ -67,7 +67,7 @@ func writeFixture(dir, command string, rng *rand.Rand) (*fixture, error) {
 	options.AppendCRC = false // backdate changes records without updating a checksum
 	options.DisableDispatch = true
 	options.ConsumeQueueExt = rng.IntN(2) == 1
-	if err := errors.Join(os.RemoveAll(dir), f.put(options, rng, "old", "kept", topicToDelete)); err != nil {
+	if err := errors.Join(os.RemoveAll(dir), f.openAndPut(options, rng, "old", "kept", topicToDelete)); err != nil {
 		return nil, err
 	}
 	// Nothing is dispatched yet, so the queues and the index will get the changed store times.
@@ -75,11 +75,11 @@ func writeFixture(dir, command string, rng *rand.Rand) (*fixture, error) {
 		return nil, err
 	}
 	options.DisableDispatch = false
-	err := f.put(options, rng, "kept", topicToDelete, message.ScheduleTopic)
+	err := f.openAndPut(options, rng, "kept", topicToDelete, message.ScheduleTopic)
 	if err != nil {
 		return nil, err
 	}
-	f.delivery, err = audit.DeliveryTimes(dir)
+	f.deliveryTimes, err = audit.DeliveryTimes(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +90,7 @@ func writeFixture(dir, command string, rng *rand.Rand) (*fixture, error) {
 }
 
 // backdate makes all messages so far expire, by overwriting their store times in the log files. It
-// sets f.keepFrom to the start of the last log file. That file must not be deleted, because recent
+// sets f.unexpiredLogStart to the start of the last log file. That file must not be deleted, because recent
 // messages will be appended to it.
 func (f *fixture) backdate() error {
 	for _, m := range f.messages {
@@ -101,7 +101,7 @@ func (f *fixture) backdate() error {
 		if err := overwrite(logFile(f.dir, fileLogOffset), posInFile+storeTimeAt, storeTime); err != nil {
 			return err
 		}
-		f.keepFrom = fileLogOffset // the last iteration sets the final value
+		f.unexpiredLogStart = fileLogOffset // the last iteration sets the final value
 	}
 	return nil
 }
@@ -127,9 +127,9 @@ func (f *fixture) corrupt(indexSlots int) error {
 	)
 }
 
-// put opens the store and appends messages to two queues of each topic. Messages for the schedule
+// openAndPut opens the store and appends messages to two queues of each topic. Messages for the schedule
 // topic are put as delayed messages.
-func (f *fixture) put(o engine.Options, rng *rand.Rand, topics ...string) error {
+func (f *fixture) openAndPut(o engine.Options, rng *rand.Rand, topics ...string) error {
 	s, err := engine.Open(f.dir, o)
 	if err != nil {
 		return err
@@ -182,12 +182,12 @@ func overwrite(path string, at int64, b []byte) error {
 // command. For delete-expired, a partial deletion counts as the state before.
 func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (tookEffect bool, err error) {
 	o := operatorOptions()
-	if exists(enginetest.Layout(f.dir).ConsumeQueueExt()) {
+	if exists(enginetest.Layout(f.dir).ConsumeQueueExtDir()) {
 		o.ConsumeQueueExt = true
 	}
 	s, err := engine.Open(f.dir, o)
 	if err != nil {
-		v.add("cannot open the store: %v", err)
+		v.failf("cannot open the store: %v", err)
 		return false, nil
 	}
 	logMin := s.Snapshot().CommitLog.MinOffset
@@ -195,10 +195,10 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (too
 	f.checkDeletions(v, logMin, topicDeleted)
 	unindexed := f.checkMessages(v, counts, s, logMin, topicDeleted)
 	if err := s.Close(); err != nil {
-		v.add("cannot close the store: %v", err)
+		v.failf("cannot close the store: %v", err)
 	}
 	if staging := string(enginetest.Layout(f.dir).Staging()); exists(staging) {
-		v.add("the repair's staging directory %s still exists after the store was reopened", staging)
+		v.failf("the repair's staging directory %s still exists after the store was reopened", staging)
 	}
 	if err := f.checkDeliveryTimes(v); err != nil {
 		return false, err
@@ -215,11 +215,11 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (too
 		return false, nil
 	}
 	if !report.Clean() || unindexed > 0 {
-		v.add("the killed command left the store partly changed: %d messages are not found by key; problems found by the file audit: %v",
+		v.failf("the killed command left the store partly changed: %d messages are not found by key; problems found by the file audit: %v",
 			unindexed, report.Faults)
 	}
 	repaired := f.command == repair // the unrepaired case has returned above
-	expiredFilesDeleted := logMin == f.keepFrom
+	expiredFilesDeleted := logMin == f.unexpiredLogStart
 	return repaired || topicDeleted || expiredFilesDeleted, nil
 }
 
@@ -247,12 +247,12 @@ func hasTopic(s *engine.Store, topic string) bool {
 // is the offset at which the log now starts.
 func (f *fixture) checkDeletions(v *violations, logMin int64, topicDeleted bool) {
 	lostFiles := logMin > 0 && f.command != deleteExpired
-	lostUnexpired := logMin > f.keepFrom
+	lostUnexpired := logMin > f.unexpiredLogStart
 	lostTopic := topicDeleted && f.command != deleteTopic
 	if lostFiles || lostUnexpired || lostTopic {
-		v.add("the command deleted too much: "+
+		v.failf("the command deleted too much: "+
 			"the commit log starts at offset %d, unexpired files start at %d, topic %s deleted: %t",
-			logMin, f.keepFrom, topicToDelete, topicDeleted)
+			logMin, f.unexpiredLogStart, topicToDelete, topicDeleted)
 	}
 }
 
@@ -262,9 +262,9 @@ func (f *fixture) checkDeliveryTimes(v *violations) error {
 	if err != nil {
 		return err
 	}
-	for offset, want := range f.delivery {
+	for offset, want := range f.deliveryTimes {
 		if delivery[offset] != want {
-			v.add("the delayed message at log offset %d has delivery time %d, want %d", offset, delivery[offset], want)
+			v.failf("the delayed message at log offset %d has delivery time %d, want %d", offset, delivery[offset], want)
 		}
 	}
 	return nil
@@ -291,7 +291,7 @@ func (f *fixture) checkMessages(
 			got.Messages[0].PhysicalOffset == m.PhysicalOffset &&
 			bytes.Equal(got.Messages[0].Body, m.body)
 		if err != nil || !intact {
-			v.add("queue %v does not return the expected message at queue offset %d: status %v, error %v",
+			v.failf("queue %v does not return the expected message at queue offset %d: status %v, error %v",
 				m.QueueName, m.QueueOffset, got.Status, err)
 		}
 		got.Release()
@@ -306,7 +306,7 @@ func (f *fixture) checkMessages(
 	}
 	for q, want := range nextOffsets {
 		if _, got := s.QueueBounds(q.Topic, q.ID); got != want {
-			v.add("the next offset of queue %v is %d, want %d", q, got, want)
+			v.failf("the next offset of queue %v is %d, want %d", q, got, want)
 		}
 	}
 	return unindexed

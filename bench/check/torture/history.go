@@ -4,18 +4,18 @@ package torture
 // acknowledged puts and flush progress.
 type history struct {
 	childSpec
-	async   bool // puts do not wait for a sync
-	buffers bool // appends go to transient buffers first
+	asyncFlush  bool // puts do not wait for a sync
+	usesBuffers bool // appends go to transient buffers first
 
-	puts               map[messageID]eventKind // latest event for each message
-	acks               []put
-	batches            [][]put  // every batch that was sent
-	conditions         []string // conditions that the child process has tested
-	syncedPutEnd       int64    // end offset of the last acknowledged put that waited for a sync
-	committed, flushed int64    // last reported committed and flushed log offsets
-	recoveredEnd       int64    // end of the commit log after recovery, or notRecovered
+	putStates                map[messageID]eventKind // latest event for each message
+	acks                     []put
+	batches                  [][]put  // every batch that was sent
+	coveredConditions        []string // conditions that the child process has tested
+	syncedPutEnd             int64    // end offset of the last acknowledged put that waited for a sync
+	committedEnd, flushedEnd int64    // last reported committed and flushed log offsets
+	recoveredEnd             int64    // end of the commit log after recovery, or notRecovered
 
-	closed, cloned, dying bool // whether these events were reported
+	finishedCleanly, savedCrashClone, announcedKill bool // whether these events were reported
 }
 
 // notRecovered is the recoveredEnd of a process in which Open never finished.
@@ -24,37 +24,37 @@ const notRecovered = -1
 // recovered reports whether the process finished opening the store.
 func (h *history) recovered() bool { return h.recoveredEnd > notRecovered }
 
-// add updates the history with one event from the child process.
-func (h *history) add(e event, c *content) {
+// addEvent updates the history with one event from the child process.
+func (h *history) addEvent(e event, c *content) {
 	for _, p := range e.Puts {
-		h.puts[p.ID] = e.Kind
+		h.putStates[p.ID] = e.Kind
 	}
 	switch e.Kind {
-	case sending:
+	case putStarted:
 		if len(e.Puts) > 1 {
 			h.batches = append(h.batches, e.Puts)
 		}
-	case acked:
+	case putAcked:
 		for _, p := range e.Puts {
 			h.acks = append(h.acks, p)
-			waitedForSync := !h.async && !c.traits(p.ID).noWait
+			waitedForSync := !h.asyncFlush && !c.traits(p.ID).noWait
 			if waitedForSync {
 				h.syncedPutEnd = max(h.syncedPutEnd, p.end())
 			}
 		}
-	case opened: // everything that was recovered is committed and flushed
-		h.recoveredEnd, h.committed, h.flushed = e.Committed, e.Committed, e.Committed
-	case watermark:
-		h.committed = max(h.committed, e.Committed)
-		h.flushed = max(h.flushed, e.Flushed)
-	case tested:
-		h.conditions = append(h.conditions, e.Text)
-	case closed:
-		h.closed = true
-	case cloned:
-		h.cloned = true
-	case dying:
-		h.dying = true
+	case storeOpened: // everything that was recovered is committed and flushed
+		h.recoveredEnd, h.committedEnd, h.flushedEnd = e.Committed, e.Committed, e.Committed
+	case watermarkMoved:
+		h.committedEnd = max(h.committedEnd, e.Committed)
+		h.flushedEnd = max(h.flushedEnd, e.Flushed)
+	case conditionCovered:
+		h.coveredConditions = append(h.coveredConditions, e.Text)
+	case storeClosed:
+		h.finishedCleanly = true
+	case crashCloneSaved:
+		h.savedCrashClone = true
+	case killAnnounced:
+		h.announcedKill = true
 	}
 }
 
@@ -68,20 +68,20 @@ func (h *history) ackedEnd() (end int64) {
 
 // durableEnd returns the log offset up to which every acknowledged message is known to be on disk.
 func (h *history) durableEnd() int64 {
-	if h.closed { // Close syncs everything
+	if h.finishedCleanly { // Close syncs everything
 		return h.ackedEnd()
 	}
-	return max(h.syncedPutEnd, h.flushed)
+	return max(h.syncedPutEnd, h.flushedEnd)
 }
 
 // requiredEnd returns the log offset up to which every acknowledged message must survive the crash
 // or shutdown of this child process.
 func (h *history) requiredEnd() int64 {
 	switch {
-	case !h.Session.keepsCache(): // a power failure loses the page cache
+	case !h.Session.keepsPageCache(): // a power failure loses the page cache
 		return h.durableEnd()
-	case h.buffers && !h.closed: // a kill loses the transient buffers
-		return max(h.syncedPutEnd, h.committed)
+	case h.usesBuffers && !h.finishedCleanly: // a kill loses the transient buffers
+		return max(h.syncedPutEnd, h.committedEnd)
 	}
 	return h.ackedEnd()
 }
@@ -96,7 +96,7 @@ func (h *history) requiredEndAfter(later []*history) int64 {
 			// Recovery made everything that it found durable, so further crashes change nothing.
 			return max(required, next.recoveredEnd)
 		}
-		if !next.Session.keepsCache() {
+		if !next.Session.keepsPageCache() {
 			// Power failed before any recovery had finished, so h's unsynced messages may be lost.
 			required = min(required, h.durableEnd())
 		}
@@ -104,17 +104,17 @@ func (h *history) requiredEndAfter(later []*history) int64 {
 	return required
 }
 
-// losesCache reports whether a power failure may have destroyed data that this child process left
+// exposedToPowerFailure reports whether a power failure may have destroyed data that this child process left
 // in the page cache. That data is at risk until one of the later processes has recovered the store.
-func (h *history) losesCache(later []*history) bool {
-	if !h.Session.keepsCache() {
+func (h *history) exposedToPowerFailure(later []*history) bool {
+	if !h.Session.keepsPageCache() {
 		return true
 	}
 	for _, next := range later {
 		if next.recovered() {
 			break
 		}
-		if !next.Session.keepsCache() {
+		if !next.Session.keepsPageCache() {
 			return true
 		}
 	}

@@ -17,47 +17,47 @@ import (
 // shows which data was really durable. It is kept on disk so that it outlives the killed process.
 // Directories themselves are treated as durable.
 type image struct {
-	Store string `json:"store"`
-	// Dir is the directory that holds the copy of the synced data. It has one file per store file,
-	// named by inode number, and an empty marker file for each synced directory entry. If Dir does
+	StoreDir string `json:"store"`
+	// SyncedDir is the directory that holds the copy of the synced data. It has one file per store file,
+	// named by inode number, and an empty marker file for each synced directory entry. If SyncedDir does
 	// not exist, the whole store counts as durable.
-	Dir string `json:"dir"`
+	SyncedDir string `json:"dir"`
 }
 
-// copyPath returns the path of the file that holds the synced data of f.
-func (i image) copyPath(f *os.File) (string, error) {
+// syncedCopyPath returns the path of the file that holds the synced data of f.
+func (i image) syncedCopyPath(f *os.File) (string, error) {
 	info, err := f.Stat()
 	if err != nil {
 		return "", err
 	}
 	inode := info.Sys().(*syscall.Stat_t).Ino
-	return filepath.Join(i.Dir, "content", strconv.FormatUint(inode, 10)), nil
+	return filepath.Join(i.SyncedDir, "content", strconv.FormatUint(inode, 10)), nil
 }
 
-// markerPath returns the path of the empty file which records that the directory entry for path is
+// nameMarkerPath returns the path of the empty file which records that the directory entry for path is
 // durable.
-func (i image) markerPath(path string) string {
-	relative, err := filepath.Rel(i.Store, path)
+func (i image) nameMarkerPath(path string) string {
+	relative, err := filepath.Rel(i.StoreDir, path)
 	if err != nil {
 		panic(err) // the store never uses paths outside its directory
 	}
-	return filepath.Join(i.Dir, "names", relative)
+	return filepath.Join(i.SyncedDir, "names", relative)
 }
 
 // create starts the copy of the store's durable data, treating all current files as durable. It
 // does nothing if the copy already exists.
 func (i image) create() error {
-	if exists(i.Dir) {
+	if exists(i.SyncedDir) {
 		return nil
 	}
-	if err := os.MkdirAll(filepath.Join(i.Dir, "content"), 0o755); err != nil {
+	if err := os.MkdirAll(filepath.Join(i.SyncedDir, "content"), 0o755); err != nil {
 		return err
 	}
 	return i.eachFile(func(path string, f *os.File) error {
-		copyPath, err := i.copyPath(f)
+		copyPath, err := i.syncedCopyPath(f)
 		content, readErr := io.ReadAll(f)
 		// The empty marker file records that the directory entry is durable too.
-		return errors.Join(err, readErr, writeFile(copyPath, content), writeFile(i.markerPath(path), nil))
+		return errors.Join(err, readErr, writeFile(copyPath, content), writeFile(i.nameMarkerPath(path), nil))
 	})
 }
 
@@ -65,9 +65,9 @@ func writeFile(path string, content []byte) error {
 	return errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, content, 0o644))
 }
 
-// load registers the store's files with the simulated disk. It tells the disk which data and which
+// loadInto registers the store's files with the simulated disk. It tells the disk which data and which
 // file names (directory entries) earlier processes have synced. A power failure may lose the rest.
-func (i image) load(disk *mmaptest.Heap) error {
+func (i image) loadInto(disk *mmaptest.Heap) error {
 	loadIfNameDurable := func(path string, f *os.File) error {
 		if i.hasDurableName(path) {
 			return i.loadFile(disk, f)
@@ -88,16 +88,18 @@ func (i image) load(disk *mmaptest.Heap) error {
 
 // hasDurableName reports whether the directory entry for path has been synced. Without a copy of
 // the synced data, all entries count as synced.
-func (i image) hasDurableName(path string) bool { return !exists(i.Dir) || exists(i.markerPath(path)) }
+func (i image) hasDurableName(path string) bool {
+	return !exists(i.SyncedDir) || exists(i.nameMarkerPath(path))
+}
 
 // loadFile registers f with the simulated disk, so that only the data that earlier processes synced
 // counts as durable. The disk learns what is durable from syncs. loadFile therefore puts the old
 // synced data into f, syncs it, and then restores the current data without a sync.
 func (i image) loadFile(disk *mmaptest.Heap, f *os.File) error {
-	if !exists(i.Dir) { // no syncs were recorded, so all current data counts as synced
+	if !exists(i.SyncedDir) { // no syncs were recorded, so all current data counts as synced
 		return disk.SyncFile(f)
 	}
-	copyPath, err := i.copyPath(f)
+	copyPath, err := i.syncedCopyPath(f)
 	if err != nil {
 		return err
 	}
@@ -120,7 +122,7 @@ func (i image) loadFile(disk *mmaptest.Heap, f *os.File) error {
 // It skips files in the store's root and config directories, which are synced as soon as they are
 // written.
 func (i image) eachFile(visit func(path string, f *os.File) error) error {
-	return filepath.WalkDir(i.Store, func(path string, entry fs.DirEntry, err error) error {
+	return filepath.WalkDir(i.StoreDir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
@@ -128,7 +130,7 @@ func (i image) eachFile(visit func(path string, f *os.File) error) error {
 			return nil
 		}
 		dir := filepath.Dir(path)
-		if dir == i.Store || dir == filepath.Join(i.Store, "config") {
+		if dir == i.StoreDir || dir == filepath.Join(i.StoreDir, "config") {
 			return nil
 		}
 		f, err := os.OpenFile(path, os.O_RDWR, 0)

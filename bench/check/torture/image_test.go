@@ -16,18 +16,18 @@ import (
 // disk, and then simulates the power failure.
 func TestImage_HoldsOnlySyncedData(t *testing.T) {
 	root := t.TempDir()
-	i := directory(root).image()
+	i := directory(root).syncedImage()
 	const size = 4 * mmaptest.SectorBytes
 	old, fresh, unnamed := "commitlog/old", "commitlog/fresh", "index/unnamed"
 	removed := "index/removed"
 	for _, name := range []string{"commitlog", "index"} {
-		if err := os.MkdirAll(filepath.Join(i.Store, name), 0o755); err != nil {
+		if err := os.MkdirAll(filepath.Join(i.StoreDir, name), 0o755); err != nil {
 			t.Fatal(err)
 		}
 	}
 	write := func(name string, content []byte) {
 		t.Helper()
-		if err := os.WriteFile(filepath.Join(i.Store, name), content, 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(i.StoreDir, name), content, 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -40,7 +40,7 @@ func TestImage_HoldsOnlySyncedData(t *testing.T) {
 	r := &recorder{image: i}
 	withMapping := func(name string, act func(f *os.File, region mmap.Region) error) {
 		t.Helper()
-		f, err := os.OpenFile(filepath.Join(i.Store, name), os.O_RDWR|os.O_CREATE, 0o644)
+		f, err := os.OpenFile(filepath.Join(i.StoreDir, name), os.O_RDWR|os.O_CREATE, 0o644)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -79,7 +79,7 @@ func TestImage_HoldsOnlySyncedData(t *testing.T) {
 	afterPowerFailure := func(h *mmaptest.Heap, name string) []byte {
 		t.Helper()
 		clone := filepath.Join(t.TempDir(), "clone")
-		if err := h.CrashClone(i.Store, clone, nil); err != nil {
+		if err := h.CrashClone(i.StoreDir, clone, nil); err != nil {
 			t.Fatal(err)
 		}
 		content, err := os.ReadFile(filepath.Join(clone, name))
@@ -90,7 +90,7 @@ func TestImage_HoldsOnlySyncedData(t *testing.T) {
 	}
 	h := mmaptest.NewHeap()
 	h.LoseNames = true
-	if err := i.load(h); err != nil {
+	if err := i.loadInto(h); err != nil {
 		t.Fatal(err)
 	}
 	want := bytes.Repeat([]byte{'o'}, size)
@@ -111,7 +111,7 @@ func TestImage_HoldsOnlySyncedData(t *testing.T) {
 	}
 
 	// The next process sees the unsynced data in the page cache and syncs it.
-	f, err := os.OpenFile(filepath.Join(i.Store, old), os.O_RDWR, 0)
+	f, err := os.OpenFile(filepath.Join(i.StoreDir, old), os.O_RDWR, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,7 +124,7 @@ func TestImage_HoldsOnlySyncedData(t *testing.T) {
 	if !bytes.Equal(region.Bytes(), want) {
 		t.Errorf("the page cache has the wrong contents %q", region.Bytes())
 	}
-	if err := errors.Join(region.Sync(0, size), h.SyncDir(filepath.Join(i.Store, "index"))); err != nil {
+	if err := errors.Join(region.Sync(0, size), h.SyncDir(filepath.Join(i.StoreDir, "index"))); err != nil {
 		t.Fatal(err)
 	}
 	if got := afterPowerFailure(h, old); !bytes.Equal(got, want) {
@@ -138,8 +138,8 @@ func TestImage_HoldsOnlySyncedData(t *testing.T) {
 // If no image directory exists, the whole store is treated as durable.
 func TestImage_TreatsStoreAsDurableByDefault(t *testing.T) {
 	root := t.TempDir()
-	i := directory(root).image()
-	path := filepath.Join(i.Store, "commitlog", "file")
+	i := directory(root).syncedImage()
+	path := filepath.Join(i.StoreDir, "commitlog", "file")
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -149,7 +149,7 @@ func TestImage_TreatsStoreAsDurableByDefault(t *testing.T) {
 	h := mmaptest.NewHeap()
 	h.LoseNames = true
 	clone := filepath.Join(root, "clone")
-	if err := errors.Join(i.load(h), h.CrashClone(i.Store, clone, nil)); err != nil {
+	if err := errors.Join(i.loadInto(h), h.CrashClone(i.StoreDir, clone, nil)); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := os.ReadFile(filepath.Join(clone, "commitlog", "file")); err != nil || string(got) != "durable" {

@@ -19,11 +19,11 @@ const (
 	largeFileBytes = 72 << 20
 	// largeScale is the factor by which bodies are longer in large rounds. They average 60 KiB.
 	largeScale = 32
-	// largeAcks is the most puts before a crash is triggered. They reach into the second log file.
-	largeAcks = 1400
-	// restTime is a pause after which the store no longer takes the writers to be fast. The average
+	// maxLargeRoundAcks is the most puts before a crash is triggered. They reach into the second log file.
+	maxLargeRoundAcks = 1400
+	// longPause is a pause after which the store no longer takes the writers to be fast. The average
 	// rate decays within half a second, and the store looks at it at least once per second.
-	restTime = 1500 * time.Millisecond
+	longPause = 1500 * time.Millisecond
 )
 
 // largeSets are the option sets of large rounds. Their number is coprime with that of the endings.
@@ -44,23 +44,23 @@ var largeSets = []optionSet{
 func planLargeRound(seed uint64, number int) Round {
 	r := planWith(seed, number, largeSets, func(rng *rand.Rand, session int) int {
 		if session == 0 {
-			return 1 + rng.IntN(largeAcks)
+			return 1 + rng.IntN(maxLargeRoundAcks)
 		}
-		return logUniform(rng, largeAcks/2)
+		return logUniform(rng, maxLargeRoundAcks/2)
 	})
 	r.Corruption = "" // none, because it needs more log files than a large round writes
-	r.Check.MaxBodyBytes = largeBody * largeScale
+	r.CheckOverrides.MaxBodyBytes = largeBodyLimit * largeScale
 	for i := range r.Sessions {
-		r.Sessions[i].Overrides.MaxBodyBytes = r.Check.MaxBodyBytes
+		r.Sessions[i].Overrides.MaxBodyBytes = r.CheckOverrides.MaxBodyBytes
 	}
 
 	// With asynchronous flush, the writers sometimes take a long pause a few puts before
 	// the crash. The store then crashes at a low write rate, while still writing to huge pages.
 	first := &r.Sessions[0]
-	mayPause := !first.InOpen && strings.HasPrefix(r.Set, "async")
+	mayPause := !first.CrashInOpen && strings.HasPrefix(r.OptionSet, "async")
 	if mayPause && first.Seed%3 == 0 { // one such session in three
 		const acksAfterPause = 2 * maxWriters
-		first.RestAfter = max(first.Acks-acksAfterPause, 0) // 0 means no pause
+		first.LongPauseAtAcks = max(first.AcksBeforeCrash-acksAfterPause, 0) // 0 means no pause
 	}
 	return r
 }
@@ -68,13 +68,13 @@ func planLargeRound(seed uint64, number int) Round {
 // discardStore replaces the store with an empty one.
 func (r *run) discardStore() error {
 	r.ledger = newLedger(r.Seed)
-	return errors.Join(os.RemoveAll(r.dir.store()), os.Mkdir(r.dir.store(), 0o755))
+	return errors.Join(os.RemoveAll(r.dir.storePath()), os.Mkdir(r.dir.storePath(), 0o755))
 }
 
 // These conditions appear in the summary, with the number of sessions in which they occurred.
 const (
-	firstExtended = "allocation of the first log file extended"
-	firstStarved  = "no space to allocate blocks of the first log file"
+	firstFileExtended = "allocation of the first log file extended"
+	firstFileNoSpace  = "no space to allocate blocks of the first log file"
 )
 
 // A firstFile is a Disk that tracks how much of the first log file this process has allocated. The
@@ -83,8 +83,8 @@ type firstFile struct {
 	enginetest.Disk
 	*reporter
 
-	mu        sync.Mutex
-	allocated int64 // guarded by mu; bytes from the start of the file
+	mu             sync.Mutex
+	allocatedBytes int64 // guarded by mu; bytes from the start of the file
 }
 
 func isFirstLogFile(f *os.File) bool {
@@ -101,12 +101,12 @@ func (d *firstFile) Fallocate(f *os.File, size int64) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if err != nil {
-		d.note(firstStarved)
+		d.reportCovered(firstFileNoSpace)
 		return err
 	}
-	extendsEarlierAllocation := 0 < d.allocated && d.allocated < size
-	d.noteIf(firstExtended, extendsEarlierAllocation)
-	d.allocated = max(d.allocated, size)
+	extendsEarlierAllocation := 0 < d.allocatedBytes && d.allocatedBytes < size
+	d.reportCoveredIf(firstFileExtended, extendsEarlierAllocation)
+	d.allocatedBytes = max(d.allocatedBytes, size)
 	return nil
 }
 
@@ -115,7 +115,7 @@ func (d *firstFile) Fallocate(f *os.File, size int64) error {
 func (d *firstFile) PunchHole(f *os.File, off, n int64) error {
 	if isFirstLogFile(f) {
 		d.mu.Lock()
-		d.allocated = min(d.allocated, off)
+		d.allocatedBytes = min(d.allocatedBytes, off)
 		d.mu.Unlock()
 	}
 	return d.Disk.PunchHole(f, off, n)
@@ -127,7 +127,7 @@ func (d *firstFile) checkAllocated(r engine.PutResult) {
 	defer d.mu.Unlock()
 	end := r.PhysicalOffset + int64(r.Size)
 	inFirstFile := end <= largeFileBytes
-	if inFirstFile && end > d.allocated {
-		d.violation("a record ends at log offset %d, but only %d bytes of its file are allocated", end, d.allocated)
+	if inFirstFile && end > d.allocatedBytes {
+		d.reportViolation("a record ends at log offset %d, but only %d bytes of its file are allocated", end, d.allocatedBytes)
 	}
 }

@@ -10,9 +10,9 @@ func TestPlanLargeRound_CoversAllCombinations(t *testing.T) {
 	for n := 1; n <= 60; n++ {
 		r := planLargeRound(1, n)
 		s := r.Sessions[0]
-		pairs[[2]string{r.Set, string(s.Ending)}] = true
-		parts[s.Acks*averageBodyBytes/(largeFileBytes/2)] = true
-		if s.RestAfter > 0 {
+		pairs[[2]string{r.OptionSet, string(s.Ending)}] = true
+		parts[s.AcksBeforeCrash*averageBodyBytes/(largeFileBytes/2)] = true
+		if s.LongPauseAtAcks > 0 {
 			rests++
 		}
 	}

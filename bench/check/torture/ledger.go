@@ -25,24 +25,24 @@ type ledger struct {
 	Records []storedRecord // in commit log order
 	Min     int64          // current start offset of the commit log
 
-	byID   map[recordID]int           // position in Records
-	queues map[engine.QueueName][]int // positions in Records, indexed by queue offset
+	indexByID      map[recordID]int           // position in Records
+	indexesByQueue map[engine.QueueName][]int // positions in Records, indexed by queue offset
 }
 
 func newLedger(seed uint64) *ledger {
-	return &ledger{Seed: seed, byID: make(map[recordID]int), queues: make(map[engine.QueueName][]int)}
+	return &ledger{Seed: seed, indexByID: make(map[recordID]int), indexesByQueue: make(map[engine.QueueName][]int)}
 }
 
-// end returns the log offset just past the last verified record.
-func (l *ledger) end() int64 {
+// logEnd returns the log offset just past the last verified record.
+func (l *ledger) logEnd() int64 {
 	if len(l.Records) == 0 {
 		return 0
 	}
 	return l.Records[len(l.Records)-1].end()
 }
 
-// firstLive returns the index of the first record that retention has not deleted.
-func (l *ledger) firstLive() int {
+// firstRetainedIndex returns the index of the first record that retention has not deleted.
+func (l *ledger) firstRetainedIndex() int {
 	first, _ := slices.BinarySearchFunc(l.Records, l.Min, func(r storedRecord, min int64) int {
 		return cmp.Compare(r.Offset, min)
 	})
@@ -52,8 +52,8 @@ func (l *ledger) firstLive() int {
 // add appends newly verified records to the list of records that the store must keep.
 func (l *ledger) add(records []storedRecord) {
 	for _, r := range records {
-		l.byID[recordID{r.ID, r.Kind}] = len(l.Records)
-		l.queues[r.Queue] = append(l.queues[r.Queue], len(l.Records))
+		l.indexByID[recordID{r.ID, r.Kind}] = len(l.Records)
+		l.indexesByQueue[r.Queue] = append(l.indexesByQueue[r.Queue], len(l.Records))
 		l.Records = append(l.Records, r)
 	}
 }

@@ -63,7 +63,7 @@ func optionsOf(name string, seed uint64, maxLogBytes int64, overrides Overrides)
 		return engine.Options{}, fmt.Errorf("torture: unknown option set %q", name)
 	}
 	o := sets[i].options
-	overrides.apply(&o)
+	overrides.applyTo(&o)
 
 	// Use small files, so that the store often starts a new one. Their sizes vary only with the
 	// seed, because they cannot change once the store exists.

@@ -18,8 +18,8 @@ type Overrides struct {
 // These are the two values that the crash test uses for the maxBodyBytes option. Generated bodies
 // are up to 20 KiB long, so the store must reject some of them with the smaller limit.
 const (
-	largeBody = 24 << 10
-	smallBody = 1 << 10
+	largeBodyLimit = 24 << 10
+	smallBodyLimit = 1 << 10
 )
 
 // These are lists of choices for the delayLevels option. Each string is a whole set of levels. Most
@@ -51,18 +51,18 @@ func delayLevelChoices(seed uint64, round int) (forSessions, forCheck []string) 
 // randomOverrides returns random values for the store options that the crash test varies.
 func randomOverrides(rng *rand.Rand, levelSets []string) Overrides {
 	o := Overrides{
-		MaxBodyBytes: largeBody,
+		MaxBodyBytes: largeBodyLimit,
 		InvertCRC:    rng.IntN(4) == 0,
 		DelayLevels:  levelSets[rng.IntN(len(levelSets))],
 	}
 	if rng.IntN(3) == 0 {
-		o.MaxBodyBytes = smallBody
+		o.MaxBodyBytes = smallBodyLimit
 	}
 	return o
 }
 
-// apply writes the overrides into options.
-func (o Overrides) apply(options *engine.Options) {
+// applyTo writes the overrides into options.
+func (o Overrides) applyTo(options *engine.Options) {
 	options.MaxBodyBytes = o.MaxBodyBytes
 	options.DelayLevels = o.DelayLevels
 	if o.InvertCRC {

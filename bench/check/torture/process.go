@@ -15,11 +15,11 @@ import (
 // sessionTimeout is the time after which a child process is considered hung.
 const sessionTimeout = 2 * time.Minute
 
-// stackTime is how long a hung child process gets to print its goroutine stacks after SIGQUIT.
-// maxStacks is the number of bytes reported from the end of that output.
+// stackDumpTimeout is how long a hung child process gets to print its goroutine stacks after SIGQUIT.
+// maxStderrBytes is the number of bytes reported from the end of that output.
 const (
-	stackTime = 5 * time.Second
-	maxStacks = 16 << 10
+	stackDumpTimeout = 5 * time.Second
+	maxStderrBytes   = 16 << 10
 )
 
 // runChild runs one child process of the crash test until it ends, and records its events in h. It
@@ -32,7 +32,7 @@ func runChild(
 	defer cancel()
 	cmd := command(childCtx)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGQUIT) } // prints the stacks
-	cmd.WaitDelay = stackTime
+	cmd.WaitDelay = stackDumpTimeout
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	stdin, err := cmd.StdinPipe()
@@ -48,7 +48,7 @@ func runChild(
 		return err
 	}
 	pipeErr := h.exchange(stdin, stdout, c, func(text string) {
-		v.add("%s", text)
+		v.failf("%s", text)
 		cancel() // stop the child at its first violation
 	})
 	timedOut := childCtx.Err() != nil
@@ -57,19 +57,19 @@ func runChild(
 	}
 	waitErr := cmd.Wait()
 	stderrTail := bytes.TrimSpace(stderr.Bytes())
-	if len(stderrTail) > maxStacks {
-		stderrTail = stderrTail[len(stderrTail)-maxStacks:]
+	if len(stderrTail) > maxStderrBytes {
+		stderrTail = stderrTail[len(stderrTail)-maxStderrBytes:]
 	}
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case pipeErr != nil:
 		return fmt.Errorf("torture: communicate with the child process: %w: %s", pipeErr, stderrTail)
-	case v.found(): // the child was stopped at its first violation
+	case v.failed(): // the child was stopped at its first violation
 	case timedOut:
-		v.add("the child process did not end within %v: %s", sessionTimeout, stderrTail)
+		v.failf("the child process did not end within %v: %s", sessionTimeout, stderrTail)
 	case !h.endedAsPlanned(cmd.ProcessState.Sys().(syscall.WaitStatus)):
-		v.add("child process %d of the round ended unexpectedly (%v); stderr: %s", h.Number+1, waitErr, stderrTail)
+		v.failf("child process %d of the round ended unexpectedly (%v); stderr: %s", h.SessionIndex+1, waitErr, stderrTail)
 	}
 	return nil
 }
@@ -81,10 +81,10 @@ func (h *history) exchange(stdin io.Writer, stdout io.Reader, c *content, onViol
 		return err
 	}
 	return readEvents(stdout, func(e event) {
-		if e.Kind == violation {
+		if e.Kind == violationFound {
 			onViolation(e.Text)
 		} else {
-			h.add(e, c)
+			h.addEvent(e, c)
 		}
 	})
 }
@@ -111,15 +111,15 @@ func readEvents(r io.Reader, handle func(event)) error {
 func (h *history) endedAsPlanned(status syscall.WaitStatus) bool {
 	killed := status.Signaled() && status.Signal() == syscall.SIGKILL
 	succeeded := status.Exited() && status.ExitStatus() == 0
-	finished := succeeded && h.closed
+	finished := succeeded && h.finishedCleanly
 	switch {
 	case h.Command != nil: // a maintenance command may finish before the kill
 		return killed || finished
 	case h.Session.Ending == endClose:
 		return finished
-	case h.Session.keepsCache():
-		return killed && h.dying
+	case h.Session.keepsPageCache():
+		return killed && h.announcedKill
 	default: // a simulated power failure
-		return succeeded && h.cloned
+		return succeeded && h.savedCrashClone
 	}
 }

@@ -27,7 +27,7 @@ type reader struct {
 // the crash is triggered. It does nothing if ColdAfterBytes is unset or the crash is planned for
 // Open.
 func (c *child) startReader(s *engine.Store) {
-	if c.options.ColdAfterBytes == 0 || c.Session.InOpen {
+	if c.options.ColdAfterBytes == 0 || c.Session.CrashInOpen {
 		return
 	}
 	r := &reader{child: c, store: s}
@@ -56,8 +56,8 @@ func (r *reader) readOldest() {
 	if after.DirectBlockBytes > before.DirectBlockBytes {
 		r.blockCached = true // stays set until releaseIfDeleted sees that the file is deleted
 	}
-	r.noteIf(readDirectly, after.DirectSmallBytes > 0)
-	r.noteIf(readBlocks, after.DirectBlockBytes > 0)
+	r.reportCoveredIf(readDirectly, after.DirectSmallBytes > 0)
+	r.reportCoveredIf(readBlocks, after.DirectBlockBytes > 0)
 }
 
 // holdsRecord reports whether r.heldRecord is set.
@@ -72,9 +72,9 @@ func (r *reader) releaseIfDeleted(logStart int64) {
 	}
 	r.verify(&r.heldRecord.StoredMessage)
 	if v, err := r.store.At(r.heldRecord.PhysicalOffset); err == nil {
-		r.violation("the record at log offset %d can be read although the log starts at %d", v.PhysicalOffset, logStart)
+		r.reportViolation("the record at log offset %d can be read although the log starts at %d", v.PhysicalOffset, logStart)
 	}
-	r.noteIf(deletedCached, r.blockCached)
+	r.reportCoveredIf(deletedCached, r.blockCached)
 	r.heldRecord.Release()
 	r.blockCached = false
 }
@@ -109,10 +109,10 @@ func (r *reader) scanFile(offset int64) {
 		inShortage := r.shortagePending()
 		view, err := r.store.At(offset)
 		if err != nil {
-			dueToShortage := inShortage && isShortageError(err, r.Session.Shortage.Of)
+			dueToShortage := inShortage && isShortageError(err, r.Session.Shortage.Resource)
 			expected := dueToShortage || errors.Is(err, engine.ErrNotFound) || errors.Is(err, engine.ErrClosing)
 			if !expected {
-				r.violation("cannot read the record at log offset %d: %v", offset, err)
+				r.reportViolation("cannot read the record at log offset %d: %v", offset, err)
 			}
 			break
 		}
@@ -129,7 +129,7 @@ func (r *reader) scanFile(offset int64) {
 }
 
 func (r *reader) verify(m *engine.StoredMessage) {
-	if _, err := r.content.identify(&m.Record); err != nil {
-		r.violation("old record at log offset %d: %v", m.PhysicalOffset, err)
+	if _, err := r.content.verifyRecord(&m.Record); err != nil {
+		r.reportViolation("old record at log offset %d: %v", m.PhysicalOffset, err)
 	}
 }

@@ -23,7 +23,7 @@ type recorder struct {
 
 // Map implements mmap.Mapper. The returned region records each range that it syncs.
 func (r *recorder) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error) {
-	copyPath, err := r.image.copyPath(f)
+	copyPath, err := r.image.syncedCopyPath(f)
 	if err != nil {
 		return nil, err
 	}
@@ -48,9 +48,9 @@ func (r *recorder) recordFile(f *os.File) error {
 	if err != nil {
 		return err
 	}
-	copyPath, err := r.image.copyPath(f)
+	copyPath, err := r.image.syncedCopyPath(f)
 	data, readErr := io.ReadAll(io.NewSectionReader(f, 0, info.Size()))
-	return errors.Join(err, readErr, r.record(copyPath, data, 0, info.Size()))
+	return errors.Join(err, readErr, r.writeSyncedCopy(copyPath, data, 0, info.Size()))
 }
 
 // SyncDir implements enginetest.Disk. It also records that the name of each file in dir is now
@@ -63,7 +63,7 @@ func (r *recorder) SyncDir(dir string) error {
 	errs := []error{readErr} // the entries read before an error are still recorded
 	for _, e := range entries {
 		if !e.IsDir() {
-			marker := r.image.markerPath(filepath.Join(dir, e.Name()))
+			marker := r.image.nameMarkerPath(filepath.Join(dir, e.Name()))
 			errs = append(errs, writeFile(marker, nil))
 		}
 	}
@@ -106,18 +106,18 @@ func (r *recorder) Remove(path string) error {
 	if err != nil {
 		return err
 	}
-	copyPath, statErr := r.image.copyPath(f)
+	copyPath, statErr := r.image.syncedCopyPath(f)
 	closeErr := f.Close()
 	removeErr := r.OSDisk.Remove(path)
 	if err := errors.Join(statErr, closeErr, removeErr); err != nil {
 		return err
 	}
-	return errors.Join(os.RemoveAll(r.image.markerPath(path)), os.RemoveAll(copyPath))
+	return errors.Join(os.RemoveAll(r.image.nameMarkerPath(path)), os.RemoveAll(copyPath))
 }
 
-// record updates one file in the copy of the store's durable data. It writes p at offset off and
+// writeSyncedCopy updates one file in the copy of the store's durable data. It writes p at offset off and
 // sets the file's size.
-func (r *recorder) record(path string, p []byte, off, size int64) error {
+func (r *recorder) writeSyncedCopy(path string, p []byte, off, size int64) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o644)
@@ -152,7 +152,7 @@ func (r *recordedRegion) SyncData(off, n int64) error {
 
 func (r *recordedRegion) recordRange(off, n int64) error {
 	all := r.Bytes()
-	return r.recorder.record(r.copyPath, all[off:off+n], off, int64(len(all)))
+	return r.recorder.writeSyncedCopy(r.copyPath, all[off:off+n], off, int64(len(all)))
 }
 
 var (

@@ -11,17 +11,17 @@ import (
 type Ending string
 
 const (
-	endKill     Ending = "kill"
-	endPower    Ending = "power failure"
-	endDiskFull Ending = "full disk"
-	endSyncFail Ending = "failed sync"
-	endClose    Ending = "clean shutdown"
+	endKill         Ending = "kill"
+	endPowerFailure Ending = "power failure"
+	endDiskFull     Ending = "full disk"
+	endSyncFail     Ending = "failed sync"
+	endClose        Ending = "clean shutdown"
 )
 
 // endings lists the ways in which a child process can terminate. The test cycles through this list
 // and the list of store configurations together. Their lengths are coprime, so every combination
 // occurs.
-var endings = []Ending{endKill, endPower, endDiskFull, endSyncFail, endClose}
+var endings = []Ending{endKill, endPowerFailure, endDiskFull, endSyncFail, endClose}
 
 // A Session is the plan for one child process of the crash test: how it writes to the store and how
 // it terminates.
@@ -30,30 +30,30 @@ type Session struct {
 	Writers int    `json:"writers"`
 	// PauseUs is the time in microseconds that a writer sleeps after each put.
 	PauseUs int `json:"pauseUs,omitempty"`
-	// RestAfter, if positive, is the number of acknowledged puts after which each writer pauses once.
-	RestAfter int `json:"restAfter,omitempty"`
-	// Acks is the number of acknowledged puts after which the crash is triggered. Two flags change
-	// that moment. InOpen triggers the crash while the store is opening, before any put. InClose
+	// LongPauseAtAcks, if positive, is the number of acknowledged puts after which each writer pauses once.
+	LongPauseAtAcks int `json:"restAfter,omitempty"`
+	// AcksBeforeCrash is the number of acknowledged puts after which the crash is triggered. Two flags change
+	// that moment. CrashInOpen triggers the crash while the store is opening, before any put. CrashInClose
 	// triggers it while the store is closing, after the puts.
-	Acks    int  `json:"acks"`
-	InOpen  bool `json:"inOpen,omitempty"`
-	InClose bool `json:"inClose,omitempty"`
-	// DelayUs is the time in microseconds between the crash trigger and the kill signal.
-	DelayUs int `json:"delayUs,omitempty"`
-	// Calls is the number of the disk call at which power fails, or of the first commit log sync
+	AcksBeforeCrash int  `json:"acks"`
+	CrashInOpen     bool `json:"inOpen,omitempty"`
+	CrashInClose    bool `json:"inClose,omitempty"`
+	// KillDelayUs is the time in microseconds between the crash trigger and the kill signal.
+	KillDelayUs int `json:"delayUs,omitempty"`
+	// FailAtCall is the number of the disk call at which power fails, or of the first commit log sync
 	// that fails. The count starts at 1 when the crash is triggered.
-	Calls int `json:"calls,omitempty"`
+	FailAtCall int `json:"calls,omitempty"`
 	// NoSpaceCalls is the number of disk calls that fail with ENOSPC to simulate a full disk. The
-	// process is killed once the number of further acknowledged puts reaches MoreAcks.
+	// process is killed once the number of further acknowledged puts reaches ExtraAcks.
 	NoSpaceCalls int `json:"noSpaceCalls,omitempty"`
-	MoreAcks     int `json:"moreAcks,omitempty"`
-	// KeepCache selects what follows a failed sync: a kill if true, which preserves the page cache,
+	ExtraAcks    int `json:"moreAcks,omitempty"`
+	// KillAfterSyncFail selects what follows a failed sync: a kill if true, which preserves the page cache,
 	// or a power failure if false.
-	KeepCache bool `json:"keepCache,omitempty"`
-	// SyncedOnly makes a power failure discard all unsynced data. Otherwise Seed selects a random
+	KillAfterSyncFail bool `json:"keepCache,omitempty"`
+	// LoseAllUnsynced makes a power failure discard all unsynced data. Otherwise Seed selects a random
 	// part of the unsynced data that survives.
-	SyncedOnly bool   `json:"syncedOnly,omitempty"`
-	Seed       uint64 `json:"seed,omitempty"`
+	LoseAllUnsynced bool   `json:"syncedOnly,omitempty"`
+	Seed            uint64 `json:"seed,omitempty"`
 
 	Overrides Overrides `json:"overrides"`
 	// FileLoss, if not empty, selects index or consume queue files to delete or truncate before the
@@ -69,32 +69,32 @@ const (
 	fileLossStream     = 2
 )
 
-// keepsCache reports whether the page cache survives the planned end of the child process. It does
+// keepsPageCache reports whether the page cache survives the planned end of the child process. It does
 // unless a power failure is simulated.
-func (s Session) keepsCache() bool {
+func (s Session) keepsPageCache() bool {
 	if s.Ending == endSyncFail {
-		return s.KeepCache
+		return s.KillAfterSyncFail
 	}
-	return s.Ending != endPower
+	return s.Ending != endPowerFailure
 }
 
 // killsInBatch reports whether the process is to be killed in the middle of appending a batch,
-// instead of after DelayUs. The random seed selects half of the kills during puts for this.
+// instead of after KillDelayUs. The random seed selects half of the kills during puts for this.
 func (s Session) killsInBatch() bool {
-	duringPuts := !s.InOpen && !s.InClose
+	duringPuts := !s.CrashInOpen && !s.CrashInClose
 	return s.Ending == endKill && duringPuts && s.Seed%2 == 1
 }
 
 // A Round is the plan for the child processes that run between two checks of the store.
 type Round struct {
-	Number   int       `json:"round"`
-	Set      string    `json:"set"`
-	Sessions []Session `json:"sessions"`
-	Check    Overrides `json:"check"` // options used when the store is opened for the check
+	Number         int       `json:"round"`
+	OptionSet      string    `json:"set"`
+	Sessions       []Session `json:"sessions"`
+	CheckOverrides Overrides `json:"check"` // options used when the store is opened for the check
 	// Corruption, if not empty, is applied to old data after the check, and is then undone.
 	Corruption Corruption `json:"corruption,omitempty"`
 	// Command names the maintenance command to kill in this round of the crash test, if any. If it
-	// is set, the Set, Sessions and Check fields are unused.
+	// is set, the OptionSet, Sessions and CheckOverrides fields are unused.
 	Command string `json:"command,omitempty"`
 }
 
@@ -112,23 +112,23 @@ func planRound(seed uint64, number, acks int) Round {
 // drawAcks chooses the number of acknowledged puts after which a session's crash is triggered.
 func planWith(seed uint64, number int, sets []optionSet, drawAcks func(rng *rand.Rand, session int) int) Round {
 	rng := rand.New(rand.NewPCG(seed, uint64(number)))
-	r := Round{Number: number, Set: sets[number%len(sets)].name}
+	r := Round{Number: number, OptionSet: sets[number%len(sets)].name}
 	sessionDelayLevels, checkDelayLevels := delayLevelChoices(seed, number)
 	sessionCount := drawSessionCount(rng)
 	for i := range sessionCount {
 		ending := endings[number%len(endings)]
 		if i > 0 {
-			ending = [...]Ending{endKill, endPower}[rng.IntN(2)] // to interrupt recovery
+			ending = [...]Ending{endKill, endPowerFailure}[rng.IntN(2)] // to interrupt recovery
 		}
 		writers := 1 + rng.IntN(maxWriters)
 		r.Sessions = append(r.Sessions, planSession(rng, ending, writers, drawAcks(rng, i), sessionDelayLevels))
 	}
-	r.Check = randomOverrides(rng, checkDelayLevels)
+	r.CheckOverrides = randomOverrides(rng, checkDelayLevels)
 	for i, s := range r.Sessions {
 		// Only a session on the real disk can have a shortage of file descriptors. That excludes
 		// a session that simulates a power failure, or records its syncs for a later session.
 		isLast := i == sessionCount-1
-		realDisk := s.keepsCache() && isLast
+		realDisk := s.keepsPageCache() && isLast
 		r.Sessions[i].Shortage = planShortage(rng, s, realDisk)
 	}
 	if rng.IntN(2) == 0 {
@@ -153,34 +153,34 @@ func drawSessionCount(rng *rand.Rand) int {
 // delayLevels option. Fields that do not apply to this ending also get random values.
 func planSession(rng *rand.Rand, ending Ending, writers, acks int, levelSets []string) Session {
 	s := Session{
-		Ending:       ending,
-		Writers:      writers,
-		Acks:         acks,
-		SyncedOnly:   rng.IntN(4) == 0,
-		Seed:         rng.Uint64(),
-		KeepCache:    rng.IntN(2) == 0,
-		NoSpaceCalls: 1 + rng.IntN(12),
-		MoreAcks:     100 + rng.IntN(300),
-		Calls:        logUniform(rng, 40),
-		DelayUs:      logUniform(rng, 3_000),
+		Ending:            ending,
+		Writers:           writers,
+		AcksBeforeCrash:   acks,
+		LoseAllUnsynced:   rng.IntN(4) == 0,
+		Seed:              rng.Uint64(),
+		KillAfterSyncFail: rng.IntN(2) == 0,
+		NoSpaceCalls:      1 + rng.IntN(12),
+		ExtraAcks:         100 + rng.IntN(300),
+		FailAtCall:        logUniform(rng, 40),
+		KillDelayUs:       logUniform(rng, 3_000),
 	}
 	s.PauseUs = planPauseUs(rng, writers, acks)
 	// Of eight kills or power failures, one occurs in Open, one in Close and six during the puts.
 	// A full disk begins in Open half of the time.
 	roll := rng.IntN(8)
 	switch ending {
-	case endKill, endPower:
-		s.InOpen = roll == 0
-		s.InClose = roll == 1
+	case endKill, endPowerFailure:
+		s.CrashInOpen = roll == 0
+		s.CrashInClose = roll == 1
 	case endDiskFull:
-		s.InOpen = roll < 4
+		s.CrashInOpen = roll < 4
 	}
-	if s.InOpen {
-		s.DelayUs = logUniform(rng, 30_000)
+	if s.CrashInOpen {
+		s.KillDelayUs = logUniform(rng, 30_000)
 	}
 	s.Overrides = randomOverrides(rng, levelSets)
 	// A full disk affects Open only if there are files to rebuild, so that case always loses some.
-	opensOnFullDisk := s.InOpen && ending == endDiskFull
+	opensOnFullDisk := s.CrashInOpen && ending == endDiskFull
 	if rng.IntN(3) == 0 || opensOnFullDisk {
 		s.FileLoss = fileLosses[rng.IntN(len(fileLosses))]
 	}
@@ -223,29 +223,29 @@ func (r Round) String() string {
 	if r.Corruption != "" {
 		sessions = append(sessions, string(r.Corruption))
 	}
-	return r.Set + ": " + strings.Join(sessions, ", then ")
+	return r.OptionSet + ": " + strings.Join(sessions, ", then ")
 }
 
 // String describes the session in the order of its events: any file loss, any shortage, and how and
 // when the child process terminates.
 func (s Session) String() string {
 	text := string(s.Ending)
-	if s.Ending == endSyncFail && !s.KeepCache {
+	if s.Ending == endSyncFail && !s.KillAfterSyncFail {
 		text += " and power failure"
 	}
-	if s.Shortage.Of != "" {
-		text = "shortage of " + string(s.Shortage.Of) + ", " + text
+	if s.Shortage.Resource != "" {
+		text = "shortage of " + string(s.Shortage.Resource) + ", " + text
 	}
 	if s.FileLoss != "" {
 		text = string(s.FileLoss) + ", " + text
 	}
 	switch {
-	case s.InOpen: // there are no puts to mention yet
+	case s.CrashInOpen: // there are no puts to mention yet
 		return text + " while opening the store"
-	case s.InClose:
+	case s.CrashInClose:
 		text += " while closing the store"
 	}
-	return fmt.Sprintf("%s after %d puts by %d writers", text, s.Acks, s.Writers)
+	return fmt.Sprintf("%s after %d puts by %d writers", text, s.AcksBeforeCrash, s.Writers)
 }
 
 // These constants give every writer goroutine in the crash test a unique worker number, so that no

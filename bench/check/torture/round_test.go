@@ -31,37 +31,37 @@ func TestPlanRound_CoversAllCombinations(t *testing.T) {
 	removed := make(map[FileLoss]int)
 	for n := 1; n <= 200; n++ {
 		r := planRound(1, n, 400)
-		pairs[pair{r.Set, r.Sessions[0].Ending}]++
+		pairs[pair{r.OptionSet, r.Sessions[0].Ending}]++
 		if len(r.Sessions) > 1 {
 			more++
 		}
 		for _, l := range r.Sessions {
-			if l.Acks < 1 || l.Acks > 400 || l.Writers < 1 || l.Writers > maxWriters || l.Calls < 1 {
+			if l.AcksBeforeCrash < 1 || l.AcksBeforeCrash > 400 || l.Writers < 1 || l.Writers > maxWriters || l.FailAtCall < 1 {
 				t.Errorf("round %d: %+v", n, l)
 			}
-			if l.InOpen {
+			if l.CrashInOpen {
 				inOpen++
 			}
-			if l.InClose {
+			if l.CrashInClose {
 				inClose++
 			}
-			if l.InOpen && l.Ending == endDiskFull {
+			if l.CrashInOpen && l.Ending == endDiskFull {
 				fullStart++
 			}
-			if l.Overrides.MaxBodyBytes == smallBody {
+			if l.Overrides.MaxBodyBytes == smallBodyLimit {
 				smallLimit++
 			}
-			if l.Overrides.InvertCRC != r.Check.InvertCRC {
+			if l.Overrides.InvertCRC != r.CheckOverrides.InvertCRC {
 				otherCRC++
 			}
-			if l.Overrides.DelayLevels != r.Check.DelayLevels {
+			if l.Overrides.DelayLevels != r.CheckOverrides.DelayLevels {
 				otherTable++
 			}
 			removed[l.FileLoss]++
-			if l.Ending == endSyncFail && l.KeepCache {
+			if l.Ending == endSyncFail && l.KillAfterSyncFail {
 				keepCache++
 			}
-			if l.Ending == endPower && l.SyncedOnly {
+			if l.Ending == endPowerFailure && l.LoseAllUnsynced {
 				syncedOnly++
 			}
 		}

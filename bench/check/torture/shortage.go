@@ -15,9 +15,9 @@ import (
 
 // A Shortage is a period in which the store cannot get a resource. The zero value means none.
 type Shortage struct {
-	Of        Resource `json:"of"`
-	AfterAcks int      `json:"afterAcks"` // acknowledged puts before the shortage begins
-	Ms        int      `json:"ms"`        // duration in milliseconds
+	Resource   Resource `json:"of"`
+	AfterAcks  int      `json:"afterAcks"` // acknowledged puts before the shortage begins
+	DurationMs int      `json:"ms"`        // duration in milliseconds
 }
 
 // A Resource is something that the store can run short of.
@@ -25,7 +25,7 @@ type Resource string
 
 const (
 	descriptors Resource = "descriptors"
-	space       Resource = "space"
+	diskSpace   Resource = "space"
 )
 
 // deletedAfterShortage is a condition that appears in the summary.
@@ -38,54 +38,54 @@ const deletedAfterShortage = "log file deleted during or after a shortage"
 // realDisk means that the test neither simulates the disk nor records its syncs. Only then may
 // descriptors be withheld, because simulating and recording both need descriptors.
 func planShortage(rng *rand.Rand, s Session, realDisk bool) Shortage {
-	if s.InOpen || rng.IntN(2) == 0 {
+	if s.CrashInOpen || rng.IntN(2) == 0 {
 		return Shortage{}
 	}
-	plan := Shortage{Of: space, AfterAcks: rng.IntN(1 + s.Acks/2), Ms: 30 + rng.IntN(200)}
+	plan := Shortage{Resource: diskSpace, AfterAcks: rng.IntN(1 + s.AcksBeforeCrash/2), DurationMs: 30 + rng.IntN(200)}
 	if realDisk && rng.IntN(3) > 0 {
-		plan.Of = descriptors
+		plan.Resource = descriptors
 	}
 	return plan
 }
 
 // runShortage withholds disk space or file descriptors for a while, if the session plans that. It
-// then checks that the store resumes all its work. It always closes c.resumed, for which the
+// then checks that the store resumes all its work. It always closes c.shortageOver, for which the
 // writers wait after their planned puts.
 func (c *child) runShortage(s *engine.Store) {
-	defer close(c.resumed)
+	defer close(c.shortageOver)
 	plan := c.Session.Shortage
-	if plan.Of == "" { // no shortage is planned
+	if plan.Resource == "" { // no shortage is planned
 		return
 	}
-	for c.acks.Load() < int64(plan.AfterAcks) {
+	for c.ackCount.Load() < int64(plan.AfterAcks) {
 		time.Sleep(shortPause)
 	}
 	logStart := s.Snapshot().CommitLog.MinOffset
 	if err := c.causeShortage(plan); err != nil {
-		c.violation("cannot cause a shortage of %s: %v", plan.Of, err)
+		c.reportViolation("cannot cause a shortage of %s: %v", plan.Resource, err)
 		return
 	}
 	time.Sleep(retryDelay) // the store repeats its last error for a while before it tries again
 	if err := c.waitUntilResumed(s); err != nil {
-		c.violation("%v after a shortage of %s ended: %v", resumeTimeout, plan.Of, err)
+		c.reportViolation("%v after a shortage of %s ended: %v", resumeTimeout, plan.Resource, err)
 		return
 	}
-	c.note("shortage of " + string(plan.Of))
-	c.noteIf(deletedAfterShortage, s.Snapshot().CommitLog.MinOffset > logStart)
+	c.reportCovered("shortage of " + string(plan.Resource))
+	c.reportCoveredIf(deletedAfterShortage, s.Snapshot().CommitLog.MinOffset > logStart)
 }
 
 // causeShortage withholds the resource for the planned time.
 func (c *child) causeShortage(plan Shortage) error {
-	endShortage, err := c.beginShortage(plan.Of)
+	endShortage, err := c.beginShortage(plan.Resource)
 	if err != nil {
 		return err
 	}
 	// With large log files, the store has allocated much space in advance and may not notice a
 	// brief shortage. Start the clock only once a put has failed or all planned puts are done.
-	for c.Large && !c.starved.Load() && c.acks.Load() < int64(c.Session.Acks) {
+	for c.Large && !c.putHitShortage.Load() && c.ackCount.Load() < int64(c.Session.AcksBeforeCrash) {
 		time.Sleep(shortPause)
 	}
-	time.Sleep(time.Duration(plan.Ms) * time.Millisecond)
+	time.Sleep(time.Duration(plan.DurationMs) * time.Millisecond)
 	return endShortage()
 }
 
@@ -112,10 +112,10 @@ const (
 // beginShortage simulates a full disk or lowers the limit on file descriptors to zero, depending on
 // the resource. The shortage lasts until end is called.
 func (c *child) beginShortage(resource Resource) (end func() error, err error) {
-	if resource == space {
-		c.setRule(c.filledDiskRule())
+	if resource == diskSpace {
+		c.setFaultRule(c.filledDiskRule())
 		end = func() error {
-			c.setRule(allowAll)
+			c.setFaultRule(noFaults)
 			return nil
 		}
 		return end, nil
@@ -133,7 +133,7 @@ func (c *child) beginShortage(resource Resource) (end func() error, err error) {
 // write errors of every program on the file system.
 func (c *child) filledDiskRule() mmaptest.Rule {
 	const allCalls = math.MaxInt
-	failAllocations := diskFull(allCalls, c.writesNeedSpace(), &c.noSpaceErrors)
+	failAllocations := diskFullRule(allCalls, c.writesNeedSpace(), &c.noSpaceErrors)
 	return func(op mmaptest.Op, path string) error {
 		writesQueue := op == mmaptest.OpWrite && strings.Contains(path, "consumequeue")
 		if op == mmaptest.OpSyncFS || writesQueue {
@@ -146,8 +146,8 @@ func (c *child) filledDiskRule() mmaptest.Rule {
 // checkResumed returns an error unless the planned puts are acknowledged, a flush succeeds, nothing
 // is quarantined, and dispatch and retention have caught up.
 func (c *child) checkResumed(s *engine.Store) error {
-	if acks := c.acks.Load(); acks < int64(c.Session.Acks) {
-		return fmt.Errorf("only %d of %d puts are acknowledged", acks, c.Session.Acks)
+	if acks := c.ackCount.Load(); acks < int64(c.Session.AcksBeforeCrash) {
+		return fmt.Errorf("only %d of %d puts are acknowledged", acks, c.Session.AcksBeforeCrash)
 	}
 	if err := s.Flush(); err != nil {
 		return fmt.Errorf("flush: %w", err)
@@ -171,10 +171,10 @@ func (c *child) checkResumed(s *engine.Store) error {
 // yet. Calls to the store may fail during that time.
 func (c *child) shortagePending() bool {
 	select {
-	case <-c.resumed:
+	case <-c.shortageOver:
 		return false
 	default:
-		return c.Session.Shortage.Of != ""
+		return c.Session.Shortage.Resource != ""
 	}
 }
 

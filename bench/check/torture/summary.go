@@ -14,13 +14,13 @@ const Schema = "commitlab/torture/4"
 
 // A Summary holds the results of the crash test.
 type Summary struct {
-	Schema  string  `json:"schema"`
-	Dir     string  `json:"dir"`
-	Seed    uint64  `json:"seed"`
-	From    int     `json:"from"`   // number of the first round
-	Rounds  int     `json:"rounds"` // completed rounds, including one with a violation
-	Next    int     `json:"next"`   // round at which to resume
-	Seconds float64 `json:"seconds"`
+	Schema     string  `json:"schema"`
+	Dir        string  `json:"dir"`
+	Seed       uint64  `json:"seed"`
+	FirstRound int     `json:"from"`   // number of the first round
+	Rounds     int     `json:"rounds"` // completed rounds, including one with a violation
+	NextRound  int     `json:"next"`   // round at which to resume
+	Seconds    float64 `json:"seconds"`
 
 	Sessions   map[Ending]int   `json:"sessions"`
 	Acked      int64            `json:"acked"`
@@ -34,7 +34,7 @@ type Summary struct {
 	// index file or a shortage of space.
 	Disturbances map[string]int `json:"disturbances"`
 	// Kills counts the rounds by maintenance command and outcome. It is used only with
-	// Options.Commands.
+	// Options.KillCommands.
 	Kills map[string]int `json:"kills,omitempty"`
 	// Lost counts the unsynced messages that crashes lost, which is allowed. Each key is an option
 	// set, followed by ", power failure" if the page cache was lost.
@@ -54,19 +54,19 @@ type Violation struct {
 func (s *Summary) addSession(h *history, lost int) {
 	s.Sessions[h.Session.Ending]++
 	s.Acked += int64(len(h.acks))
-	for _, outcome := range h.puts {
+	for _, outcome := range h.putStates {
 		switch outcome {
-		case uncertain, rejected:
+		case putUncertain, putRejected:
 			s.FailedPuts[h.Session.Ending]++
-		case tooLarge:
+		case putTooLarge:
 			s.Disturbances["put rejected for exceeding maxBodyBytes"]++
 		}
 	}
-	for _, condition := range h.conditions {
+	for _, condition := range h.coveredConditions {
 		s.Disturbances[condition]++
 	}
-	group := h.Set
-	if !h.Session.keepsCache() {
+	group := h.OptionSet
+	if !h.Session.keepsPageCache() {
 		group += ", power failure"
 	}
 	s.Lost[group] += lost
@@ -75,7 +75,7 @@ func (s *Summary) addSession(h *history, lost int) {
 // Text writes the summary in human-readable form.
 func (s *Summary) Text(out io.Writer) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(w, "Ran rounds %d to %d with seed %d in %.0f s.\n\n", s.From, s.From+s.Rounds-1, s.Seed, s.Seconds)
+	fmt.Fprintf(w, "Ran rounds %d to %d with seed %d in %.0f s.\n\n", s.FirstRound, s.FirstRound+s.Rounds-1, s.Seed, s.Seconds)
 	fmt.Fprintf(w, "Messages acknowledged:\t%d\n", s.Acked)
 	if len(s.Sessions) > 0 { // rounds that kill maintenance commands have no sessions
 		fmt.Fprintf(w, "Delayed messages delivered:\t%d\n", s.Delivered)

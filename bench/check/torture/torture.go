@@ -17,12 +17,12 @@ import (
 
 // Options configures the crash test.
 type Options struct {
-	Dir      string
-	Seed     uint64
-	From     int           // number of the first round; 0 resumes after the last round in Dir
-	Rounds   int           // number of rounds, at least 1
-	Duration time.Duration // no new round starts after this time; 0 means no limit
-	Acks     int           // maximum number of acknowledged puts before a session's crash is triggered
+	Dir        string
+	Seed       uint64
+	FirstRound int           // number of the first round; 0 resumes after the last round in Dir
+	Rounds     int           // number of rounds, at least 1
+	Duration   time.Duration // no new round starts after this time; 0 means no limit
+	MaxAcks    int           // maximum number of acknowledged puts before a session's crash is triggered
 	// MaxLogBytes is the commit log size above which the store deletes its oldest files. It must
 	// exceed the amount of data written between two checks of the store. Zero means that nothing is
 	// deleted.
@@ -33,13 +33,13 @@ type Options struct {
 	// Expiry makes each round write to many queues of a new store whose log is so short that records
 	// are deleted before their queue entries are durable. MaxLogBytes must be zero.
 	Expiry bool
-	// Commands makes the test kill maintenance commands (repair, delete-expired and delete-topic)
-	// instead of a store that is serving puts. The Acks and MaxLogBytes fields are then ignored.
-	Commands bool
-	// Command returns the command that starts a child process to be crashed. The command must be
+	// KillCommands makes the test kill maintenance commands (repair, delete-expired and delete-topic)
+	// instead of a store that is serving puts. The MaxAcks and MaxLogBytes fields are then ignored.
+	KillCommands bool
+	// ChildCommand returns the command that starts a child process to be crashed. The command must be
 	// bound to the given context. The program must call the Child function with its standard input
 	// and output.
-	Command func(context.Context) *exec.Cmd
+	ChildCommand func(context.Context) *exec.Cmd
 	// Progress, if not nil, is called at the start of each crash-and-check round with the number of
 	// rounds completed so far.
 	Progress func(done int, r Round)
@@ -52,9 +52,9 @@ type Options struct {
 type Fault string
 
 const (
-	faultLie  Fault = "lie"  // syncs before a power failure report success but do nothing
-	faultDrop Fault = "drop" // the last message that must survive is erased from the commit log
-	faultSwap Fault = "swap" // with Options.Commands, a killed repair never completes its swap
+	faultSkipSyncs   Fault = "lie"  // syncs before a power failure report success but do nothing
+	faultDropMessage Fault = "drop" // the last message that must survive is erased from the commit log
+	faultAbandonSwap Fault = "swap" // with Options.KillCommands, a killed repair never completes its swap
 )
 
 // Run repeatedly crashes the store in o.Dir and checks it after recovery. It stops after the
@@ -67,18 +67,18 @@ func Run(ctx context.Context, o Options) (*Summary, error) {
 	if err != nil {
 		return nil, err
 	}
-	prepare := directory.start
+	prepare := directory.prepare
 	switch {
-	case o.Commands:
+	case o.KillCommands:
 		path = filepath.Join(path, "commands")
-		prepare = directory.startCommands
+		prepare = directory.prepareForCommands
 	case o.Large:
 		path = filepath.Join(path, "large")
 	case o.Expiry:
 		path = filepath.Join(path, "expiry")
 	}
 	dir := directory(path)
-	firstRound, ledger, err := prepare(dir, o.Seed, o.From)
+	firstRound, ledger, err := prepare(dir, o.Seed, o.FirstRound)
 	if err != nil {
 		return nil, err
 	}
@@ -86,8 +86,8 @@ func Run(ctx context.Context, o Options) (*Summary, error) {
 		Schema:       Schema,
 		Dir:          o.Dir,
 		Seed:         o.Seed,
-		From:         firstRound,
-		Next:         firstRound,
+		FirstRound:   firstRound,
+		NextRound:    firstRound,
 		Sessions:     make(map[Ending]int),
 		FailedPuts:   make(map[Ending]int64),
 		Disturbances: make(map[string]int),
@@ -100,10 +100,10 @@ func Run(ctx context.Context, o Options) (*Summary, error) {
 	// Even after an error, the summary describes the completed rounds.
 	err = r.runRounds(ctx, start)
 	summary.Seconds = time.Since(start).Seconds()
-	deletedRecords := r.ledger.firstLive()
+	deletedRecords := r.ledger.firstRetainedIndex()
 	summary.Deleted += deletedRecords
 	summary.Stored = len(r.ledger.Records) - deletedRecords
-	summary.LogBytes = r.ledger.end() - r.ledger.Min
+	summary.LogBytes = r.ledger.logEnd() - r.ledger.Min
 	return summary, err
 }
 
@@ -121,7 +121,7 @@ type run struct {
 // store should still hold.
 func (r *run) runRounds(ctx context.Context, start time.Time) error {
 	runRound := r.runRound
-	if r.Commands {
+	if r.KillCommands {
 		runRound = r.runCommandRound
 	}
 	var round Round
@@ -130,7 +130,7 @@ func (r *run) runRounds(ctx context.Context, start time.Time) error {
 		if n > 0 && timeIsUp { // the first round always runs
 			break
 		}
-		round = r.plan(r.summary.Next)
+		round = r.plan(r.summary.NextRound)
 		if r.Progress != nil {
 			r.Progress(n, round)
 		}
@@ -139,19 +139,19 @@ func (r *run) runRounds(ctx context.Context, start time.Time) error {
 			return fmt.Errorf("round %d: %w", round.Number, err)
 		}
 		r.summary.Rounds++
-		if v.found() {
+		if v.failed() {
 			return r.recordViolation(v, round)
 		}
-		r.summary.Next++
+		r.summary.NextRound++
 	}
-	if r.Large || r.Expiry || r.Commands { // each round had its own store
+	if r.Large || r.Expiry || r.KillCommands { // each round had its own store
 		return nil
 	}
 	var v violations
 	if err := r.check(ctx, &v, round, nil); err != nil { // without sessions, it checks all records
 		return err
 	}
-	if v.found() {
+	if v.failed() {
 		return r.recordViolation(v, round)
 	}
 	return nil
@@ -160,21 +160,21 @@ func (r *run) runRounds(ctx context.Context, start time.Time) error {
 // plan returns the plan for the round with the given number.
 func (r *run) plan(number int) Round {
 	switch {
-	case r.Commands:
+	case r.KillCommands:
 		return Round{Number: number, Command: commands[number%len(commands)]}
 	case r.Large:
 		return planLargeRound(r.Seed, number)
 	case r.Expiry:
-		return planExpiryRound(r.Seed, number, r.Acks)
+		return planExpiryRound(r.Seed, number, r.MaxAcks)
 	}
-	return planRound(r.Seed, number, r.Acks)
+	return planRound(r.Seed, number, r.MaxAcks)
 }
 
 // recordViolation adds a failed store check to the summary and keeps the store for inspection.
 func (r *run) recordViolation(v violations, round Round) error {
 	r.summary.Violations = append(r.summary.Violations, Violation{
 		Round: round,
-		Texts: v.listed(),
+		Texts: v.truncated(),
 		Store: r.dir.violationPath(round.Number),
 	})
 	return r.dir.keepFailedStore(round.Number)
@@ -184,38 +184,38 @@ func (r *run) recordViolation(v violations, round Round) error {
 // after another, checks the store, and tests any planned corruption. If all checks pass, it saves
 // the snapshot for the next round.
 func (r *run) runRound(ctx context.Context, v *violations, round Round) error {
-	options, err := optionsOf(round.Set, r.Seed, noLogLimit, round.Check)
+	options, err := optionsOf(round.OptionSet, r.Seed, noLogLimit, round.CheckOverrides)
 	if err != nil {
 		return err
 	}
 	// Delete the previous round's copy of the synced data. Without that copy, a simulated power
 	// failure treats everything that is now in the store as durable.
-	if err := os.RemoveAll(r.dir.image().Dir); err != nil {
+	if err := os.RemoveAll(r.dir.syncedImage().SyncedDir); err != nil {
 		return err
 	}
 	var sessions []*history
 	for i := range round.Sessions {
 		h := &history{
 			childSpec:    r.childSpec(round, i),
-			async:        options.Flush == engine.FlushAsync,
-			buffers:      options.SyncPath == engine.SyncPwrite,
-			puts:         make(map[messageID]eventKind),
+			asyncFlush:   options.Flush == engine.FlushAsync,
+			usesBuffers:  options.SyncPath == engine.SyncPwrite,
+			putStates:    make(map[messageID]eventKind),
 			recoveredEnd: notRecovered,
 		}
-		if err := r.runSession(ctx, v, h); err != nil || v.found() {
+		if err := r.runSession(ctx, v, h); err != nil || v.failed() {
 			return err
 		}
 		sessions = append(sessions, h)
 	}
-	if r.Fault == faultDrop {
-		if err := dropLastRequired(r.dir.store(), sessions, options.CommitLogFileBytes); err != nil {
+	if r.Fault == faultDropMessage {
+		if err := dropLastRequired(r.dir.storePath(), sessions, options.CommitLogFileBytes); err != nil {
 			return err
 		}
 	}
-	if err := r.check(ctx, v, round, sessions); err != nil || v.found() {
+	if err := r.check(ctx, v, round, sessions); err != nil || v.failed() {
 		return err
 	}
-	if err := r.checkCorruption(ctx, v, round, options); err != nil || v.found() {
+	if err := r.checkCorruption(ctx, v, round, options); err != nil || v.failed() {
 		return err
 	}
 	if r.Large || r.Expiry { // in these modes, the next round must start with an empty store
@@ -231,19 +231,19 @@ func (r *run) childSpec(round Round, i int) childSpec {
 	session := round.Sessions[i]
 	isLast := i == len(round.Sessions)-1
 	return childSpec{
-		Round:       round.Number,
-		Number:      i,
-		Set:         round.Set,
-		Session:     session,
-		Seed:        r.Seed,
-		MaxLogBytes: r.MaxLogBytes,
-		Large:       r.Large,
-		Expiry:      r.Expiry,
-		Image:       r.dir.image(),
-		Clone:       r.dir.clone(),
+		Round:        round.Number,
+		SessionIndex: i,
+		OptionSet:    round.OptionSet,
+		Session:      session,
+		Seed:         r.Seed,
+		MaxLogBytes:  r.MaxLogBytes,
+		Large:        r.Large,
+		Expiry:       r.Expiry,
+		Image:        r.dir.syncedImage(),
+		CloneDir:     r.dir.clonePath(),
 		// A later process may simulate a power failure, and must then know what this one synced.
-		Record: session.keepsCache() && !isLast,
-		Fault:  r.Fault,
+		RecordSyncs: session.keepsPageCache() && !isLast,
+		Fault:       r.Fault,
 	}
 }
 
@@ -253,21 +253,21 @@ func (r *run) childSpec(round Round, i int) childSpec {
 func (r *run) runSession(ctx context.Context, v *violations, h *history) error {
 	if loss := h.Session.FileLoss; loss != "" {
 		rng := rand.New(rand.NewPCG(h.Session.Seed, fileLossStream))
-		lostCount, err := r.dir.image().loseFiles(loss, rng)
+		lostCount, err := r.dir.syncedImage().loseFiles(loss, rng)
 		if err != nil {
 			return err
 		}
 		if lostCount > 0 {
-			h.conditions = append(h.conditions, string(loss))
+			h.coveredConditions = append(h.coveredConditions, string(loss))
 		}
 	}
-	if err := os.RemoveAll(h.Clone); err != nil {
+	if err := os.RemoveAll(h.CloneDir); err != nil {
 		return err
 	}
-	if err := runChild(ctx, v, h, r.content, r.Command); err != nil {
+	if err := runChild(ctx, v, h, r.content, r.ChildCommand); err != nil {
 		return err
 	}
-	if h.cloned { // power failed, and the clone holds the surviving files
+	if h.savedCrashClone { // power failed, and the clone holds the surviving files
 		return r.dir.replaceWithClone()
 	}
 	return nil
@@ -282,7 +282,7 @@ const sampledRecords = 300
 // hold. It adds failures to v and counts to the summary. It adds the new records to r.ledger, the
 // list of records that later checks expect to find.
 func (r *run) check(ctx context.Context, v *violations, round Round, sessions []*history) error {
-	options, err := optionsOf(round.Set, r.Seed, noLogLimit, round.Check)
+	options, err := optionsOf(round.OptionSet, r.Seed, noLogLimit, round.CheckOverrides)
 	if err != nil {
 		return err
 	}
@@ -297,15 +297,15 @@ func (r *run) check(ctx context.Context, v *violations, round Round, sessions []
 		if err != nil {
 			return err
 		}
-		lostPerSession := compare(v, r.ledger, newRecords, sessions)
+		lostPerSession := compareWithPuts(v, r.ledger, newRecords, sessions)
 		for i, lost := range lostPerSession {
 			r.summary.addSession(sessions[i], lost)
 		}
-		if v.found() {
+		if v.failed() {
 			return nil
 		}
 		for _, record := range newRecords {
-			if record.Kind == delivered {
+			if record.Kind == kindDelivered {
 				r.summary.Delivered++
 			}
 		}
@@ -324,10 +324,10 @@ func (r *run) check(ctx context.Context, v *violations, round Round, sessions []
 func (c *checker) checkReads(ctx context.Context, first int, rng *rand.Rand) {
 	c.checkQueues(first, rng)
 	for i := first; i < len(c.ledger.Records) && ctx.Err() == nil; i++ {
-		c.recheck(i)
+		c.recheckRecord(i)
 	}
 	for range min(first, sampledRecords) {
-		c.recheck(rng.IntN(first))
+		c.recheckRecord(rng.IntN(first))
 	}
 }
 
@@ -349,7 +349,7 @@ func (r *run) checkWithTimeout(
 		const allGoroutines = true
 		stacks := make([]byte, 64<<10)
 		return fmt.Errorf("check of store %s did not finish within %v; goroutine stacks: %s",
-			r.dir.store(), checkTimeout, stacks[:runtime.Stack(stacks, allGoroutines)])
+			r.dir.storePath(), checkTimeout, stacks[:runtime.Stack(stacks, allGoroutines)])
 	}
 }
 
@@ -357,9 +357,9 @@ func (r *run) checkWithTimeout(
 // files. Errors from the store are recorded as test failures in v. An error is returned only if the
 // check itself was impossible: ctx ended, the log size limit is too small, or the audit cannot run.
 func (r *run) openAndCheck(ctx context.Context, v *violations, o engine.Options, check func(*checker) error) error {
-	s, err := engine.Open(r.dir.store(), o)
+	s, err := engine.Open(r.dir.storePath(), o)
 	if err != nil {
-		v.add("cannot open the store: %v", err)
+		v.failf("cannot open the store: %v", err)
 		return nil
 	}
 	err = check(&checker{violations: v, content: r.content, store: s, ledger: r.ledger, counts: &r.summary.Checks})
@@ -367,11 +367,11 @@ func (r *run) openAndCheck(ctx context.Context, v *violations, o engine.Options,
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	if errors.Is(err, errSmallLimit) {
+	if errors.Is(err, errLogLimitTooSmall) {
 		return err
 	}
 	if err != nil {
-		v.add("%v", err)
+		v.failf("%v", err)
 		return nil
 	}
 	return r.auditFiles(ctx, v, o)
@@ -379,15 +379,15 @@ func (r *run) openAndCheck(ctx context.Context, v *violations, o engine.Options,
 
 // auditFiles verifies the files of the closed store, and adds each problem to v.
 func (r *run) auditFiles(ctx context.Context, v *violations, o engine.Options) error {
-	report, err := audit.Verify(ctx, r.dir.store(), audit.Options{IndexSlots: o.IndexSlots, IndexItems: o.IndexItems})
+	report, err := audit.Verify(ctx, r.dir.storePath(), audit.Options{IndexSlots: o.IndexSlots, IndexItems: o.IndexItems})
 	if err != nil {
 		return err
 	}
 	for _, f := range report.Faults {
-		v.add("the audit of the store's files found a problem: %v", f)
+		v.failf("the audit of the store's files found a problem: %v", f)
 	}
 	if more := report.FaultCount - len(report.Faults); more > 0 {
-		v.add("the audit of the store's files found %d more problems", more)
+		v.failf("the audit of the store's files found %d more problems", more)
 	}
 	r.summary.Checks.Audits++
 	return nil

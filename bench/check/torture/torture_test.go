@@ -51,9 +51,9 @@ func scratch(t *testing.T) string {
 // torture calls Run and fails the test if it returns an error. Violations are left to the caller.
 func torture(t *testing.T, o Options) *Summary {
 	t.Helper()
-	o.Command = childCommand
-	if o.Acks == 0 {
-		o.Acks = 400
+	o.ChildCommand = childCommand
+	if o.MaxAcks == 0 {
+		o.MaxAcks = 400
 	}
 	r, err := Run(t.Context(), o)
 	if err != nil {
@@ -136,13 +136,13 @@ func TestRun_DetectsInjectedFaults(t *testing.T) {
 		// The rounds are sync-pwrite with a power failure, sync-msync-blocking with a kill, and
 		// sync-msync-crc with a clean shutdown.
 		round int
-	}{{faultLie, 1}, {faultDrop, 5}, {faultDrop, 19}} {
+	}{{faultSkipSyncs, 1}, {faultDropMessage, 5}, {faultDropMessage, 19}} {
 		t.Run(fmt.Sprintf("%s in round %d", c.fault, c.round), func(t *testing.T) {
 			t.Parallel()
 			dir := scratch(t)
-			o := Options{Dir: dir, Seed: 1, From: c.round, Rounds: 3, Fault: c.fault}
+			o := Options{Dir: dir, Seed: 1, FirstRound: c.round, Rounds: 3, Fault: c.fault}
 			found := torture(t, o)
-			if len(found.Violations) != 1 || found.Rounds != 1 || found.Next != c.round {
+			if len(found.Violations) != 1 || found.Rounds != 1 || found.NextRound != c.round {
 				t.Fatalf("want the run to stop with a violation in its first round, got: %s", text(t, found))
 			}
 			v := found.Violations[0]
@@ -180,32 +180,32 @@ func TestRun_ResumesOrRepeatsLastRound(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	dir := scratch(t)
-	o := Options{Dir: dir, Seed: 3, Rounds: 2, Acks: 20}
+	o := Options{Dir: dir, Seed: 3, Rounds: 2, MaxAcks: 20}
 	mustPass(t, torture(t, o))
 	second := torture(t, o)
 	mustPass(t, second)
-	if second.From != 3 || second.Next != 5 {
-		t.Errorf("resumed at round %d with next round %d, want 3 and 5", second.From, second.Next)
+	if second.FirstRound != 3 || second.NextRound != 5 {
+		t.Errorf("resumed at round %d with next round %d, want 3 and 5", second.FirstRound, second.NextRound)
 	}
-	o.From, o.Rounds = 4, 1
+	o.FirstRound, o.Rounds = 4, 1
 	again := torture(t, o)
 	mustPass(t, again)
-	if again.From != 4 || again.Stored == 0 {
-		t.Errorf("repeated round %d with %d records, want round 4 with some records", again.From, again.Stored)
+	if again.FirstRound != 4 || again.Stored == 0 {
+		t.Errorf("repeated round %d with %d records, want round 4 with some records", again.FirstRound, again.Stored)
 	}
 	for name, bad := range map[string]Options{
-		"round before the last": {Dir: dir, Seed: 3, From: 2, Rounds: 1},
-		"future round":          {Dir: dir, Seed: 3, From: 9, Rounds: 1},
+		"round before the last": {Dir: dir, Seed: 3, FirstRound: 2, Rounds: 1},
+		"future round":          {Dir: dir, Seed: 3, FirstRound: 9, Rounds: 1},
 		"other seed":            {Dir: dir, Seed: 4, Rounds: 1},
 		"unrelated directory":   {Dir: filepath.Join(dir, "store"), Seed: 3, Rounds: 1},
 	} {
-		bad.Command = childCommand
+		bad.ChildCommand = childCommand
 		if _, err := Run(t.Context(), bad); !errors.Is(err, ErrDirectory) {
 			t.Errorf("%s: %v, want %v", name, err, ErrDirectory)
 		}
 	}
-	o.From = 0
-	if r := torture(t, o); r.From != 5 || len(r.Violations) > 0 {
+	o.FirstRound = 0
+	if r := torture(t, o); r.FirstRound != 5 || len(r.Violations) > 0 {
 		t.Errorf("the rejected runs changed the directory: %s", text(t, r))
 	}
 }
@@ -215,7 +215,7 @@ func TestRun_ResumesInterruptedRound(t *testing.T) {
 	t.Parallel()
 	dir := scratch(t)
 	ctx, cancel := context.WithCancel(t.Context())
-	o := Options{Dir: dir, Seed: 5, Rounds: 1000, Acks: 50, Command: childCommand}
+	o := Options{Dir: dir, Seed: 5, Rounds: 1000, MaxAcks: 50, ChildCommand: childCommand}
 	o.Progress = func(done int, _ Round) {
 		if done == 1 {
 			time.AfterFunc(20*time.Millisecond, cancel)
@@ -228,14 +228,14 @@ func TestRun_ResumesInterruptedRound(t *testing.T) {
 	o.Progress, o.Rounds = nil, 1
 	next := torture(t, o)
 	mustPass(t, next)
-	if next.From != r.Next {
-		t.Errorf("resumed at round %d, want %d", next.From, r.Next)
+	if next.FirstRound != r.NextRound {
+		t.Errorf("resumed at round %d, want %d", next.FirstRound, r.NextRound)
 	}
 }
 
 func TestRun_StartsNoRoundAfterDuration(t *testing.T) {
 	t.Parallel()
-	r := torture(t, Options{Dir: scratch(t), Seed: 5, Rounds: 1000, Acks: 5, Duration: time.Millisecond})
+	r := torture(t, Options{Dir: scratch(t), Seed: 5, Rounds: 1000, MaxAcks: 5, Duration: time.Millisecond})
 	mustPass(t, r)
 	if r.Rounds != 1 {
 		t.Errorf("ran %d rounds, want only the first", r.Rounds)

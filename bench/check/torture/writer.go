@@ -11,7 +11,7 @@ import (
 // startWriters starts the writer goroutines, which put messages until they are stopped.
 func (c *child) startWriters(s *engine.Store) {
 	for i := range c.Session.Writers {
-		w := &writer{child: c, store: s, worker: workerOf(c.Round, c.Number, i), sentEarly: make(map[uint64]bool)}
+		w := &writer{child: c, store: s, worker: workerOf(c.Round, c.SessionIndex, i), sentEarly: make(map[uint64]bool)}
 		c.writers.Go(w.run)
 	}
 	go func() {
@@ -24,13 +24,13 @@ func (c *child) startWriters(s *engine.Store) {
 // order, except that it may send later messages early as part of a batch.
 type writer struct {
 	*child
-	store        *engine.Store
-	worker       uint32
-	next         uint64
-	sentEarly    map[uint64]bool // upcoming sequence numbers that were already sent in a batch
-	inShortage   bool            // the current put began before the store had recovered from a shortage
-	rested       bool            // the writer has paused as Session.RestAfter plans
-	syncFailures int             // puts rejected because a sync failed
+	store         *engine.Store
+	worker        uint32
+	nextSequence  uint64
+	sentEarly     map[uint64]bool // upcoming sequence numbers that were already sent in a batch
+	inShortage    bool            // the current put began before the store had recovered from a shortage
+	tookLongPause bool            // the writer has paused as Session.LongPauseAtAcks plans
+	syncFailures  int             // puts rejected because a sync failed
 }
 
 // putsAfterSyncFailure is the number of further puts that a writer attempts after a failed sync.
@@ -40,16 +40,16 @@ const putsAfterSyncFailure = 3
 // run puts messages until the writer is stopped or the store keeps rejecting puts after a failed
 // sync.
 func (w *writer) run() {
-	for !w.stopped.Load() && w.syncFailures <= putsAfterSyncFailure {
-		for w.sentEarly[w.next] { // skip the messages that an earlier batch has sent
-			delete(w.sentEarly, w.next)
-			w.next++
+	for !w.stopWriting.Load() && w.syncFailures <= putsAfterSyncFailure {
+		for w.sentEarly[w.nextSequence] { // skip the messages that an earlier batch has sent
+			delete(w.sentEarly, w.nextSequence)
+			w.nextSequence++
 		}
-		id := messageID{w.worker, w.next}
-		w.next++
+		id := messageID{w.worker, w.nextSequence}
+		w.nextSequence++
 		w.inShortage = w.shortagePending()
 		// Every ninth message starts a batch, except that delayed messages are always put alone.
-		startsBatch := id.Sequence%9 == 4 && w.content.traits(id).delay == 0
+		startsBatch := id.Sequence%9 == 4 && w.content.traits(id).delayLevel == 0
 		if startsBatch {
 			w.putBatch(id)
 		} else {
@@ -60,17 +60,17 @@ func (w *writer) run() {
 
 func (w *writer) put(id messageID) {
 	puts := []put{{ID: id}}
-	w.report(event{Kind: sending, Puts: puts})
+	w.report(event{Kind: putStarted, Puts: puts})
 	r, err := w.store.Put(w.content.message(id))
 	w.handleResult(puts, []engine.PutResult{r}, err)
 }
 
-// These constants limit a batch. lookAhead is the number of upcoming messages that are searched for
+// These constants limit a batch. batchLookAhead is the number of upcoming messages that are searched for
 // others in the same queue. maxBatchBytes limits the total body size, so that the batch fits in the
 // smallest commit log file.
 const (
-	lookAhead     = 40
-	maxBatchBytes = 40 << 10
+	batchLookAhead = 40
+	maxBatchBytes  = 40 << 10
 )
 
 // collectBatch returns the given message followed by upcoming undelayed messages for the same
@@ -80,14 +80,14 @@ func (w *writer) collectBatch(first messageID) (batch []message.Message, puts []
 	batch = []message.Message{*m}
 	puts = []put{{ID: first}}
 	bodyBytes := len(m.Body)
-	for sequence := w.next; sequence < first.Sequence+lookAhead; sequence++ {
+	for sequence := w.nextSequence; sequence < first.Sequence+batchLookAhead; sequence++ {
 		id := messageID{w.worker, sequence}
-		if w.sentEarly[sequence] || w.content.traits(id).delay != 0 {
+		if w.sentEarly[sequence] || w.content.traits(id).delayLevel != 0 {
 			continue
 		}
 		candidate := w.content.message(id)
 		sameQueue := candidate.Topic == m.Topic && candidate.QueueID == m.QueueID
-		if sameQueue && bodyBytes+len(candidate.Body) <= maxBatchBytes*w.content.scale() {
+		if sameQueue && bodyBytes+len(candidate.Body) <= maxBatchBytes*w.content.bodyScale() {
 			batch = append(batch, *candidate)
 			puts = append(puts, put{ID: id})
 			bodyBytes += len(candidate.Body)
@@ -101,11 +101,11 @@ func (w *writer) collectBatch(first messageID) (batch []message.Message, puts []
 // process is due to be killed within a batch, putBatch tries to make that happen in this one.
 func (w *writer) putBatch(first messageID) {
 	batch, puts := w.collectBatch(first)
-	w.report(event{Kind: sending, Puts: puts})
-	if w.cutter.armed.Load() {
+	w.report(event{Kind: putStarted, Puts: puts})
+	if w.batchKiller.killDue.Load() {
 		offset := w.store.Snapshot().CommitLog.AppendedOffset
-		if err := w.cutter.setKillPoint(batch, offset, w.options.CommitLogFileBytes); err != nil {
-			w.violation("cannot prepare a kill in the batch of %v: %v", first, err)
+		if err := w.batchKiller.setKillPoint(batch, offset, w.options.CommitLogFileBytes); err != nil {
+			w.reportViolation("cannot prepare a kill in the batch of %v: %v", first, err)
 		}
 	}
 	results, err := w.store.PutBatch(batch)
@@ -124,21 +124,21 @@ func (w *writer) handleResult(puts []put, results []engine.PutResult, err error)
 	switch {
 	case oversized && errors.Is(err, engine.ErrIllegalMessage): // correctly rejected
 	case oversized && err == nil:
-		w.violation("%v was accepted although its body exceeds maxBodyBytes (%d)",
+		w.reportViolation("%v was accepted although its body exceeds maxBodyBytes (%d)",
 			puts[0].ID, w.Session.Overrides.MaxBodyBytes)
 	case err == nil && w.syncFailures > 0:
-		w.violation("%v was accepted after an earlier put had reported a failed sync", puts[0].ID)
+		w.reportViolation("%v was accepted after an earlier put had reported a failed sync", puts[0].ID)
 	case err == nil:
 		w.countAcks(len(puts))
 		w.pause()
 	case errors.Is(err, engine.ErrSyncFailed) && w.Session.Ending == endSyncFail:
 		w.syncFailures++
 	case w.isPlannedShortage(err):
-		w.starved.Store(true)
+		w.putHitShortage.Store(true)
 		time.Sleep(shortPause)
 	default:
-		w.violation("unexpected error from the put of %v: %v", puts[0].ID, err)
-		w.stopped.Store(true)
+		w.reportViolation("unexpected error from the put of %v: %v", puts[0].ID, err)
+		w.stopWriting.Store(true)
 	}
 }
 
@@ -160,13 +160,13 @@ func putOutcome(results []engine.PutResult, oversized bool, err error) eventKind
 	appended := len(results) > 0 && results[0].Size > 0
 	switch {
 	case err == nil:
-		return acked
+		return putAcked
 	case appended: // the put failed, but its record is in the log
-		return uncertain
+		return putUncertain
 	case oversized:
-		return tooLarge
+		return putTooLarge
 	}
-	return rejected
+	return putRejected
 }
 
 // isPlannedShortage reports whether a put failed because the test deliberately withheld disk space
@@ -175,14 +175,14 @@ func (w *writer) isPlannedShortage(err error) bool {
 	if w.Session.Ending == endDiskFull && errors.Is(err, engine.ErrDiskFull) {
 		return true
 	}
-	return w.inShortage && isShortageError(err, w.Session.Shortage.Of)
+	return w.inShortage && isShortageError(err, w.Session.Shortage.Resource)
 }
 
 // hasOversizedBody reports whether any of the messages has a body larger than the store's current
 // maxBodyBytes option.
 func (w *writer) hasOversizedBody(puts []put) bool {
 	limit := w.Session.Overrides.MaxBodyBytes
-	if limit >= largeBody { // every generated body fits, so there is no need to check
+	if limit >= largeBodyLimit { // every generated body fits, so there is no need to check
 		return false
 	}
 	for _, p := range puts {
@@ -201,15 +201,15 @@ const shortPause = 200 * time.Microsecond
 // pause sleeps between two puts, normally for Session.PauseUs.
 func (w *writer) pause() {
 	pause := time.Duration(w.Session.PauseUs) * time.Microsecond
-	longPauseDue := w.Session.RestAfter > 0 && w.acks.Load() >= int64(w.Session.RestAfter)
-	if longPauseDue && !w.rested { // so that the store sees a low write rate
-		w.rested = true
-		pause = restTime
+	longPauseDue := w.Session.LongPauseAtAcks > 0 && w.ackCount.Load() >= int64(w.Session.LongPauseAtAcks)
+	if longPauseDue && !w.tookLongPause { // so that the store sees a low write rate
+		w.tookLongPause = true
+		pause = longPause
 	}
-	if w.acks.Load() >= int64(w.Session.Acks) {
+	if w.ackCount.Load() >= int64(w.Session.AcksBeforeCrash) {
 		// The planned puts are done. Wait until the store has recovered from any shortage of space
 		// or descriptors. Then put slowly, so that the store grows little until the crash.
-		<-w.resumed
+		<-w.shortageOver
 		pause = max(pause, shortPause)
 	}
 	time.Sleep(pause)

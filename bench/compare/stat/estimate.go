@@ -13,13 +13,13 @@ const MinRuns = 6
 // for the requested level, Low and High are infinite.
 type Estimate struct{ Center, Low, High float64 }
 
-// estimate returns the median of the differences and its confidence interval. It sorts them in
+// medianWithInterval returns the median of the differences and its confidence interval. It sorts them in
 // place. The interval starts as their whole range, and is then trimmed by one value at each end for
 // as long as it keeps the confidence level.
 //
 // distribution[k] is the probability that exactly k differences lie below the true value. It must
 // be symmetric.
-func estimate(differences, distribution []float64, confidence float64) Estimate {
+func medianWithInterval(differences, distribution []float64, confidence float64) Estimate {
 	slices.Sort(differences)
 	// The interval stays infinite if even the whole range does not reach the confidence level.
 	e := Estimate{Center: Median(differences), Low: math.Inf(-1), High: math.Inf(1)}

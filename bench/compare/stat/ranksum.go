@@ -10,7 +10,7 @@ func RankSum(a, b []float64, confidence float64) Estimate {
 			differences = append(differences, y-x)
 		}
 	}
-	return estimate(differences, rankSumDistribution(len(a), len(b)), confidence)
+	return medianWithInterval(differences, rankSumDistribution(len(a), len(b)), confidence)
 }
 
 // rankSumDistribution returns the probability of each value of the Mann–Whitney U statistic, for

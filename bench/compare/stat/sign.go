@@ -18,5 +18,5 @@ func Sign(d []float64, confidence float64) Estimate {
 			binomial[k+1] += binomial[k]
 		}
 	}
-	return estimate(slices.Clone(d), binomial, confidence)
+	return medianWithInterval(slices.Clone(d), binomial, confidence)
 }

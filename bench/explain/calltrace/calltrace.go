@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	// Variable is the environment variable with the address of the lab.
-	Variable = "COMMITLAB_TRACE"
+	// AddressEnv is the environment variable with the address of the lab.
+	AddressEnv = "COMMITLAB_TRACE"
 	// Threshold is the duration above which a call is slow.
 	Threshold = time.Millisecond
 
@@ -31,13 +31,13 @@ const (
 // Offer connects to the lab ("loadgen explain") if [AddressEnv] is set. A goroutine then
 // sends Go's execution trace when the lab requests it.
 func Offer() error {
-	address := os.Getenv(Variable)
+	address := os.Getenv(AddressEnv)
 	if address == "" {
 		return nil
 	}
 	lab, err := net.Dial("unix", address)
 	if err != nil {
-		return fmt.Errorf("connect to %s: %w", Variable, err)
+		return fmt.Errorf("connect to %s: %w", AddressEnv, err)
 	}
 	go send(lab)
 	return nil
@@ -74,9 +74,9 @@ func Request(store io.Writer, stream *bufio.Reader) (pid int, err error) {
 // Enabled reports whether a trace is being sent.
 func Enabled() bool { return trace.IsEnabled() }
 
-// Mark logs a finished call of the current goroutine in the execution trace, if tracing is
+// MarkIfSlow logs a finished call of the current goroutine in the execution trace, if tracing is
 // on. It is safe for concurrent use.
-func Mark(operation string, start time.Time, took time.Duration) {
+func MarkIfSlow(operation string, start time.Time, took time.Duration) {
 	if took > Threshold && Enabled() {
 		// Convert start to CLOCK_MONOTONIC. origin and originNs are the same moment on both clocks.
 		startNs := originNs + int64(start.Sub(origin))

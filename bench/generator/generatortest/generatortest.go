@@ -19,7 +19,7 @@ import (
 // tailing and lagging groups, and a log from which files are deleted within a step.
 func Workloads() map[string]workload.Spec {
 	async := workload.Spec{
-		Topics: 2, Queues: 2, Tags: 4, Lookups: 200, Log: 512 << 10, File: 128 << 10,
+		Topics: 2, QueuesPerTopic: 2, Tags: 4, LookupRate: 200, LogSize: 512 << 10, FileSize: 128 << 10,
 		Groups: []workload.Group{
 			{Name: "tailing"},
 			{Name: "filtered", Tags: 2},
@@ -30,8 +30,8 @@ func Workloads() map[string]workload.Spec {
 	batches := async
 	delayed := async
 	sync.Sync = true
-	batches.Batch = 4
-	delayed.Delayed = 0.2
+	batches.BatchSize = 4
+	delayed.DelayedShare = 0.2
 	return map[string]workload.Spec{"async": async, "sync": sync, "batches": batches, "delayed": delayed}
 }
 
@@ -44,14 +44,14 @@ func Plan(t testing.TB, program target.Program, w workload.Spec) generator.Plan 
 	}
 	program.WarmUp = 0
 	return generator.Plan{
-		Workload:  w,
-		Program:   program,
-		Dir:       t.TempDir(),
-		Log:       filepath.Join(t.TempDir(), "log"),
-		Timeout:   time.Minute,
-		Pressure:  machine.Pressure{HeldReaders: 2, HoldFor: 20 * time.Millisecond},
-		Objective: result.Objective{Put: time.Minute, EndToEnd: time.Minute},
-		Steps:     []result.Load{{Duration: 200 * time.Millisecond, Offered: 2000, CatchUpOffered: 1 << 20}},
+		Workload:   w,
+		Program:    program,
+		Dir:        t.TempDir(),
+		StderrPath: filepath.Join(t.TempDir(), "log"),
+		Timeout:    time.Minute,
+		Pressure:   machine.Pressure{HeldReaders: 2, HoldFor: 20 * time.Millisecond},
+		Objective:  result.Objective{PutP99: time.Minute, EndToEndP99: time.Minute},
+		Steps:      []result.Load{{Duration: 200 * time.Millisecond, Offered: 2000, CatchUpOffered: 1 << 20}},
 	}
 }
 
@@ -61,7 +61,7 @@ func MustRun(t testing.TB, plan generator.Plan) *result.Run {
 	t.Helper()
 	run := generator.Run(t.Context(), plan)
 	if run.Status != result.OK {
-		log, _ := os.ReadFile(plan.Log) // only to explain the failure
+		log, _ := os.ReadFile(plan.StderrPath) // only to explain the failure
 		t.Fatalf("%s: %s\n%s", run.Status, run.Error, log)
 	}
 	if step := run.Steps[0]; step.FailedPuts > 0 {
@@ -71,13 +71,13 @@ func MustRun(t testing.TB, plan generator.Plan) *result.Run {
 		t.Fatal("the store does not report its backlog")
 	}
 	metrics := []result.Metric{result.Append, result.Dispatch, result.EndToEnd, result.Lookup}
-	if plan.Workload.Delayed == 0 { // otherwise the files are needed for longer than the step
+	if plan.Workload.DelayedShare == 0 { // otherwise the files are needed for longer than the step
 		metrics = append(metrics, result.Destroy)
 	}
 	const allSteps = -1
 	for _, m := range metrics {
 		measurable := run.Store.Supports(m) && !slices.Contains(run.Store.Unmeasured, m)
-		if measurable && run.Merged(allSteps, m).Count() == 0 {
+		if measurable && run.MergedDist(allSteps, m).Count() == 0 {
 			t.Fatalf("the run has no %s latency", m)
 		}
 	}

@@ -20,7 +20,7 @@ func RunWriters(b *testing.B, writers int, put func(n int) error) {
 	}
 	group.Wait()
 	Check(b, loop.failure)
-	b.ReportMetric(float64(loop.started)/time.Since(start).Seconds(), "appends/s")
+	b.ReportMetric(float64(loop.callsClaimed)/time.Since(start).Seconds(), "appends/s")
 	loop.timer.Report()
 }
 
@@ -28,12 +28,12 @@ func RunWriters(b *testing.B, writers int, put func(n int) error) {
 type sharedLoop struct {
 	writers int
 
-	mu      sync.Mutex // guards the following fields
-	b       *testing.B
-	timer   *Timer
-	started int
-	done    bool
-	failure error
+	mu           sync.Mutex // guards the following fields
+	b            *testing.B
+	timer        *Timer
+	callsClaimed int
+	done         bool
+	failure      error
 }
 
 // runWriter is the body of one writer. It repeatedly claims a range of call numbers, and times put
@@ -43,7 +43,7 @@ func (l *sharedLoop) runWriter(put func(n int) error) {
 	durations := make([]time.Duration, 0, maxCallsPerTurn)
 	for {
 		// Hand in the results of the previous turn. After an error, the new range is empty.
-		from, to := l.nextTurn(durations, err)
+		from, to := l.claimCalls(durations, err)
 		if from == to {
 			return
 		}
@@ -56,10 +56,10 @@ func (l *sharedLoop) runWriter(put func(n int) error) {
 	}
 }
 
-// nextTurn gives a writer its next benchmark iterations, numbered [from, to). It first records the
+// claimCalls gives a writer its next benchmark iterations, numbered [from, to). It first records the
 // durations and the error of that writer's previous iterations. The range is empty once the
 // benchmark has ended or any writer has failed.
-func (l *sharedLoop) nextTurn(durations []time.Duration, err error) (from, to int) {
+func (l *sharedLoop) claimCalls(durations []time.Duration, err error) (from, to int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.keepFirstFailure(err)
@@ -67,19 +67,19 @@ func (l *sharedLoop) nextTurn(durations []time.Duration, err error) (from, to in
 		l.keepFirstFailure(l.timer.histogram.RecordValue(int64(d)))
 	}
 
-	from = l.started
+	from = l.callsClaimed
 	if l.done || l.failure != nil {
 		return from, from
 	}
-	callsSoFarPerWriter := l.started / l.writers
+	callsSoFarPerWriter := l.callsClaimed / l.writers
 	for range callsPerTurn(callsSoFarPerWriter) {
 		if !l.b.Loop() {
 			l.done = true
 			break
 		}
-		l.started++
+		l.callsClaimed++
 	}
-	return from, l.started
+	return from, l.callsClaimed
 }
 
 // keepFirstFailure stores err, which may be nil, unless there was a failure before. The caller

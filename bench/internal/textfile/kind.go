@@ -82,12 +82,12 @@ var typicalLines = []pattern{
 	{"the properties of another program", regexp.MustCompile(`^[\w-]+(\.[\w-]+)+\s*=`)},
 }
 
-// Mistaken explains a failed read if the user gave the wrong kind of file or directory, such
+// WrongKindError explains a failed read if the user gave the wrong kind of file or directory, such
 // as a study file instead of a workload. The error says what path looks like, and which command
 // reads that. It is nil if there is no such mistake, or if path is unreadable, a pipe or a device.
 //
 // The kind is a guess from the start of the file, so do not use this function to validate input.
-func Mistaken(path string, want Kind) error {
+func WrongKindError(path string, want Kind) error {
 	got, compressed := kindOf(path)
 	wantsYAML := want == Study || want == Workload
 	parsesAsYAML := got == otherYAML || got == otherJSON

@@ -56,7 +56,7 @@ func TestMistaken_NamesEveryOtherKind(t *testing.T) {
 		filepath.Dir(write(t, "study.json", "")):        ResultDir,
 	} {
 		for _, want := range []Kind{IntervalLog, BrokerConf, Study, Workload, ResultDir, StoreDir} {
-			err := Mistaken(path, want)
+			err := WrongKindError(path, want)
 			if (err == nil) != (kind == want) || err != nil && !strings.Contains(err.Error(), string(kind)) {
 				t.Errorf("%s in place of %s: got %v", kind, want, err)
 			}
@@ -67,7 +67,7 @@ func TestMistaken_NamesEveryOtherKind(t *testing.T) {
 func TestMistaken_LeavesOtherErrorsToTheParser(t *testing.T) {
 	paths := []string{"missing", t.TempDir(), "/dev/zero", write(t, "f", ""), write(t, "f", "name: a\ncnofigs: [")}
 	for _, path := range paths {
-		if err := Mistaken(path, Study); err != nil {
+		if err := WrongKindError(path, Study); err != nil {
 			t.Error(err)
 		}
 	}

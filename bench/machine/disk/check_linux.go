@@ -40,7 +40,7 @@ func Check(m result.DiskModel, memoryBytes int64) error {
 		reportIfMissing("Linux 5.8 or later with support for "+m.FileSystem, err)
 	}
 	_, err = exec.LookPath("mkfs." + m.FileSystem)
-	reportIfMissing("the package "+fileSystems[m.FileSystem].tools, err)
+	reportIfMissing("the package "+fileSystems[m.FileSystem].mkfsPackage, err)
 
 	reportIfMissing(human.Size(memoryBytes)+" of memory for its data and the store", canAllocate(memoryBytes))
 	return errors.Join(errs...)

@@ -41,7 +41,7 @@ func (d device) mountPoint() string { return filepath.Join(d.dir(), "mount") }
 func newDevice() (d device, lock *os.File, err error) {
 	// d.create makes a directory for the device and then locks it. The lock on runDir keeps
 	// RemoveAbandoned from deleting the new directory between these two steps.
-	runDirLock, err := machine.Lock(runDir, unix.LOCK_SH)
+	runDirLock, err := machine.LockDir(runDir, unix.LOCK_SH)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -64,7 +64,7 @@ func (d device) create() (lock *os.File, err error) {
 	removeDirAfter := func(cause error) error {
 		return errors.Join(fmt.Errorf("create %s: %w", d.node(), cause), os.Remove(d.dir()))
 	}
-	lock, err = machine.Lock(d.dir(), unix.LOCK_EX)
+	lock, err = machine.LockDir(d.dir(), unix.LOCK_EX)
 	if err != nil {
 		return nil, removeDirAfter(err)
 	}
@@ -136,7 +136,7 @@ func (d device) configureQueue(rotational bool) error {
 		{"scheduler", "none"},
 		{"rotational", rotates},
 		{"write_cache", "write through"},
-		{"max_sectors_kb", strconv.Itoa(result.RequestBytes >> 10)},
+		{"max_sectors_kb", strconv.Itoa(result.MaxRequestBytes >> 10)},
 		{"read_ahead_kb", "128"},
 	}
 	queue := filepath.Join(d.sysDir(), "queue")
@@ -198,7 +198,7 @@ func RemoveAbandoned() error {
 		return nil
 	}
 	// Do not run concurrently with newDevice: a new directory looks abandoned until it is locked.
-	runDirLock, err := machine.Lock(runDir, unix.LOCK_EX)
+	runDirLock, err := machine.LockDir(runDir, unix.LOCK_EX)
 	if err != nil {
 		return err
 	}
@@ -209,7 +209,7 @@ func RemoveAbandoned() error {
 		if err != nil { // not the directory of a device
 			continue
 		}
-		lock, err := machine.Lock(dir, unix.LOCK_EX|unix.LOCK_NB)
+		lock, err := machine.LockDir(dir, unix.LOCK_EX|unix.LOCK_NB)
 		if err != nil { // in use, or already removed
 			continue
 		}

@@ -129,7 +129,7 @@ func (d *Disk) start(command []string, connection, memory *os.File) (err error) 
 	}
 	d.emulator = cmd
 	// Give the emulator the highest priority, because a real disk does not wait for a CPU. If the
-	// call fails, any resulting delays appear in DiskUsage.Late.
+	// call fails, any resulting delays appear in DiskUsage.ExtraDelay.
 	_ = unix.Setpriority(unix.PRIO_PGRP, cmd.Process.Pid, -20)
 	return nil
 }

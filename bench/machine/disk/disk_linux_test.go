@@ -176,8 +176,8 @@ func TestDiskKeepsDataAndCountsRequests(t *testing.T) {
 			t.Errorf("read %d bytes that differ from those written: %v", len(got), err)
 		}
 		u, least := d.Usage(), seconds(2*float64(len(want))/parse(t, text).BytesPerSecond)
-		wrongCounts := u.Bytes < 2*int64(len(want)) || u.Requests < u.Bytes/result.RequestBytes
-		wrongTimes := u.Occupied < least || u.Modelled < u.Occupied || u.Late <= 0
+		wrongCounts := u.Bytes < 2*int64(len(want)) || u.Requests < u.Bytes/result.MaxRequestBytes
+		wrongTimes := u.Occupied < least || u.ModelledTime < u.Occupied || u.ExtraDelay <= 0
 		if wrongCounts || wrongTimes || u.CPU <= 0 {
 			t.Errorf("usage after writing and reading %d bytes: %+v", len(want), u)
 		}

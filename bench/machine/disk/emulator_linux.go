@@ -164,7 +164,7 @@ func (e *emulator) sendDueAnswers() (untilNext *unix.Timespec, err error) {
 			if untilDue > 0 {
 				return new(unix.NsecToTimespec(int64(untilDue))), nil
 			}
-			a.used.Late = -untilDue
+			a.used.ExtraDelay = -untilDue
 			e.shared.addUsage(a.used)
 		}
 		if err := reply(a.requestID, noError, a.body); err != nil {
@@ -180,7 +180,7 @@ func (e *emulator) receive() error {
 	now := time.Since(e.start)
 	if len(e.spareBuffers) == 0 {
 		const headerRoomBytes = 4096 // for the FUSE headers before the data of a write
-		e.spareBuffers = append(e.spareBuffers, make([]byte, result.RequestBytes+headerRoomBytes))
+		e.spareBuffers = append(e.spareBuffers, make([]byte, result.MaxRequestBytes+headerRoomBytes))
 	}
 	// Borrow the last spare buffer. Only a write removes it from the list, to keep its payload.
 	buffer := e.spareBuffers[len(e.spareBuffers)-1]

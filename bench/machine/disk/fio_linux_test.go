@@ -46,7 +46,7 @@ func fio(t *testing.T, d *Disk, job string) measurement {
 	t.Logf("%s: %.0f IOPS, %.1f MiB/s, median %v; the emulator used %v of CPU time in %v and was %.1f %% late",
 		job, m.IOPS, m.BytesPerSecond/(1<<20), m.median(), (after.CPU - before.CPU).Round(time.Millisecond),
 		time.Since(start).Round(time.Millisecond),
-		100*float64(after.Late-before.Late)/float64(after.Modelled-before.Modelled))
+		100*float64(after.ExtraDelay-before.ExtraDelay)/float64(after.ModelledTime-before.ModelledTime))
 	return m
 }
 

@@ -74,7 +74,7 @@ var initOut = fuse.InitOut{
 	Major: 7, Minor: 31,
 	// Without asynchronous direct I/O, the loop device would have one request in flight.
 	Flags:    fuse.CAP_ASYNC_DIO | fuse.CAP_BIG_WRITES | fuse.CAP_MAX_PAGES,
-	MaxWrite: result.RequestBytes,
+	MaxWrite: result.MaxRequestBytes,
 	// Neither the size nor the number of the loop device's requests reaches these limits.
 	MaxPages: 256, MaxBackground: 1024, CongestionThreshold: 1024,
 }

@@ -59,7 +59,7 @@ func Parse(text string) (result.DiskModel, error) {
 		key, value, _ := strings.Cut(strings.TrimSpace(item), "=")
 		if slices.Contains(seenKeys, key) {
 			errs = append(errs, fmt.Errorf("disk %s: %s is listed twice", text, key))
-		} else if err := set(&m, key, value); err != nil {
+		} else if err := parseSetting(&m, key, value); err != nil {
 			errs = append(errs, fmt.Errorf("disk %s: got %q, want %w", text, item, err))
 		}
 		seenKeys = append(seenKeys, key)
@@ -89,9 +89,9 @@ func modelNamed(name string) (result.DiskModel, error) {
 		name, strings.Join(names, ", "), exampleSettings)
 }
 
-// set parses one setting into m. An error is only a phrase that describes the valid values, for use
+// parseSetting parses one setting into m. An error is only a phrase that describes the valid values, for use
 // in the caller's message. The limits on the values keep the time of one request within a second.
-func set(m *result.DiskModel, key, value string) (err error) {
+func parseSetting(m *result.DiskModel, key, value string) (err error) {
 	switch key {
 	case "iops":
 		n, err := strconv.Atoi(value)
@@ -135,7 +135,7 @@ func set(m *result.DiskModel, key, value string) (err error) {
 // A fileSystem says how to make and mount a file system quickly, and so that it writes nothing in
 // the background.
 type fileSystem struct {
-	tools        string // as Linux distributions name it
+	mkfsPackage  string // as Linux distributions name it
 	mkfsOptions  []string
 	mountOptions string
 }
@@ -144,9 +144,9 @@ var fileSystems = map[string]fileSystem{
 	// A new disk reads as zeros, so the inode tables and the journal need no initialization. The
 	// sizes of blocks and inodes are those of a large volume.
 	"ext4": {
-		tools:        "e2fsprogs",
+		mkfsPackage:  "e2fsprogs",
 		mkfsOptions:  strings.Fields("-q -b 4096 -I 256 -N 131072 -m 0 -E nodiscard,lazy_itable_init=1,lazy_journal_init=1"),
 		mountOptions: "noinit_itable",
 	},
-	"xfs": {tools: "xfsprogs", mkfsOptions: strings.Fields("-q -K")},
+	"xfs": {mkfsPackage: "xfsprogs", mkfsOptions: strings.Fields("-q -K")},
 }

@@ -24,8 +24,8 @@ type schedule struct {
 // The IOPS limit and the bandwidth limit are each modelled as a queue. A request enters both at
 // once, and occupies each for some time. Between calls, s remembers when each queue becomes free.
 func (s *schedule) add(now time.Duration, offset, bytes int64) (done time.Duration, used result.DiskUsage) {
-	// For the IOPS limit, a request larger than RequestBytes counts as several.
-	requests := (bytes + result.RequestBytes - 1) / result.RequestBytes
+	// For the IOPS limit, a request larger than MaxRequestBytes counts as several.
+	requests := (bytes + result.MaxRequestBytes - 1) / result.MaxRequestBytes
 	var iopsTime time.Duration
 	if s.model.IOPS > 0 { // 0 means no limit
 		iopsTime = seconds(float64(requests) / s.model.IOPS)
@@ -46,7 +46,7 @@ func (s *schedule) add(now time.Duration, offset, bytes int64) (done time.Durati
 	start := max(iopsStart, transferStart)
 	freeAt := max(s.iopsFreeAt, s.bandwidthFreeAt)
 	done = max(start+s.model.Latency, freeAt)
-	return done, result.DiskUsage{Requests: requests, Bytes: bytes, Occupied: freeAt - start, Modelled: done - now}
+	return done, result.DiskUsage{Requests: requests, Bytes: bytes, Occupied: freeAt - start, ModelledTime: done - now}
 }
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }

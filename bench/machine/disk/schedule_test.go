@@ -42,7 +42,7 @@ func TestScheduleFollowsTheModel(t *testing.T) {
 			var occupied time.Duration
 			for i, r := range test.requests {
 				done, used := s.add(r.arrival, r.offset, r.bytes)
-				if done != r.done || used.Modelled != r.done-r.arrival || used.Bytes != r.bytes {
+				if done != r.done || used.ModelledTime != r.done-r.arrival || used.Bytes != r.bytes {
 					t.Errorf("request %d: done at %v with %+v, want %v", i, done, used, r.done)
 				}
 				counted, occupied = counted+used.Requests, occupied+used.Occupied

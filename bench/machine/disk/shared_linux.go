@@ -56,17 +56,17 @@ func (s *shared) addUsage(u result.DiskUsage) {
 	s.requests.Add(u.Requests)
 	s.bytes.Add(u.Bytes)
 	s.occupied.Add(int64(u.Occupied))
-	s.modelled.Add(int64(u.Modelled))
-	s.late.Add(int64(u.Late))
+	s.modelled.Add(int64(u.ModelledTime))
+	s.late.Add(int64(u.ExtraDelay))
 }
 
 func (s *shared) usage() result.DiskUsage {
 	return result.DiskUsage{
-		CPU:      time.Duration(s.cpu.Load()),
-		Requests: s.requests.Load(),
-		Bytes:    s.bytes.Load(),
-		Occupied: time.Duration(s.occupied.Load()),
-		Modelled: time.Duration(s.modelled.Load()),
-		Late:     time.Duration(s.late.Load()),
+		CPU:          time.Duration(s.cpu.Load()),
+		Requests:     s.requests.Load(),
+		Bytes:        s.bytes.Load(),
+		Occupied:     time.Duration(s.occupied.Load()),
+		ModelledTime: time.Duration(s.modelled.Load()),
+		ExtraDelay:   time.Duration(s.late.Load()),
 	}
 }

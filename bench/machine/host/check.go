@@ -141,7 +141,7 @@ func (c *findings) dirtyLimit() (bytes uint64, ok bool) {
 // checkLimits warns about low limits on the address space, on mappings and on open files. A limit
 // of 0 means unlimited or unknown, and gets no warning.
 func (c *findings) checkLimits() {
-	c.addIf(c.AddressBytes > 0 && c.AddressBytes < 8*gib, Warning, "RLIMIT_AS is "+human.Size(c.AddressBytes),
+	c.addIf(c.MaxAddressBytes > 0 && c.MaxAddressBytes < 8*gib, Warning, "RLIMIT_AS is "+human.Size(c.MaxAddressBytes),
 		"the store maps every commit log file, including the preallocated next one, and the run fails if the address space runs out",
 		"run ulimit -v unlimited, or use a workload with a smaller log")
 	const kernelDefaultMapCount = 65530
@@ -149,8 +149,8 @@ func (c *findings) checkLimits() {
 		fmt.Sprintf("vm.max_map_count is %d", c.MaxMapCount),
 		"in RocketMQ, each consume queue file needs its own memory mapping, so a store with many queues fails with ENOMEM",
 		"sysctl vm.max_map_count=262144")
-	c.addIf(c.OpenFiles > 0 && c.OpenFiles < 4096, Warning,
-		fmt.Sprintf("the process is limited to %d open files", c.OpenFiles),
+	c.addIf(c.MaxOpenFiles > 0 && c.MaxOpenFiles < 4096, Warning,
+		fmt.Sprintf("the process is limited to %d open files", c.MaxOpenFiles),
 		"RocketMQ keeps all its files open, so a large store can reach the open file limit",
 		"ulimit -n 65536")
 }

@@ -168,8 +168,8 @@ func (s *source) readRlimits() {
 		value    *uint64
 	}{
 		{"memlock", unix.RLIMIT_MEMLOCK, &s.MemlockBytes},
-		{"open files", unix.RLIMIT_NOFILE, &s.OpenFiles},
-		{"address space", unix.RLIMIT_AS, &s.AddressBytes},
+		{"open files", unix.RLIMIT_NOFILE, &s.MaxOpenFiles},
+		{"address space", unix.RLIMIT_AS, &s.MaxAddressBytes},
 	}
 	for _, limit := range rlimits {
 		var rlimit unix.Rlimit
@@ -177,8 +177,8 @@ func (s *source) readRlimits() {
 			*limit.value = rlimit.Cur
 		}
 	}
-	if s.AddressBytes == unix.RLIM_INFINITY {
-		s.AddressBytes = 0 // in this field, 0 means unlimited
+	if s.MaxAddressBytes == unix.RLIM_INFINITY {
+		s.MaxAddressBytes = 0 // in this field, 0 means unlimited
 	}
 }
 

@@ -18,9 +18,9 @@ func TestCollect_ReadsBasicFacts(t *testing.T) {
 	if f.OS != "linux" || f.Kernel == "" || wrongRuntime {
 		t.Errorf("basic facts are missing: %+v", f)
 	}
-	if f.MemoryBytes == 0 || f.AvailableBytes > f.MemoryBytes || f.MaxMapCount == 0 || f.OpenFiles == 0 {
+	if f.MemoryBytes == 0 || f.AvailableBytes > f.MemoryBytes || f.MaxMapCount == 0 || f.MaxOpenFiles == 0 {
 		t.Errorf("memory %d, available %d, map count %d, open files %d",
-			f.MemoryBytes, f.AvailableBytes, f.MaxMapCount, f.OpenFiles)
+			f.MemoryBytes, f.AvailableBytes, f.MaxMapCount, f.MaxOpenFiles)
 	}
 	if f.Dir.FileSystem == "" || f.Dir.MountPoint == "" || f.Dir.TotalBytes == 0 || f.Dir.ReadOnly {
 		t.Errorf("volume of the nearest directory is not known: %+v", f.Dir)

@@ -15,9 +15,9 @@ type Difference struct {
 	B    string
 }
 
-// volatile lists the machine properties that change constantly, such as free memory. They are
+// volatileFacts lists the machine properties that change constantly, such as free memory. They are
 // ignored when two machines are compared.
-var volatile = map[string]bool{
+var volatileFacts = map[string]bool{
 	"available_bytes": true, "dir.available_bytes": true, "dir.path": true,
 	"steal_fraction": true, "unknown": true,
 }
@@ -30,7 +30,7 @@ func (f Facts) Diff(g Facts) []Difference {
 	maps.Copy(union, b)
 	var differences []Difference
 	for _, name := range slices.Sorted(maps.Keys(union)) {
-		if !volatile[name] && a[name] != b[name] {
+		if !volatileFacts[name] && a[name] != b[name] {
 			differences = append(differences, Difference{name, a[name], b[name]})
 		}
 	}

@@ -38,11 +38,11 @@ type Facts struct {
 
 	// Resource limits of the process. The largest uint64 means unlimited.
 	MemlockBytes uint64 `json:"memlock_bytes"`
-	OpenFiles    uint64 `json:"open_files"`
-	// AddressBytes is the address space limit, or 0 if there is none.
-	AddressBytes uint64       `json:"address_bytes,omitempty"`
-	Root         bool         `json:"root"`
-	Cgroup       CgroupLimits `json:"cgroup"`
+	MaxOpenFiles uint64 `json:"open_files"`
+	// MaxAddressBytes is the address space limit, or 0 if there is none.
+	MaxAddressBytes uint64       `json:"address_bytes,omitempty"`
+	Root            bool         `json:"root"`
+	Cgroup          CgroupLimits `json:"cgroup"`
 
 	// Dir describes the volume that holds the store's files.
 	Dir Volume `json:"dir"`

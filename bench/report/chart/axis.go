@@ -36,7 +36,7 @@ func (a Axis) layout(e extent) (toPixel func(float64) float64, labels []label) {
 func percentileLayout(e extent) (toPixel func(float64) float64, labels []label) {
 	const margin = 1.5            // a factor that leaves room after the highest value
 	const p0, p50, p90 = 1, 2, 10 // as values on the axis
-	scale := logScale{min: p0, max: max(e.max, p90) * margin, from: left, upTo: right}
+	scale := logScale{min: p0, max: max(e.max, p90) * margin, minPixel: plotLeftX, maxPixel: plotRightX}
 	labels = []label{{p50, "50"}}
 	for nines := 1; math.Pow10(nines) <= scale.max; nines++ {
 		oneIn := math.Pow10(nines)
@@ -44,14 +44,14 @@ func percentileLayout(e extent) (toPixel func(float64) float64, labels []label) 
 		decimals := max(nines-2, 0) // two of the nines precede the decimal point
 		labels = append(labels, label{oneIn, strconv.FormatFloat(percentile, 'f', decimals, 64)})
 	}
-	return scale.at, labels
+	return scale.toPixel, labels
 }
 
 // loadLayout returns the pixel mapping of a Load axis, with labels at round rates. The labels are
 // denser if the axis spans less than a factor of ten.
 func loadLayout(e extent) (toPixel func(float64) float64, labels []label) {
 	const margin = 1.15 // a factor that leaves room at both ends
-	scale := logScale{min: e.min / margin, max: e.max * margin, from: left, upTo: right}
+	scale := logScale{min: e.min / margin, max: e.max * margin, minPixel: plotLeftX, maxPixel: plotRightX}
 	multiples := []float64{1, 2, 5}
 	if scale.max/scale.min < 10 {
 		multiples = []float64{1, 1.2, 1.5, 2, 2.5, 3, 4, 5, 6, 8}
@@ -59,9 +59,9 @@ func loadLayout(e extent) (toPixel func(float64) float64, labels []label) {
 	for power := floorPowerOfTen(scale.min); power <= scale.max; power *= 10 {
 		for _, m := range multiples {
 			if v := m * power; scale.min <= v && v <= scale.max {
-				labels = append(labels, label{v, Short(v)})
+				labels = append(labels, label{v, ShortNumber(v)})
 			}
 		}
 	}
-	return scale.at, labels
+	return scale.toPixel, labels
 }

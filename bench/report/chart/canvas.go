@@ -10,16 +10,16 @@ import (
 // canvas collects the elements of one <svg> element. Coordinates are rounded to one decimal, which
 // is finer than any screen and gives the same output on every machine.
 type canvas struct {
-	b strings.Builder
+	svg strings.Builder
 }
 
 // anchor is an SVG text-anchor value, which aligns a text relative to its position.
 type anchor string
 
 const (
-	start  anchor = "start"
-	middle anchor = "middle"
-	end    anchor = "end"
+	anchorStart  anchor = "start"
+	anchorMiddle anchor = "middle"
+	anchorEnd    anchor = "end"
 )
 
 // plainText is the CSS class of a text without emphasis.
@@ -39,34 +39,34 @@ func newCanvas(class, label string, width, height float64) *canvas {
 	c := new(canvas)
 	const tag = `<svg class="%s" role="img" aria-label="%s" width="%[3]s" height="%[4]s" ` +
 		`viewBox="0 0 %[3]s %[4]s" xmlns="http://www.w3.org/2000/svg">`
-	c.add(tag, class, html.EscapeString(label), px(width), px(height))
+	c.writeMarkup(tag, class, html.EscapeString(label), px(width), px(height))
 	return c
 }
 
-// add writes one line of markup.
-func (c *canvas) add(format string, args ...any) { fmt.Fprintf(&c.b, format+"\n", args...) }
+// writeMarkup writes one line of markup.
+func (c *canvas) writeMarkup(format string, args ...any) { fmt.Fprintf(&c.svg, format+"\n", args...) }
 
 // close finishes the chart and returns its SVG markup.
 func (c *canvas) close() string {
-	c.b.WriteString("</svg>\n")
-	return c.b.String()
+	c.svg.WriteString("</svg>\n")
+	return c.svg.String()
 }
 
 func (c *canvas) line(class string, x1, y1, x2, y2 float64) {
-	c.add(`<line class="%s" x1="%s" y1="%s" x2="%s" y2="%s"/>`, class, px(x1), px(y1), px(x2), px(y2))
+	c.writeMarkup(`<line class="%s" x1="%s" y1="%s" x2="%s" y2="%s"/>`, class, px(x1), px(y1), px(x2), px(y2))
 }
 
 func (c *canvas) text(class string, x, y float64, a anchor, s string) {
-	c.add(`<text class="%s" x="%s" y="%s" text-anchor="%s">%s</text>`, class, px(x), px(y), a, html.EscapeString(s))
+	c.writeMarkup(`<text class="%s" x="%s" y="%s" text-anchor="%s">%s</text>`, class, px(x), px(y), a, html.EscapeString(s))
 }
 
 func (c *canvas) rect(class string, x, y, width, height float64) {
-	c.add(`<rect class="%s" x="%s" y="%s" width="%s" height="%s"/>`, class, px(x), px(y), px(width), px(height))
+	c.writeMarkup(`<rect class="%s" x="%s" y="%s" width="%s" height="%s"/>`, class, px(x), px(y), px(width), px(height))
 }
 
 // dot draws a round marker with a tooltip.
 func (c *canvas) dot(class string, x, y, radius float64, tip string) {
-	c.add(`<circle class="%s" cx="%s" cy="%s" r="%s"><title>%s</title></circle>`,
+	c.writeMarkup(`<circle class="%s" cx="%s" cy="%s" r="%s"><title>%s</title></circle>`,
 		class, px(x), px(y), px(radius), html.EscapeString(tip))
 }
 
@@ -80,7 +80,7 @@ func (c *canvas) triangle(class string, x, y, dx, dy float64, tip string) {
 		{x + dx + halfBase*dy, y + dy + halfBase*dx},
 		{x + dx - halfBase*dy, y + dy - halfBase*dx},
 	}
-	c.add(`<path class="%s" d="%sz"><title>%s</title></path>`, class, path(corners), html.EscapeString(tip))
+	c.writeMarkup(`<path class="%s" d="%sz"><title>%s</title></path>`, class, path(corners), html.EscapeString(tip))
 }
 
 // point is a position in pixels.
@@ -91,7 +91,7 @@ func (c *canvas) polyline(class string, ps []point) {
 	if len(ps) < 2 {
 		return
 	}
-	c.add(`<path class="%s" d="%s"/>`, class, path(ps))
+	c.writeMarkup(`<path class="%s" d="%s"/>`, class, path(ps))
 }
 
 // area fills the region between an upper and a lower path that have the same x coordinates.
@@ -103,7 +103,7 @@ func (c *canvas) area(class string, upper, lower []point) {
 	for i := len(lower) - 1; i >= 0; i-- {
 		outline = append(outline, lower[i])
 	}
-	c.add(`<path class="%s" d="%sz"/>`, class, path(outline))
+	c.writeMarkup(`<path class="%s" d="%sz"/>`, class, path(outline))
 }
 
 // path returns the SVG path through at least two points.

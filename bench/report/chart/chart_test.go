@@ -33,7 +33,7 @@ func TestFormat_RatesAndCounts(t *testing.T) {
 	for got, want := range map[string]string{
 		Count(0): "0", Count(999): "999", Count(1000): "1,000", Count(-1234567): "-1,234,567",
 		PerSecond(199998.4): "199,998", PerSecond(1): "1.00", PerSecond(math.NaN()): NoData,
-		Short(50_000): "50k", Short(1_250_000): "1.25M", Short(999.7): "1k", RoundDuration(1.5e9): "1.5 s",
+		ShortNumber(50_000): "50k", ShortNumber(1_250_000): "1.25M", ShortNumber(999.7): "1k", RoundDuration(1.5e9): "1.5 s",
 		Elapsed(2.44e9): "2.4 s", Elapsed(425e9): "7m05s", Elapsed(47262.5e9): "13h07m42s",
 		RoundDuration(600e9): "10 min", RoundDuration(86400e9): "24 h",
 		Significant(0.9996, 3): "1.00",
@@ -47,7 +47,7 @@ func TestFormat_RatesAndCounts(t *testing.T) {
 func TestScale_IsLogarithmicAndClamps(t *testing.T) {
 	s := logScale{1, 1000, 0, 300}
 	for v, want := range map[float64]float64{1: 0, 10: 100, 100: 200, 1000: 300, 0: 0, 5000: 300} {
-		if got := s.at(v); math.Abs(got-want) > 1e-9 {
+		if got := s.toPixel(v); math.Abs(got-want) > 1e-9 {
 			t.Errorf("%v is at %v, want %v", v, got, want)
 		}
 	}
@@ -133,7 +133,7 @@ func TestSVG_IsWellFormedAndWithinBounds(t *testing.T) {
 }
 
 func TestCSS_DefinesLightAndDarkColors(t *testing.T) {
-	for i := range Colors {
+	for i := range ColorCount {
 		name := "--c" + strconv.Itoa(i) + ":"
 		if n := strings.Count(CSS, name); n != 2 {
 			t.Errorf("%s is defined %d times, want once for light and once for dark", name, n)

@@ -28,11 +28,11 @@ func Standalone(title, caption string, figures ...Figure) string {
 	}
 	totalWidth, totalHeight := panelX(panelColumns), y+margin
 	c := newCanvas("chart", title, totalWidth, totalHeight)
-	c.add("<style>%s</style>", CSS)
+	c.writeMarkup("<style>%s</style>", CSS)
 	c.rect("background", 0, 0, totalWidth, totalHeight)
-	c.text("heading", margin, titleY, start, title)
-	c.b.WriteString(body.b.String())
-	c.text(plainText, margin, totalHeight-captionInset, start, caption)
+	c.text("heading", margin, titleY, anchorStart, title)
+	c.svg.WriteString(body.svg.String())
+	c.text(plainText, margin, totalHeight-captionInset, anchorStart, caption)
 	return c.close()
 }
 
@@ -42,29 +42,29 @@ const (
 )
 
 // panelX returns the pixel position of the left edge of the i-th panel in a row.
-func panelX(i int) float64 { return margin + float64(i)*(width+margin) }
+func panelX(i int) float64 { return margin + float64(i)*(chartWidth+margin) }
 
 // draw draws the title, the legend and the panels downwards from the pixel position y. It returns
 // the position below them.
 func (f Figure) draw(c *canvas, y float64) float64 {
 	const lineHeight, titleHeight, spacing = 22.0, 12.0, 6.0
 	if f.Title != "" {
-		c.text("heading", margin, y+titleHeight, start, f.Title)
+		c.text("heading", margin, y+titleHeight, anchorStart, f.Title)
 		y += lineHeight + spacing
 	}
 	for _, key := range f.Legend {
 		const sampleEndX = margin + 24 // a short sample of the curve precedes the name
 		middleY := y + halfTextHeight
 		c.line("curve "+key.Class, margin, middleY, sampleEndX, middleY)
-		c.text("strong", sampleEndX+labelGap, middleY+halfTextHeight, start, key.Name)
+		c.text("strong", sampleEndX+labelGap, middleY+halfTextHeight, anchorStart, key.Name)
 		y += lineHeight
 	}
 	y += spacing
 	for row := range slices.Chunk(f.Panels, panelsPerRow) {
 		for i, p := range row {
-			c.add(`<g transform="translate(%s %s)">%s</g>`, px(panelX(i)), px(y), p.SVG())
+			c.writeMarkup(`<g transform="translate(%s %s)">%s</g>`, px(panelX(i)), px(y), p.SVG())
 		}
-		y += height + margin
+		y += plotHeight + margin
 	}
 	return y
 }

@@ -25,7 +25,7 @@ type Lane struct {
 	// Pins mark single latencies of the layers, the most important first.
 	Pins []Pin
 
-	scale *extent // set by AlignTimelines
+	valueRange *extent // set by AlignTimelines
 }
 
 // A Pin is a marker with a tooltip.
@@ -38,9 +38,9 @@ type Pin struct {
 
 // These are the heights of the parts of a lane, in pixels.
 const (
-	laneHeading   = 28.0
-	linearHeight  = 26
-	latencyHeight = 72
+	laneHeadingHeight = 28.0
+	linearHeight      = 26
+	latencyHeight     = 72
 )
 
 // markerRadius is that of a peak or a pin, in pixels.
@@ -52,30 +52,30 @@ func (l Lane) isLinear() bool { return l.Unit != "" }
 // height returns the height of the lane in pixels. With an empty range, there is only the heading.
 func (l Lane) height() float64 {
 	switch {
-	case l.scale.empty():
-		return laneHeading
+	case l.valueRange.empty():
+		return laneHeadingHeight
 	case l.isLinear():
-		return laneHeading + linearHeight
+		return laneHeadingHeight + linearHeight
 	}
-	return laneHeading + latencyHeight
+	return laneHeadingHeight + latencyHeight
 }
 
 // draw draws the lane downwards from the pixel position topY, starting with its heading and grid. A
 // linear lane then shows its single layer. A lane of latencies shows all of its layers, its peak
 // and its pins.
 func (l Lane) draw(c *canvas, axis timeAxis, topY float64) {
-	ceilingY, baseY := topY+laneHeading, topY+l.height()
+	ceilingY, baseY := topY+laneHeadingHeight, topY+l.height()
 	nameY := ceilingY - 7
-	c.text("name", timeLeft, nameY, start, l.Name)
-	c.text(plainText, right, nameY, end, l.summary())
-	c.line("edge", timeLeft, baseY, right, baseY)
-	if l.scale.empty() {
+	c.text("name", timeAxisX, nameY, anchorStart, l.Name)
+	c.text(plainText, plotRightX, nameY, anchorEnd, l.summary())
+	c.line("edge", timeAxisX, baseY, plotRightX, baseY)
+	if l.valueRange.empty() {
 		return
 	}
 	toY, labels := l.layout(ceilingY, baseY)
 	for _, tick := range labels {
-		c.line("grid", timeLeft, toY(tick.value), right, toY(tick.value))
-		c.text(plainText, timeLeft-labelGap, toY(tick.value)+halfTextHeight, end, tick.text)
+		c.line("grid", timeAxisX, toY(tick.value), plotRightX, toY(tick.value))
+		c.text(plainText, timeAxisX-labelGap, toY(tick.value)+halfTextHeight, anchorEnd, tick.text)
 	}
 	if l.isLinear() {
 		axis.drawBars(c, "amount", l.Layers[0], baseY, toY)
@@ -85,7 +85,7 @@ func (l Lane) draw(c *canvas, axis timeAxis, topY float64) {
 		axis.drawBars(c, fmt.Sprint("layer", i), layer, baseY, toY)
 	}
 	if l.Peak > 0 {
-		c.dot("marker", axis.at(l.PeakAt), toY(l.Peak), markerRadius, l.Name+": "+l.summary())
+		c.dot("marker", axis.toX(l.PeakAt), toY(l.Peak), markerRadius, l.Name+": "+l.summary())
 	}
 	l.drawPins(c, axis, toY)
 }
@@ -94,18 +94,18 @@ func (l Lane) draw(c *canvas, axis timeAxis, topY float64) {
 func (l Lane) drawPins(c *canvas, axis timeAxis, toY func(float64) float64) {
 	const labelSize = 2*letterWidth + 2 // both width and height
 	for _, pin := range l.Pins {
-		c.dot("marker", axis.at(pin.At), toY(pin.Value), markerRadius, pin.Tip)
+		c.dot("marker", axis.toX(pin.At), toY(pin.Value), markerRadius, pin.Tip)
 	}
 	var drawnLabels []point
 	for _, pin := range l.Pins {
 		const rightOfDot, belowDot = 4, 12
-		const maxX = width - labelSize // keeps the label inside the chart
-		position := point{min(axis.at(pin.At)+rightOfDot, maxX), toY(pin.Value) + belowDot}
+		const maxX = chartWidth - labelSize // keeps the label inside the chart
+		position := point{min(axis.toX(pin.At)+rightOfDot, maxX), toY(pin.Value) + belowDot}
 		overlaps := func(p point) bool {
 			return math.Abs(p.x-position.x) < labelSize && math.Abs(p.y-position.y) < labelSize
 		}
 		if !slices.ContainsFunc(drawnLabels, overlaps) {
-			c.text("strong", position.x, position.y, start, pin.Label)
+			c.text("strong", position.x, position.y, anchorStart, pin.Label)
 			drawnLabels = append(drawnLabels, position)
 		}
 	}
@@ -130,9 +130,9 @@ func (l Lane) layout(ceilingY, baseY float64) (toY func(float64) float64, labels
 	if !l.isLinear() {
 		return l.latencyLayout(ceilingY, baseY)
 	}
-	axisMax := roundUp(max(l.scale.max, 1))
+	axisMax := roundUp(max(l.valueRange.max, 1))
 	toY = func(v float64) float64 { return baseY - v/axisMax*(baseY-ceilingY) }
-	return toY, []label{{axisMax, Short(axisMax) + " " + l.Unit}}
+	return toY, []label{{axisMax, ShortNumber(axisMax) + " " + l.Unit}}
 }
 
 // latencyLayout lays out a logarithmic axis that rises from baseY to ceilingY. toY converts
@@ -140,9 +140,9 @@ func (l Lane) layout(ceilingY, baseY float64) (toY func(float64) float64, labels
 // example, values from 1 µs to 80 ms get the labels 100 ms, 1 ms and 10 µs.
 func (l Lane) latencyLayout(ceilingY, baseY float64) (toY func(float64) float64, labels []label) {
 	// The axis runs from 10^lowExponent to 10^highExponent nanoseconds.
-	highExponent := math.Ceil(math.Log10(l.scale.max))
+	highExponent := math.Ceil(math.Log10(l.valueRange.max))
 	// The scale starts below the lowest value, which would otherwise have no height.
-	lowExponent := math.Log10(l.scale.min / 2)
+	lowExponent := math.Log10(l.valueRange.min / 2)
 	lowExponent = min(lowExponent, highExponent-1) // spans at least one decade
 
 	const maxGaps = 3.6 // between labels; below 4, so that a fifth label never fits
@@ -153,6 +153,6 @@ func (l Lane) latencyLayout(ceilingY, baseY float64) (toY func(float64) float64,
 		labels = append(labels, label{ns, RoundDuration(ns)})
 	}
 	lowNs, highNs := math.Pow(10, lowExponent), math.Pow(10, highExponent)
-	scale := logScale{min: lowNs, max: highNs, from: baseY, upTo: ceilingY}
-	return scale.at, labels
+	scale := logScale{min: lowNs, max: highNs, minPixel: baseY, maxPixel: ceilingY}
+	return scale.toPixel, labels
 }

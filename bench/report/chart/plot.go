@@ -15,13 +15,13 @@ type Plot struct {
 	// DiskLimit is a position on the horizontal axis, which is drawn as a line unless it is 0.
 	DiskLimit float64
 
-	peers []Plot // whose values the axes also cover
+	alignedWith []Plot // whose values the axes also cover
 }
 
 // AlignPlots gives plots the same scales, and returns them.
 func AlignPlots(plots ...Plot) []Plot {
 	for i := range plots {
-		plots[i].peers = plots
+		plots[i].alignedWith = plots
 	}
 	return plots
 }
@@ -51,9 +51,9 @@ type Mark struct {
 
 // The size of a plot suits half of a page, or a phone's screen with a larger font.
 const (
-	width, height = 560.0, 340.0
-	left, right   = 72.0, width - 14
-	top, bottom   = 44.0, height - 52
+	chartWidth, plotHeight = 560.0, 340.0
+	plotLeftX, plotRightX  = 72.0, chartWidth - 14
+	plotTopY, plotBottomY  = 44.0, plotHeight - 52
 	// letterWidth is the room for one character of a label in the font for phones.
 	letterWidth = 10.5
 )
@@ -61,22 +61,22 @@ const (
 // SVG returns the plot as an <svg> element. A plot without values only says so. Otherwise its axes
 // cover its own values and objective, and those of the plots that it is aligned with.
 func (p Plot) SVG() string {
-	c := newCanvas("chart", p.Title+" against "+p.XLabel, width, height)
-	c.text("heading", 0, headingY, start, p.Title)
+	c := newCanvas("chart", p.Title+" against "+p.XLabel, chartWidth, plotHeight)
+	c.text("heading", 0, headingY, anchorStart, p.Title)
 	xRange, yRange := newExtent(), newExtent()
 	p.extendRanges(&xRange, &yRange)
 	if yRange.empty() {
-		c.text(plainText, width/2, height/2, middle, "not measured")
+		c.text(plainText, chartWidth/2, plotHeight/2, anchorMiddle, "not measured")
 		return c.close()
 	}
 	const headroom = 1.5 // above the objective, for its label
-	for _, peer := range p.peers {
+	for _, peer := range p.alignedWith {
 		peer.extendRanges(&xRange, &yRange)
 		yRange.add(peer.Objective * headroom)
 	}
 	yRange.add(p.Objective * headroom)
 	low, high := yRange.rounded()
-	yScale := logScale{min: low, max: high, from: bottom, upTo: top}
+	yScale := logScale{min: low, max: high, minPixel: plotBottomY, maxPixel: plotTopY}
 	toX, labels := p.Axis.layout(xRange)
 
 	p.drawAxes(c, toX, labels, yScale)
@@ -90,46 +90,46 @@ func (p Plot) SVG() string {
 // drawAxes draws the labeled grid lines of the latencies, and the horizontal axis.
 func (p Plot) drawAxes(c *canvas, toX func(float64) float64, xLabels []label, yScale logScale) {
 	for _, ns := range yScale.ticks() {
-		c.line("grid", left, yScale.at(ns), right, yScale.at(ns))
-		c.text(plainText, left-labelGap, yScale.at(ns)+halfTextHeight, end, RoundDuration(ns))
+		c.line("grid", plotLeftX, yScale.toPixel(ns), plotRightX, yScale.toPixel(ns))
+		c.text(plainText, plotLeftX-labelGap, yScale.toPixel(ns)+halfTextHeight, anchorEnd, RoundDuration(ns))
 	}
-	c.line("edge", left, bottom, right, bottom)
+	c.line("edge", plotLeftX, plotBottomY, plotRightX, plotBottomY)
 	var row labelRow
 	for _, l := range xLabels {
-		c.line("edge", toX(l.value), bottom, toX(l.value), bottom+tickLength)
-		row.place(c, toX(l.value), bottom+tickLabelOffset, l.text)
+		c.line("edge", toX(l.value), plotBottomY, toX(l.value), plotBottomY+tickLength)
+		row.place(c, toX(l.value), plotBottomY+tickLabelOffset, l.text)
 	}
-	c.text(plainText, (left+right)/2, height-6, middle, p.XLabel)
+	c.text(plainText, (plotLeftX+plotRightX)/2, plotHeight-6, anchorMiddle, p.XLabel)
 }
 
 // drawSeries draws, from back to front, the bands, the objective, the curves and the objective's
 // label. An objective of 0 means that there is none.
 func (p Plot) drawSeries(c *canvas, toX func(float64) float64, yScale logScale) {
 	for _, s := range p.Series {
-		s.drawBand(c, toX, yScale.at)
+		s.drawBand(c, toX, yScale.toPixel)
 	}
 	if p.Objective > 0 {
-		c.line("objective", left, yScale.at(p.Objective), right, yScale.at(p.Objective))
+		c.line("objective", plotLeftX, yScale.toPixel(p.Objective), plotRightX, yScale.toPixel(p.Objective))
 	}
 	for _, s := range p.Series {
-		s.drawCurve(c, toX, yScale.at)
+		s.drawCurve(c, toX, yScale.toPixel)
 		s.drawMark(c, toX)
 	}
 	if p.Objective > 0 {
-		labelX, labelY := left+4, yScale.at(p.Objective)-6
-		c.text("strong", labelX, labelY, start, "objective "+RoundDuration(p.Objective))
+		labelX, labelY := plotLeftX+4, yScale.toPixel(p.Objective)-6
+		c.text("strong", labelX, labelY, anchorStart, "objective "+RoundDuration(p.Objective))
 	}
 }
 
 // drawDiskLimit draws a vertical line, with its label on the side that has more room.
 func drawDiskLimit(c *canvas, x float64) {
 	const text = "disk's limit"
-	const lineTopY, textY, textGap = top - 14, bottom - 8, 6
-	c.line("objective", x, lineTopY, x, bottom)
-	if x > (left+right)/2 {
-		c.text("strong", x-textGap, textY, end, text)
+	const lineTopY, textY, textGap = plotTopY - 14, plotBottomY - 8, 6
+	c.line("objective", x, lineTopY, x, plotBottomY)
+	if x > (plotLeftX+plotRightX)/2 {
+		c.text("strong", x-textGap, textY, anchorEnd, text)
 	} else {
-		c.text("strong", x+textGap, textY, start, text)
+		c.text("strong", x+textGap, textY, anchorStart, text)
 	}
 }
 
@@ -192,14 +192,14 @@ func (s Series) drawMark(c *canvas, toX func(float64) float64) {
 	}
 	const size = 11
 	markX := toX(s.Mark.X)
-	c.line("mark "+s.Class, markX, top, markX, bottom)
+	c.line("mark "+s.Class, markX, plotTopY, markX, plotBottomY)
 	tooltip := s.Mark.Tip
 	if s.Mark.AtLeast {
 		const tipToBaseX, tipToBaseY = -size, 0 // points right
-		c.triangle("marker "+s.Class, markX+size, top, tipToBaseX, tipToBaseY, tooltip)
+		c.triangle("marker "+s.Class, markX+size, plotTopY, tipToBaseX, tipToBaseY, tooltip)
 	} else {
 		const tipToBaseX, tipToBaseY = 0, -size // points down
-		c.triangle("marker "+s.Class, markX, top+size/2, tipToBaseX, tipToBaseY, tooltip)
+		c.triangle("marker "+s.Class, markX, plotTopY+size/2, tipToBaseX, tipToBaseY, tooltip)
 	}
 }
 
@@ -209,9 +209,9 @@ type labelRow struct{ nextFreeX float64 }
 // place draws text centered on x, unless it would overlap the previous label.
 func (r *labelRow) place(c *canvas, x, y float64, text string) {
 	halfWidth := float64(utf8.RuneCountInString(text)) * letterWidth / 2
-	x = min(x, width-halfWidth) // keeps the label inside the chart
+	x = min(x, chartWidth-halfWidth) // keeps the label inside the chart
 	if x-halfWidth >= r.nextFreeX {
-		c.text(plainText, x, y, middle, text)
+		c.text(plainText, x, y, anchorMiddle, text)
 		r.nextFreeX = x + halfWidth + letterWidth/2
 	}
 }

@@ -91,9 +91,9 @@ func PerSecond(r float64) string {
 	}
 }
 
-// Short formats a number with at most three significant digits and the suffix k or M, such as "50k"
+// ShortNumber formats a number with at most three significant digits and the suffix k or M, such as "50k"
 // or "1.25M".
-func Short(v float64) string {
+func ShortNumber(v float64) string {
 	const roundsToThousand = 999.5 // with three significant digits
 	suffix := ""
 	for _, s := range []string{"k", "M"} {

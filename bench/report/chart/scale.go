@@ -5,16 +5,16 @@ import "math"
 // logScale maps values to pixel positions logarithmically. The positions may decrease as the values
 // increase, as on a vertical axis.
 type logScale struct {
-	min, max   float64 // range of values; 0 < min < max
-	from, upTo float64
+	min, max           float64 // range of values; 0 < min < max
+	minPixel, maxPixel float64
 }
 
-// at returns the pixel position of v. Values outside the scale are clamped, so that zero lies on
+// toPixel returns the pixel position of v. Values outside the scale are clamped, so that zero lies on
 // the axis instead of at minus infinity.
-func (s logScale) at(v float64) float64 {
+func (s logScale) toPixel(v float64) float64 {
 	v = math.Min(math.Max(v, s.min), s.max)
 	part := math.Log(v/s.min) / math.Log(s.max/s.min)
-	return s.from + part*(s.upTo-s.from)
+	return s.minPixel + part*(s.maxPixel-s.minPixel)
 }
 
 // ticks returns the values to label: the powers of ten within the scale, and also their multiples

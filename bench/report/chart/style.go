@@ -11,14 +11,14 @@ import (
 //go:embed chart.css
 var CSS string
 
-// Colors is the number of classes (c0, c1 and so on) for which CSS defines a color.
-const Colors = 12
+// ColorCount is the number of classes (c0, c1 and so on) for which CSS defines a color.
+const ColorCount = 12
 
 // Class returns the CSS class for the i-th series of a chart. Once all colors have been used, they
 // repeat with thinner lines.
 func Class(i int) string {
-	if i < Colors {
+	if i < ColorCount {
 		return fmt.Sprintf("c%d", i)
 	}
-	return fmt.Sprintf("c%d thin", i%Colors)
+	return fmt.Sprintf("c%d thin", i%ColorCount)
 }

@@ -40,8 +40,8 @@ func AlignTimelines(timelines ...*Timeline) {
 			if scaleByUnit[lane.Unit] == nil {
 				scaleByUnit[lane.Unit] = new(newExtent())
 			}
-			lane.scale = scaleByUnit[lane.Unit]
-			laneEnd := lane.extendScale() // widens the scale for all lanes that share it
+			lane.valueRange = scaleByUnit[lane.Unit]
+			laneEnd := lane.extendValueRange() // widens the scale for all lanes that share it
 			length = max(length, laneEnd)
 		}
 	}
@@ -50,12 +50,12 @@ func AlignTimelines(timelines ...*Timeline) {
 	}
 }
 
-// extendScale makes the scale of l cover its values, and returns the time at which the last one
+// extendValueRange makes the scale of l cover its values, and returns the time at which the last one
 // ends.
-func (l *Lane) extendScale() (last time.Duration) {
+func (l *Lane) extendValueRange() (last time.Duration) {
 	for _, layer := range l.Layers {
 		for _, span := range layer {
-			l.scale.add(span.Value)
+			l.valueRange.add(span.Value)
 			last = max(last, span.To)
 		}
 	}
@@ -76,8 +76,8 @@ func (t *Timeline) SVG() string {
 	for _, lane := range t.Lanes {
 		axisY += lane.height()
 	}
-	c := newCanvas("chart timeline "+t.Class, t.Title+" over time", width, axisY+axisLabelsHeight)
-	c.text("heading", 0, headingY, start, t.Title)
+	c := newCanvas("chart timeline "+t.Class, t.Title+" over time", chartWidth, axisY+axisLabelsHeight)
+	c.text("heading", 0, headingY, anchorStart, t.Title)
 	if hasLoad {
 		t.drawLoad(c, axis, axisY)
 	}
@@ -96,15 +96,15 @@ const stepsY, rollsY, deletionsY = 42.0, 61.0, 80.0
 // drawLoad labels each step with its rate and shades every second step. Below the labels, it draws
 // a row for the log's file rolls and one for the deletions.
 func (t *Timeline) drawLoad(c *canvas, axis timeAxis, axisY float64) {
-	c.text(plainText, timeLeft-labelGap, stepsY, end, "load")
+	c.text(plainText, timeAxisX-labelGap, stepsY, anchorEnd, "load")
 	var row labelRow
 	for i, step := range t.Steps {
-		fromX, toX := axis.at(step.From), axis.at(step.To)
+		fromX, toX := axis.toX(step.From), axis.toX(step.To)
 		if i%2 == 1 {
 			const shadeTopY = stepsY - 14 // above the label
 			c.rect("period", fromX, shadeTopY, toX-fromX, axisY-shadeTopY)
 		}
-		text := Short(step.Value) + "/s"
+		text := ShortNumber(step.Value) + "/s"
 		minStepWidth := float64(len(text)-2) * letterWidth // a label may overhang by two letters
 		if toX-fromX >= minStepWidth {
 			row.place(c, (fromX+toX)/2, stepsY, text)
@@ -116,30 +116,30 @@ func (t *Timeline) drawLoad(c *canvas, axis timeAxis, axisY float64) {
 
 // The axis of time is divided into columns, each of which shows the highest value in its period.
 const (
-	timeLeft    = 90.0
+	timeAxisX   = 90.0
 	columnWidth = 1.5
-	columns     = int((right - timeLeft) / columnWidth)
+	timeColumns = int((plotRightX - timeAxisX) / columnWidth)
 )
 
 // A timeAxis is linear, from zero to its length.
 type timeAxis struct{ length time.Duration }
 
-// at returns the pixel position of a time, within the axis.
-func (a timeAxis) at(t time.Duration) float64 {
+// toX returns the pixel position of a time, within the axis.
+func (a timeAxis) toX(t time.Duration) float64 {
 	share := min(max(float64(t)/float64(a.length), 0), 1)
-	return timeLeft + share*(right-timeLeft)
+	return timeAxisX + share*(plotRightX-timeAxisX)
 }
 
 // columnHeights divides the axis into narrow columns, and returns the pixel height of the highest
 // span in each. An extra column at the end stays 0, which closes the outline of the bars.
-func (a timeAxis) columnHeights(spans []Span, baseY float64, toY func(float64) float64) [columns + 1]float64 {
-	columnAt := func(t time.Duration) int { return int(math.Round((a.at(t) - timeLeft) / columnWidth)) }
-	var heights [columns + 1]float64
+func (a timeAxis) columnHeights(spans []Span, baseY float64, toY func(float64) float64) [timeColumns + 1]float64 {
+	columnAt := func(t time.Duration) int { return int(math.Round((a.toX(t) - timeAxisX) / columnWidth)) }
+	var heights [timeColumns + 1]float64
 	for _, span := range spans {
 		if span.To < 0 || span.From > a.length { // outside the axis
 			continue
 		}
-		firstColumn := min(columnAt(span.From), columns-1)
+		firstColumn := min(columnAt(span.From), timeColumns-1)
 		endColumn := max(columnAt(span.To), firstColumn+1) // even the shortest span gets a column
 		for i := firstColumn; i < endColumn; i++ {
 			heights[i] = max(heights[i], baseY-toY(span.Value))
@@ -154,27 +154,27 @@ func (a timeAxis) drawBars(c *canvas, class string, spans []Span, baseY float64,
 	heights := a.columnHeights(spans, baseY, toY)
 	// One path outlines all bars, with a step wherever the height changes. In an SVG path, M sets
 	// the start, H and V draw horizontal and vertical lines, and z closes the outline.
-	fmt.Fprintf(&c.b, `<path class="%s" d="M%s %s`, class, px(timeLeft), px(baseY))
+	fmt.Fprintf(&c.svg, `<path class="%s" d="M%s %s`, class, px(timeAxisX), px(baseY))
 	previousHeight := 0.0
 	for i, h := range heights {
 		if h != previousHeight {
-			fmt.Fprintf(&c.b, "H%sV%s", px(timeLeft+float64(i)*columnWidth), px(baseY-h))
+			fmt.Fprintf(&c.svg, "H%sV%s", px(timeAxisX+float64(i)*columnWidth), px(baseY-h))
 		}
 		previousHeight = h
 	}
-	c.b.WriteString("z\"/>\n")
+	c.svg.WriteString("z\"/>\n")
 }
 
 // drawEvents draws a row at y with a short bar for each event. name is both the label of the row
 // and the CSS class of the bars. If there are few events, the bars continue down to axisY in the
 // background, so that the reader can match them with latency peaks.
 func (a timeAxis) drawEvents(c *canvas, name string, events []Span, y, axisY float64) {
-	c.text(plainText, timeLeft-labelGap, y, end, name)
+	c.text(plainText, timeAxisX-labelGap, y, anchorEnd, name)
 	if len(events) == 0 {
-		c.text(plainText, timeLeft, y, start, "none recorded")
+		c.text(plainText, timeAxisX, y, anchorStart, "none recorded")
 		return
 	}
-	const barHeight, fewEvents = 10, columns / 20
+	const barHeight, fewEvents = 10, timeColumns / 20
 	barTop := func(float64) float64 { return y - barHeight } // the same for every value
 	a.drawBars(c, name, events, y, barTop)
 	if len(events) <= fewEvents {
@@ -198,7 +198,7 @@ func (a timeAxis) ticks() (labels []label) {
 	gapInUnits := roundUp(lengthInUnits / maxGaps) // to 1, 2 or 5 times a power of ten
 	for i := 0.0; i*gapInUnits <= lengthInUnits; i++ {
 		timeInUnits := i * gapInUnits
-		labels = append(labels, label{timeInUnits * u.nanos, Short(timeInUnits) + " " + u.name})
+		labels = append(labels, label{timeInUnits * u.nanos, ShortNumber(timeInUnits) + " " + u.name})
 	}
 	return labels
 }
@@ -206,7 +206,7 @@ func (a timeAxis) ticks() (labels []label) {
 func (a timeAxis) drawLabels(c *canvas, y float64) {
 	var row labelRow
 	for _, l := range a.ticks() {
-		x := a.at(time.Duration(l.value))
+		x := a.toX(time.Duration(l.value))
 		c.line("edge", x, y, x, y+tickLength)
 		row.place(c, x, y+tickLabelOffset, l.text)
 	}

@@ -14,11 +14,11 @@ const (
 //
 // In this package, "bucket" and "cell" both mean one counter. HdrHistogram calls it a sub-bucket.
 const (
-	subBucketBits = 11
-	subBucketMask = 1<<subBucketBits - 1
-	halfBits      = subBucketBits - 1
-	bucketCount   = 27 // the smallest k with 2048<<(k-1) > HighestNs
-	cellCount     = (bucketCount + 1) << halfBits
+	subBucketBits        = 11
+	subBucketMask        = 1<<subBucketBits - 1
+	cellsPerDoublingLog2 = subBucketBits - 1
+	widthCount           = 27 // the smallest k with 2048<<(k-1) > HighestNs
+	cellCount            = (widthCount + 1) << cellsPerDoublingLog2
 )
 
 // cellOf returns the index of the histogram bucket that holds ns, which must not be negative. All
@@ -33,22 +33,22 @@ func cellOf(ns int64) int {
 	// The mask gives every value below 2048 a widthLog2 of 0.
 	widthLog2 := uint(bits.Len64(value|subBucketMask)) - subBucketBits
 	widthsFromZero := int(value >> widthLog2)
-	indexOffset := int(widthLog2 << halfBits) // 1024 for each doubling of the width
+	indexOffset := int(widthLog2 << cellsPerDoublingLog2) // 1024 for each doubling of the width
 	return indexOffset + widthsFromZero
 }
 
-// upperEnd returns the largest value that falls into the given histogram bucket. It inverts cellOf:
+// cellMaxNs returns the largest value that falls into the given histogram bucket. It inverts cellOf:
 //
 //	cell       width  first value of the bucket
 //	0-2047     1      cell
 //	2048-3071  2      (cell-1024) * 2
 //	3072-4095  4      (cell-2048) * 4
-func upperEnd(cell int) int64 {
+func cellMaxNs(cell int) int64 {
 	if cell <= subBucketMask { // these buckets are 1 ns wide
 		return int64(cell)
 	}
-	widthLog2 := uint(cell>>halfBits) - 1       // cell/1024 - 1
-	indexOffset := int64(widthLog2) << halfBits // 1024 for each doubling of the width
+	widthLog2 := uint(cell>>cellsPerDoublingLog2) - 1       // cell/1024 - 1
+	indexOffset := int64(widthLog2) << cellsPerDoublingLog2 // 1024 for each doubling of the width
 	widthsFromZero := int64(cell) - indexOffset
 	nextBucketStart := (widthsFromZero + 1) << widthLog2
 	return nextBucketStart - 1

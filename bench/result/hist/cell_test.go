@@ -27,7 +27,7 @@ func TestCells_MatchHdrHistogramLayout(t *testing.T) {
 	// Record the lowest, middle and highest value of every cell.
 	for v := int64(0); v <= HighestNs; {
 		next := v + cellWidth(v)
-		if got := upperEnd(cellOf(v)); got != next-1 {
+		if got := cellMaxNs(cellOf(v)); got != next-1 {
 			t.Fatalf("the cell of %d ends at %d, want %d", v, got, next-1)
 		}
 		record(v)

@@ -19,10 +19,10 @@ import (
 // It replaces the decoder of the hdrhistogram package, which reads only the encoding V2, and which
 // builds a full histogram each time. That is twenty times slower.
 type Decoder struct {
-	binary  []byte
-	source  bytes.Reader
-	inflate io.ReadCloser
-	plain   bytes.Buffer
+	compressed []byte
+	source     bytes.Reader
+	zlibReader io.ReadCloser
+	plain      bytes.Buffer
 }
 
 // Resolution describes the width of a histogram's buckets. A value is uncertain by the fraction
@@ -34,8 +34,8 @@ func (r Resolution) Coarser(o Resolution) Resolution {
 	return Resolution{max(r.Relative, o.Relative), max(r.SmallestNs, o.SmallestNs)}
 }
 
-// At returns the uncertainty of a value of ns nanoseconds, as a fraction of that value.
-func (r Resolution) At(ns float64) float64 { return max(r.Relative, r.SmallestNs/ns) }
+// RelativeErrorAt returns the uncertainty of a value of ns nanoseconds, as a fraction of that value.
+func (r Resolution) RelativeErrorAt(ns float64) float64 { return max(r.Relative, r.SmallestNs/ns) }
 
 const (
 	// HdrHistogram allows at most 5 significant digits, which need fewer than maxCells buckets for
@@ -76,12 +76,12 @@ func (d *Decoder) Decode(encoded []byte, unit time.Duration) (*Dist, Resolution,
 // the largest value of its source bucket. unitNs is the length of one unit of the encoded values.
 func (l layout) decodeCounts(counts []byte, unitNs float64) (*Dist, Resolution, error) {
 	sourceBuckets := l.buckets(unitNs)
-	p := packer{dist: new(Dist), previous: beforeFirst}
+	p := packer{dist: new(Dist), lastPackedCell: beforeFirst}
 	for sourceIndex := int64(0); len(counts) > 0; sourceIndex++ {
 		n, bytesRead := l.decodeCount(counts)
 		counts = counts[bytesRead:]
 		// In the varint encoding, a negative count stands for -n empty buckets.
-		isEmptyRun := l.wordBytes == varintCounts && n < 0 && n > -maxCells
+		isEmptyRun := l.bytesPerCount == varintCounts && n < 0 && n > -maxCells
 		if isEmptyRun {
 			sourceIndex += -n - 1 // the loop itself skips one more
 			n = 0
@@ -94,7 +94,7 @@ func (l layout) decodeCounts(counts []byte, unitNs float64) (*Dist, Resolution, 
 		if n == 0 {
 			continue
 		}
-		ns := sourceBuckets.upperEnd(sourceIndex)
+		ns := sourceBuckets.bucketMaxNs(sourceIndex)
 		inRange := ns >= 0 && ns < math.MaxInt64 // false for NaN
 		if !inRange {
 			return nil, Resolution{}, fmt.Errorf("the histogram has a value of %g ns, want 0 to 292 years", ns)
@@ -111,9 +111,9 @@ func (l layout) decodeCounts(counts []byte, unitNs float64) (*Dist, Resolution, 
 // buckets describes the buckets of an encoded histogram. The first 2*perDoubling have the smallest
 // width, which then doubles every perDoubling buckets.
 type buckets struct {
-	perDoubling int64
-	smallestNs  float64
-	unitNs      float64
+	perDoubling     int64
+	smallestWidthNs float64
+	unitNs          float64
 }
 
 // buckets derives the widths of an encoded histogram's buckets from its significant digits and its
@@ -126,18 +126,18 @@ func (l layout) buckets(unitNs float64) buckets {
 	// Their width is the lowest value, rounded down to a power of two.
 	lowestLog2 := bits.Len64(max(l.lowest, 1)) - 1
 	smallestNs := math.Ldexp(unitNs, lowestLog2) // unitNs * 2^lowestLog2
-	return buckets{perDoubling: narrowestCount / 2, smallestNs: smallestNs, unitNs: unitNs}
+	return buckets{perDoubling: narrowestCount / 2, smallestWidthNs: smallestNs, unitNs: unitNs}
 }
 
-// upperEnd returns the largest value in a bucket, in nanoseconds. The first 2*perDoubling buckets
+// bucketMaxNs returns the largest value in a bucket, in nanoseconds. The first 2*perDoubling buckets
 // have the smallest width, which then doubles every perDoubling buckets. For example, with a
 // perDoubling of 2, and 1 ns as the unit and the smallest width:
 //
 //	index   0  1  2  3  4    5    6     7
 //	values  0  1  2  3  4-5  6-7  8-11  12-15
-func (b buckets) upperEnd(index int64) float64 {
+func (b buckets) bucketMaxNs(index int64) float64 {
 	doublings := max(index/b.perDoubling-1, 0)
-	width := math.Ldexp(b.smallestNs, int(doublings)) // multiplies by 2^doublings
+	width := math.Ldexp(b.smallestWidthNs, int(doublings)) // multiplies by 2^doublings
 	widthsFromZero := index - doublings*b.perDoubling + 1
 	nextBucketStart := width * float64(widthsFromZero)
 	return nextBucketStart - b.unitNs
@@ -146,16 +146,16 @@ func (b buckets) upperEnd(index int64) float64 {
 // resolution returns the uncertainty of a decoded value. The value is rounded twice, first to its
 // bucket in b and then to a bucket of a Dist, so the two relative errors add up.
 func (b buckets) resolution() Resolution {
-	const distRounding = 1.0 / (1 << halfBits) // about 0.1 %
+	const distRounding = 1.0 / (1 << cellsPerDoublingLog2) // about 0.1 %
 	sourceRounding := 1 / float64(b.perDoubling)
-	return Resolution{Relative: sourceRounding + distRounding, SmallestNs: b.smallestNs}
+	return Resolution{Relative: sourceRounding + distRounding, SmallestNs: b.smallestWidthNs}
 }
 
 // A packer builds a compact Dist from ascending values.
 type packer struct {
-	dist     *Dist
-	previous int
-	pending  filledCell // not packed yet, because further values may fall into it
+	dist           *Dist
+	lastPackedCell int
+	pending        filledCell // not packed yet, because further values may fall into it
 }
 
 // add records n values of ns nanoseconds. ns must not be less than in the previous call. Values of
@@ -166,42 +166,42 @@ func (p *packer) add(ns, n int64) {
 		p.flush()
 	}
 	p.pending.cell = cell
-	p.pending.n += n
+	p.pending.count += n
 	p.dist.count += n
 	p.dist.max = ns
 }
 
 // flush packs the pending cell, if it has values.
 func (p *packer) flush() {
-	if p.pending.n == 0 {
+	if p.pending.count == 0 {
 		return
 	}
-	p.dist.packed = p.pending.appendTo(p.dist.packed, p.previous)
-	p.previous = p.pending.cell
-	p.pending.n = 0
+	p.dist.packed = p.pending.appendPacked(p.dist.packed, p.lastPackedCell)
+	p.lastPackedCell = p.pending.cell
+	p.pending.count = 0
 }
 
 // decompress decodes a histogram from base64 and decompresses it. plain is valid until the next
 // call. isDouble reports whether the histogram is an HdrHistogram DoubleHistogram.
 func (d *Decoder) decompress(encoded []byte) (plain []byte, isDouble bool, err error) {
-	d.binary, err = base64.StdEncoding.AppendDecode(d.binary[:0], encoded)
+	d.compressed, err = base64.StdEncoding.AppendDecode(d.compressed[:0], encoded)
 	if err != nil {
 		return nil, false, fmt.Errorf("%w: %w", errTruncated, err)
 	}
-	b := d.binary
-	isDouble = len(b) >= doubleHeader && binary.BigEndian.Uint32(b) == doubleCookie
+	b := d.compressed
+	isDouble = len(b) >= doubleHeaderBytes && binary.BigEndian.Uint32(b) == doubleCookie
 	if isDouble {
-		b = b[doubleHeader:]
+		b = b[doubleHeaderBytes:]
 	}
-	if len(b) < compressedHeader {
+	if len(b) < compressedHeaderBytes {
 		return nil, false, errTruncated
 	}
-	cookie := binary.BigEndian.Uint32(b) &^ wordBits
+	cookie := binary.BigEndian.Uint32(b) &^ countSizeMask
 	if cookie != compressedV0 && cookie != compressedV1 && cookie != compressedV2 {
 		return nil, false, fmt.Errorf("got the magic number %#x, want that of a compressed HdrHistogram, such as %#x",
 			cookie, compressedV2)
 	}
-	if err := d.inflateToPlain(b[compressedHeader:]); err != nil {
+	if err := d.inflateToPlain(b[compressedHeaderBytes:]); err != nil {
 		return nil, false, fmt.Errorf("%w: %w", errTruncated, err)
 	}
 	return d.plain.Bytes(), isDouble, nil
@@ -211,56 +211,56 @@ func (d *Decoder) decompress(encoded []byte) (plain []byte, isDouble bool, err e
 // calls, and stops at the size of the largest valid histogram.
 func (d *Decoder) inflateToPlain(compressed []byte) (err error) {
 	d.source.Reset(compressed)
-	if d.inflate == nil {
-		d.inflate, err = zlib.NewReader(&d.source)
+	if d.zlibReader == nil {
+		d.zlibReader, err = zlib.NewReader(&d.source)
 	} else {
-		err = d.inflate.(zlib.Resetter).Reset(&d.source, nil)
+		err = d.zlibReader.(zlib.Resetter).Reset(&d.source, nil)
 	}
 	if err != nil {
 		return err
 	}
 	d.plain.Reset()
-	const maxPlainBytes = plainHeader + maxVarintBytes*maxCells
-	_, err = d.plain.ReadFrom(io.LimitReader(d.inflate, maxPlainBytes))
+	const maxPlainBytes = plainHeaderBytes + maxVarintBytes*maxCells
+	_, err = d.plain.ReadFrom(io.LimitReader(d.zlibReader, maxPlainBytes))
 	return err
 }
 
 // layout describes the counts of an encoded histogram.
 type layout struct {
-	digits    uint32
-	lowest    uint64
-	scale     float64
-	wordBytes int // 2, 4, 8 or varintCounts
+	digits        uint32
+	lowest        uint64
+	scale         float64
+	bytesPerCount int // 2, 4, 8 or varintCounts
 }
 
-// varintCounts is the wordBytes of a histogram whose counts have no fixed size.
+// varintCounts is the bytesPerCount of a histogram whose counts have no fixed size.
 const varintCounts = 0
 
 // readHeader parses and validates the header of a decompressed histogram. It also returns the
 // encoded counts that follow the header.
 func readHeader(plain []byte) (l layout, counts []byte, err error) {
 	be := binary.BigEndian
-	if len(plain) < plainHeaderV0 {
+	if len(plain) < plainHeaderBytesV0 {
 		return l, nil, errTruncated
 	}
 	// The first four bytes hold the version's magic number (cookie), and the size of a count.
-	cookie := be.Uint32(plain) &^ wordBits
-	l.wordBytes = int(be.Uint32(plain)&wordBits) >> wordShift
+	cookie := be.Uint32(plain) &^ countSizeMask
+	l.bytesPerCount = int(be.Uint32(plain)&countSizeMask) >> countSizeShift
 	switch cookie {
 	case plainV0:
 		l.digits = be.Uint32(plain[digitsAtV0:])
 		l.lowest = be.Uint64(plain[lowestAtV0:])
 		l.scale = 1 // V0 has no such field
-		counts = plain[plainHeaderV0:]
+		counts = plain[plainHeaderBytesV0:]
 	case plainV1, plainV2:
 		countsBytes := int(be.Uint32(plain[lengthAt:]))
-		if len(plain)-plainHeader < countsBytes {
+		if len(plain)-plainHeaderBytes < countsBytes {
 			return l, nil, errTruncated
 		}
 		l.digits = be.Uint32(plain[digitsAt:])
 		l.lowest = be.Uint64(plain[lowestAt:])
 		l.scale = math.Float64frombits(be.Uint64(plain[scaleAt:]))
-		counts = plain[plainHeader:][:countsBytes]
+		counts = plain[plainHeaderBytes:][:countsBytes]
 	default:
 		return l, nil, fmt.Errorf("the decompressed histogram has the magic number %#x, want one such as %#x",
 			cookie, plainV2)
@@ -269,9 +269,9 @@ func readHeader(plain []byte) (l layout, counts []byte, err error) {
 	case l.digits > maxDigits:
 		return l, nil, fmt.Errorf("the histogram has %d significant digits, want at most %d", l.digits, maxDigits)
 	case cookie == plainV2:
-		l.wordBytes = varintCounts // V2 always encodes its counts as varints
-	case l.wordBytes != 2 && l.wordBytes != 4 && l.wordBytes != 8:
-		return l, nil, fmt.Errorf("the histogram has counts of %d bytes, want 2, 4 or 8", l.wordBytes)
+		l.bytesPerCount = varintCounts // V2 always encodes its counts as varints
+	case l.bytesPerCount != 2 && l.bytesPerCount != 4 && l.bytesPerCount != 8:
+		return l, nil, fmt.Errorf("the histogram has counts of %d bytes, want 2, 4 or 8", l.bytesPerCount)
 	}
 	return l, counts, nil
 }
@@ -279,15 +279,15 @@ func readHeader(plain []byte) (l layout, counts []byte, err error) {
 // decodeCount decodes the first count in b. size is the number of bytes read, or 0 if b is
 // truncated.
 func (l layout) decodeCount(b []byte) (n int64, size int) {
-	if l.wordBytes == varintCounts {
+	if l.bytesPerCount == varintCounts {
 		n, size = binary.Varint(b) // same as HdrHistogram's encoding up to MaxCount
 		return n, max(size, 0)     // Varint reports an overflow as a negative size
 	}
-	if len(b) < l.wordBytes {
+	if len(b) < l.bytesPerCount {
 		return 0, 0
 	}
-	for _, c := range b[:l.wordBytes] { // a big-endian integer of fixed size
+	for _, c := range b[:l.bytesPerCount] { // a big-endian integer of fixed size
 		n = n<<8 | int64(c)
 	}
-	return n, l.wordBytes
+	return n, l.bytesPerCount
 }

@@ -7,11 +7,11 @@ import (
 // Dist is a distribution of durations in nanoseconds. The zero value and a nil pointer are both
 // empty. A Dist must not be modified while another goroutine uses it.
 type Dist struct {
-	cell   []int64 // cellCount elements; nil until a value is added
-	packed []byte  // compact form of a clone, until it is modified; see pack
-	count  int64
-	max    int64
-	top    int // the cells from this index on are empty
+	cellCounts   []int64 // cellCount elements; nil until a value is added
+	packed       []byte  // compact form of a clone, until it is modified; see pack
+	count        int64
+	max          int64
+	usedCellsEnd int // the cells from this index on are empty
 }
 
 // Count returns the number of recorded values.
@@ -33,7 +33,7 @@ func (d *Dist) SumAbove(limit int64) (sum int64) {
 	}
 	for c := d.cursor(); c.next(); {
 		if c.cell > cellOf(limit) {
-			sum += c.n * upperEnd(c.cell)
+			sum += c.count * cellMaxNs(c.cell)
 		}
 	}
 	return sum
@@ -53,23 +53,23 @@ func (d *Dist) Record(ns, n int64) {
 
 // addCell adds n values to one bucket of a writable histogram.
 func (d *Dist) addCell(cell int, n int64) {
-	d.cell[cell] += n
+	d.cellCounts[cell] += n
 	d.count += n
-	d.top = max(d.top, cell+1)
+	d.usedCellsEnd = max(d.usedCellsEnd, cell+1)
 }
 
 // makeWritable allocates the full array of buckets if d has none yet, and expands any compactly
 // stored values into that array.
 func (d *Dist) makeWritable() {
-	if d.cell != nil {
+	if d.cellCounts != nil {
 		return
 	}
 	c := d.cursor() // can still read the packed values after d.packed is cleared
-	d.cell = make([]int64, cellCount)
+	d.cellCounts = make([]int64, cellCount)
 	d.packed = nil
 	for c.next() {
-		d.cell[c.cell] = c.n
-		d.top = c.cell + 1
+		d.cellCounts[c.cell] = c.count
+		d.usedCellsEnd = c.cell + 1
 	}
 }
 
@@ -80,7 +80,7 @@ func (d *Dist) Add(o *Dist) {
 	}
 	d.makeWritable()
 	for c := o.cursor(); c.next(); {
-		d.addCell(c.cell, c.n)
+		d.addCell(c.cell, c.count)
 	}
 	d.max = max(d.max, o.max)
 }
@@ -97,8 +97,8 @@ func (d *Dist) SetMax(ns int64) bool {
 
 // Reset empties d but keeps its memory.
 func (d *Dist) Reset() {
-	clear(d.cell[:d.top])
-	*d = Dist{cell: d.cell}
+	clear(d.cellCounts[:d.usedCellsEnd])
+	*d = Dist{cellCounts: d.cellCounts}
 }
 
 // Clone returns an independent copy of d, or nil if d is empty. To save memory, the copy is stored
@@ -117,13 +117,13 @@ func (d *Dist) Percentile(percent float64) (ns int64, ok bool) {
 	if d.Count() == 0 {
 		return 0, false
 	}
-	return d.Ascend()(percent), true
+	return d.AscendingPercentiles()(percent), true
 }
 
-// Ascend returns a function for computing many percentiles in a single pass over the histogram. The
+// AscendingPercentiles returns a function for computing many percentiles in a single pass over the histogram. The
 // percentiles must be requested in ascending order. d must not be empty, and must not change while
 // the function is in use.
-func (d *Dist) Ascend() func(percent float64) (ns int64) {
+func (d *Dist) AscendingPercentiles() func(percent float64) (ns int64) {
 	c := d.cursor() // each call continues at the cell where the previous one stopped
 	var seen int64  // number of values up to and including the current cell
 	return func(percent float64) int64 {
@@ -134,11 +134,11 @@ func (d *Dist) Ascend() func(percent float64) (ns int64) {
 		const roundingError = 1e-14
 		rank := max(int64(math.Ceil(fractionalRank-roundingError*fractionalRank)), 1)
 		for seen < rank && c.next() {
-			seen += c.n
+			seen += c.count
 		}
 		if c.cell == cellOf(HighestNs) { // this cell also holds all values above the range
 			return d.max
 		}
-		return min(upperEnd(c.cell), d.max)
+		return min(cellMaxNs(c.cell), d.max)
 	}
 }

@@ -15,7 +15,7 @@ import (
 func library(d *Dist) *hdrhistogram.Histogram {
 	h := hdrhistogram.New(lowestNs, HighestNs, significantDigits).Export()
 	for c := d.cursor(); c.next(); {
-		h.Counts[c.cell] = c.n
+		h.Counts[c.cell] = c.count
 	}
 	return hdrhistogram.Import(h)
 }
@@ -120,7 +120,7 @@ func TestClone_BehavesLikeTheOriginal(t *testing.T) {
 		d.Record(ns, 1+ns%5)
 	}
 	answers := func(d *Dist) string {
-		at := d.Ascend()
+		at := d.AscendingPercentiles()
 		return fmt.Sprint(at(0), at(50), at(50), at(90), at(100), library(d).Mean())
 	}
 	clone := d.Clone().Clone()

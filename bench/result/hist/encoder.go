@@ -9,22 +9,22 @@ import (
 )
 
 // The compressed and the plain layer of each encoding start with a magic number, called a cookie.
-// These constants omit the bits of wordBits, which give the size of a count in V0 and V1.
+// These constants omit the bits of countSizeMask, which give the size of a count in V0 and V1.
 const (
 	plainV0, compressedV0 = 0x1c849308, 0x1c849309
 	plainV1, compressedV1 = 0x1c849301, 0x1c849302
 	plainV2, compressedV2 = 0x1c849303, 0x1c849304
 
-	wordBits    = 0xf0
-	wordShift   = 4    // the position of wordBits
-	varintWords = 0x10 // the word size of V2
+	countSizeMask    = 0xf0
+	countSizeShift   = 4    // the position of countSizeMask
+	varintCountsFlag = 0x10 // the word size of V2
 
 	// The plain layer starts with a header of these sizes.
 	//
 	//	V0:     cookie(4) digits(4) lowest(8) highest(8) total count(8)
 	//	V1, V2: cookie(4) length(4) index offset(4) digits(4) lowest(8) highest(8) scale(8)
-	plainHeaderV0 = 32
-	plainHeader   = 40
+	plainHeaderBytesV0 = 32
+	plainHeaderBytes   = 40
 
 	// These are the offsets of the fields in those headers.
 	digitsAtV0 = 4
@@ -36,11 +36,11 @@ const (
 	scaleAt    = 32
 
 	// The compressed layer starts with cookie(4) length(4).
-	compressedHeader = 8
+	compressedHeaderBytes = 8
 
 	// A DoubleHistogram is a header and a compressed histogram of integers, whose scale applies.
-	doubleCookie = 0x0c72124f
-	doubleHeader = 16
+	doubleCookie      = 0x0c72124f
+	doubleHeaderBytes = 16
 )
 
 // Encoder encodes distributions in HdrHistogram's compressed V2 format, as base64. The zero value
@@ -49,10 +49,10 @@ const (
 // It replaces the encoder of the hdrhistogram package, which allocates 1 MiB per histogram. A run
 // has thousands of them.
 type Encoder struct {
-	plain   []byte
-	deflate *zlib.Writer
-	binary  bytes.Buffer
-	text    []byte
+	plain      []byte
+	zlibWriter *zlib.Writer
+	compressed bytes.Buffer
+	text       []byte
 }
 
 // Encode returns the encoding of d. The result is valid until the next call. Each
@@ -68,21 +68,21 @@ func (e *Encoder) Encode(d *Dist) []byte {
 // varints. The result is valid until the next call.
 func (e *Encoder) encodePlain(d *Dist) []byte {
 	be := binary.BigEndian
-	plain := append(e.plain[:0], make([]byte, plainHeader)...)
+	plain := append(e.plain[:0], make([]byte, plainHeaderBytes)...)
 	nextCell := 0
 	for c := d.cursor(); c.next(); {
 		if c.cell > nextCell {
 			emptyCells := int64(c.cell - nextCell)
 			plain = binary.AppendVarint(plain, -emptyCells) // a negative count skips that many cells
 		}
-		plain = binary.AppendVarint(plain, c.n)
+		plain = binary.AppendVarint(plain, c.count)
 		nextCell = c.cell + 1
 	}
 	if nextCell == 0 {
 		plain = append(plain, 0) // an empty histogram still encodes its first cell
 	}
-	be.PutUint32(plain, plainV2|varintWords)
-	be.PutUint32(plain[lengthAt:], uint32(len(plain)-plainHeader))
+	be.PutUint32(plain, plainV2|varintCountsFlag)
+	be.PutUint32(plain[lengthAt:], uint32(len(plain)-plainHeaderBytes))
 	be.PutUint32(plain[digitsAt:], significantDigits)
 	be.PutUint64(plain[lowestAt:], lowestNs)
 	be.PutUint64(plain[highestAt:], HighestNs)
@@ -94,16 +94,16 @@ func (e *Encoder) encodePlain(d *Dist) []byte {
 // compress returns plain as a zlib stream, preceded by a header with the cookie and the length. The
 // result is valid until the next call.
 func (e *Encoder) compress(plain []byte) []byte {
-	if e.deflate == nil {
-		e.deflate, _ = zlib.NewWriterLevel(nil, zlib.BestSpeed) // fails only for an invalid level
+	if e.zlibWriter == nil {
+		e.zlibWriter, _ = zlib.NewWriterLevel(nil, zlib.BestSpeed) // fails only for an invalid level
 	}
-	e.binary.Reset()
-	e.binary.Write(make([]byte, compressedHeader)) // filled in below
-	e.deflate.Reset(&e.binary)
-	_, _ = e.deflate.Write(plain) // writing to a bytes.Buffer cannot fail
-	_ = e.deflate.Close()
-	compressed := e.binary.Bytes()
-	binary.BigEndian.PutUint32(compressed, compressedV2|varintWords)
-	binary.BigEndian.PutUint32(compressed[lengthAt:], uint32(len(compressed)-compressedHeader))
+	e.compressed.Reset()
+	e.compressed.Write(make([]byte, compressedHeaderBytes)) // filled in below
+	e.zlibWriter.Reset(&e.compressed)
+	_, _ = e.zlibWriter.Write(plain) // writing to a bytes.Buffer cannot fail
+	_ = e.zlibWriter.Close()
+	compressed := e.compressed.Bytes()
+	binary.BigEndian.PutUint32(compressed, compressedV2|varintCountsFlag)
+	binary.BigEndian.PutUint32(compressed[lengthAt:], uint32(len(compressed)-compressedHeaderBytes))
 	return compressed
 }

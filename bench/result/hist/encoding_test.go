@@ -81,9 +81,9 @@ func TestDecoder_ScalesADoubleHistogram(t *testing.T) {
 	encoder.Encode(d)
 	be := binary.BigEndian
 	be.PutUint64(encoder.plain[32:], math.Float64bits(0.25))
-	header := make([]byte, doubleHeader+8)
+	header := make([]byte, doubleHeaderBytes+8)
 	be.PutUint32(header, doubleCookie)
-	be.PutUint32(header[doubleHeader:], compressedV2|varintWords)
+	be.PutUint32(header[doubleHeaderBytes:], compressedV2|varintCountsFlag)
 	b := bytes.NewBuffer(header)
 	w := zlib.NewWriter(b)
 	_, _ = w.Write(encoder.plain) // writing to a bytes.Buffer cannot fail

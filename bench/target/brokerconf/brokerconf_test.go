@@ -239,7 +239,7 @@ func TestExamine_AcceptsEveryDefault(t *testing.T) {
 				defaults[key] = k.defaultValue
 			}
 		}
-		if findings := parse(t, string(parse(t, "").With(defaults))).Examine(v, 0).Findings; len(findings) > 0 {
+		if findings := parse(t, string(parse(t, "").WithOverrides(defaults))).Examine(v, 0).Findings; len(findings) > 0 {
 			t.Errorf("%s: %+v", v, findings)
 		}
 	}
@@ -276,7 +276,7 @@ func TestLoad_SaysWhatAForeignFileIs(t *testing.T) {
 		"flushDiskType: SYNC_FLUSH": "",
 		"brokerName=a\nmy.key=1":    "",
 		"2026-01-05 04:00:11 INFO main - brokerName=a in C:\\users\n\tat a.B.c(B.java:1)": "log",
-		strings.Repeat("2026-01-05 04:00:11 WARN main - slow\n", maxBytes/30):             "log",
+		strings.Repeat("2026-01-05 04:00:11 WARN main - slow\n", maxFileBytes/30):         "log",
 		"0.000,1.000,0.100,HISTFAAAAFN":                                                   "HdrHistogram",
 		"name: sizes\ntopics: 1":                                                          "YAML",
 		"{\n  \"namesrvAddr\": \"a:9876\"\n}":                                             "JSON",
@@ -306,7 +306,7 @@ func TestExamine_NeverShowsASecret(t *testing.T) {
 		"\ufeffsocksProxyConfig=hunter2",
 	} {
 		f := parse(t, text)
-		if out, _ := json.Marshal([]any{f.Examine(V5, 1), f.Broker(V5)}); strings.Contains(string(out), "hunter2") {
+		if out, _ := json.Marshal([]any{f.Examine(V5, 1), f.ChangedSettings(V5)}); strings.Contains(string(out), "hunter2") {
 			t.Errorf("the secret in %q is shown", text)
 		}
 	}
@@ -317,7 +317,7 @@ func TestBroker_HasChangesButNoText(t *testing.T) {
 	got := parse(t, "storePathRootDir=/srv\nhaMasterAddress=a:1\nnamesrvAddr=a:1\nbrokerName=a\nfileReservedTime=072\n"+
 		"flushIntervalCommitLog=+0200\nwarmMapedFileEnable=TRUE\ndeleteWhen=03\nmessageDelayLevel=/srv\nmaxIndexNum=x\n"+
 		"waitTimeMillsInSendQueue=400\nserverWorkerThreads=8\nslaveReadEnable=true \nuserCacheMaxNum=1\n"+
-		"sendMessageThreadPoolNums="+threads).Broker(V5)
+		"sendMessageThreadPoolNums="+threads).ChangedSettings(V5)
 	want := map[string]string{
 		"flushIntervalCommitLog": "200", "warmMapedFileEnable": "true", "deleteWhen": "03",
 		"waitTimeMillsInSendQueue": "400", "sendMessageThreadPoolNums": threads,
@@ -329,7 +329,7 @@ func TestBroker_HasChangesButNoText(t *testing.T) {
 
 func TestParse_RejectsWhatIsNotAConfiguration(t *testing.T) {
 	for name, text := range map[string]string{
-		"binary": "\x7fELF\x02\x00", "huge": strings.Repeat("a=1\n", maxBytes/4+1), "UTF-16": "\xff\xfea\x00",
+		"binary": "\x7fELF\x02\x00", "huge": strings.Repeat("a=1\n", maxFileBytes/4+1), "UTF-16": "\xff\xfea\x00",
 		"malformed escape": `storePathRootDir=C:\users`, "short escape": `a=\u12`,
 	} {
 		if _, err := Parse([]byte(text)); err == nil {
@@ -341,10 +341,10 @@ func TestParse_RejectsWhatIsNotAConfiguration(t *testing.T) {
 // checkInvariants checks that an edit changes only its keys, and that a corrected line is correct.
 func checkInvariants(t *testing.T, data []byte) {
 	f, err := Parse(data)
-	if err != nil || len(data) > maxBytes/2 {
+	if err != nil || len(data) > maxFileBytes/2 {
 		return
 	}
-	edited := parse(t, string(f.With(someChanges)))
+	edited := parse(t, string(f.WithOverrides(someChanges)))
 	for key, e := range edited.lastEntry {
 		want, ok := someChanges[key]
 		if !ok {

@@ -48,7 +48,7 @@ func (r Report) Problems() []Finding {
 // the settings that the broker would use. If memoryBytes is positive, Examine also checks that the
 // store locks less memory than that.
 func (f *File) Examine(v Version, memoryBytes int64) Report {
-	c := checker{File: f, version: v, effective: f.resolve(v)}
+	c := checker{File: f, version: v, effective: f.settingsAsRead(v)}
 	c.Report = Report{RocketMQ: v, MemoryBytes: memoryBytes}
 	c.Findings = []Finding{} // so that JSON has [] instead of null
 	c.applyBrokerRules()
@@ -64,7 +64,7 @@ func (f *File) Examine(v Version, memoryBytes int64) Report {
 	c.checkThresholds()
 	c.checkMemory()
 	slices.SortStableFunc(c.Findings, func(a, b Finding) int {
-		byConsequence := slices.Index(consequences, a.Consequence) - slices.Index(consequences, b.Consequence)
+		byConsequence := slices.Index(consequencesWorstFirst, a.Consequence) - slices.Index(consequencesWorstFirst, b.Consequence)
 		return cmp.Or(byConsequence, a.Line-b.Line)
 	})
 	c.Settings = c.usedSettings()
@@ -92,15 +92,15 @@ type checker struct {
 	effective values // every setting, with the value that a running broker would use
 }
 
-// dledger is the key that turns on DLedger, RocketMQ's Raft-based replacement for the commit log.
+// enableDLedgerKey is the key that turns on DLedger, RocketMQ's Raft-based replacement for the commit log.
 // DLedger creates and flushes its own files.
-const dledger = "enableDLegerCommitLog"
+const enableDLedgerKey = "enableDLegerCommitLog"
 
 // applyBrokerRules changes c.effective as a running broker does. After reading broker.conf, a
 // broker overrides or limits some values, either at start-up or in the store's background services.
 func (c *checker) applyBrokerRules() {
 	set := func(key string, n int64) { c.effective[key] = strconv.FormatInt(n, 10) }
-	usesDLedger := c.effective.isTrue(dledger) // RocketMQ's Raft-based commit log
+	usesDLedger := c.effective.isTrue(enableDLedgerKey) // RocketMQ's Raft-based commit log
 	if c.effective.isTrue("writeWithoutMmap") || usesDLedger {
 		c.effective["warmMapedFileEnable"] = "false"
 	}
@@ -121,9 +121,9 @@ func (c *checker) applyBrokerRules() {
 	}
 }
 
-// adjustments holds, by key, the message that is shown when RocketMQ limits or rounds the value of
+// adjustmentMessages holds, by key, the message that is shown when RocketMQ limits or rounds the value of
 // a setting. limitOrRound and applyBrokerRules compute the adjusted values.
-var adjustments = map[string]string{
+var adjustmentMessages = map[string]string{
 	"diskMaxUsedSpaceRatio":       "the value is limited to between 10 and 95",
 	"diskSpaceWarningLevelRatio":  "the value is limited to between 35 and 90",
 	"diskSpaceCleanForciblyRatio": "the value is limited to between 30 and 85",
@@ -140,7 +140,7 @@ var prerequisites = []struct {
 		"transientStorePoolSize", "fastFailIfNoBufferInStorePool",
 		"commitIntervalCommitLog", "commitCommitLogLeastPages", "commitCommitLogThoroughInterval",
 	}},
-	{dledger, "true", []string{"dLegerGroup", "dLegerPeers", "dLegerSelfId", "storePathDLedgerCommitLog"}},
+	{enableDLedgerKey, "true", []string{"dLegerGroup", "dLegerPeers", "dLegerSelfId", "storePathDLedgerCommitLog"}},
 	{"flushDiskType", "ASYNC_FLUSH", []string{
 		"flushCommitLogLeastPages", "flushCommitLogThoroughInterval", "flushCommitLogTimed", "flushIntervalCommitLog",
 	}},
@@ -151,8 +151,8 @@ var prerequisites = []struct {
 	{"useABSLock", "false", []string{"useReentrantLockWhenPutMessage"}},
 }
 
-// add reports a finding at the line of an entry.
-func (c *checker) add(e entry, f Finding) {
+// addFinding reports a finding at the line of an entry.
+func (c *checker) addFinding(e entry, f Finding) {
 	f.Line = e.line
 	f.Key = cmp.Or(f.Key, e.key)
 	c.Findings = append(c.Findings, f)
@@ -184,9 +184,9 @@ func (c *checker) printableValue(key string) string {
 	if k.kind != "string" || value == k.defaultValue {
 		return value
 	}
-	isOneWord := !source.continued && oneWord.MatchString(value)
+	isOneWord := !source.isMultiline && oneWord.MatchString(value)
 	wellFormed := isOneWord || matchesFormat(key, value)
-	if wellFormed && !k.secret {
+	if wellFormed && !k.mayBeSecret {
 		return value
 	}
 	return fmt.Sprintf("(see line %d)", source.line)
@@ -200,13 +200,13 @@ func (c *checker) describeUsedValue(key string) string {
 		switch {
 		case c.effective[key] == "": // such a default may depend on the broker's host
 			return "RocketMQ uses the default of " + key
-		case cpuDefaults[key] > 0:
+		case cpuDependentDefaults[key] > 0:
 			return fmt.Sprintf("%s, the default for %d CPUs", text, runtime.NumCPU())
 		}
 		text += ", the default"
 	}
 	switch {
-	case key == "flushDiskType" && c.effective[key] == "ASYNC_FLUSH" && !c.effective.isTrue(dledger):
+	case key == "flushDiskType" && c.effective[key] == "ASYNC_FLUSH" && !c.effective.isTrue(enableDLedgerKey):
 		text += ", so a power failure can lose acknowledged messages"
 	case key == "fileReservedTime":
 		text += ", so messages expire after " + c.effective[key] + " hours"
@@ -223,24 +223,24 @@ func (c *checker) describeUsedValue(key string) string {
 //   - The value is not the default, but another setting makes it irrelevant.
 func (c *checker) checkSetting(e entry, k keyInfo) {
 	if last := c.lastEntry[e.key]; last.line != e.line {
-		c.add(e, c.repeatedKey(e, last, k))
+		c.addFinding(e, c.repeatedKeyFinding(e, last, k))
 		return
 	}
 	value, parsed := k.parse(c.version, e.value)
 	if !readsAsIntended(e, k, value, parsed) {
-		c.add(e, c.misreadValue(e, k, parsed))
+		c.addFinding(e, c.misreadValueFinding(e, k, parsed))
 		return
 	}
-	if f, ok := c.ineffectiveValue(e.key, k, value); ok {
-		c.add(e, f)
+	if f, ok := c.ineffectiveValueFinding(e.key, k, value); ok {
+		c.addFinding(e, f)
 	} else if value != k.defaultValue {
 		c.checkPrerequisites(e)
 	}
 }
 
-// repeatedKey returns the finding for the entry e, which a later entry with the same key overrides.
+// repeatedKeyFinding returns the finding for the entry e, which a later entry with the same key overrides.
 // The finding is harmless if both have the same value.
-func (c *checker) repeatedKey(e, override entry, k keyInfo) Finding {
+func (c *checker) repeatedKeyFinding(e, override entry, k keyInfo) Finding {
 	f := Finding{Consequence: Harmless, Effect: c.describeUsedValue(e.key), Advice: "delete one of the two lines"}
 	f.Problem = fmt.Sprintf("line %d sets the key again, and only the last line counts", override.line)
 	if override.value != e.value {
@@ -250,9 +250,9 @@ func (c *checker) repeatedKey(e, override entry, k keyInfo) Finding {
 	return f
 }
 
-// misreadValue returns the finding for an entry whose value RocketMQ does not read as intended. The
+// misreadValueFinding returns the finding for an entry whose value RocketMQ does not read as intended. The
 // argument parsed says whether RocketMQ can convert the value to the key's type at all.
-func (c *checker) misreadValue(e entry, k keyInfo, parsed bool) Finding {
+func (c *checker) misreadValueFinding(e entry, k keyInfo, parsed bool) Finding {
 	f := Finding{Problem: c.whyMisread(e, k), Effect: c.describeUsedValue(e.key)}
 	intended := c.suggestFix(&f, e.key, k, e)
 	f.Consequence = c.consequence(e.key, intended)
@@ -267,12 +267,12 @@ func (c *checker) misreadValue(e entry, k keyInfo, parsed bool) Finding {
 	return f
 }
 
-// ineffectiveValue returns a finding if RocketMQ reads a value correctly, but then replaces it or
+// ineffectiveValueFinding returns a finding if RocketMQ reads a value correctly, but then replaces it or
 // cannot use it. fileValue is the value that broker.conf gives to key, in canonical form.
-func (c *checker) ineffectiveValue(key string, k keyInfo, fileValue string) (f Finding, found bool) {
+func (c *checker) ineffectiveValueFinding(key string, k keyInfo, fileValue string) (f Finding, found bool) {
 	effectiveValue := c.effective[key]
 	isOverridden := fileValue != effectiveValue
-	dledgerLine := c.lastEntry[dledger].line // DLedger is RocketMQ's Raft-based commit log
+	dledgerLine := c.lastEntry[enableDLedgerKey].line // DLedger is RocketMQ's Raft-based commit log
 	f = Finding{Consequence: Other, Effect: c.describeUsedValue(key)}
 	switch {
 	case key == "transientStorePoolEnable" && isOverridden:
@@ -281,7 +281,7 @@ func (c *checker) ineffectiveValue(key string, k keyInfo, fileValue string) (f F
 		f.Problem = fmt.Sprintf("%s=%s in line %d disables the transient store pool",
 			causeKey, c.effective[causeKey], c.lastEntry[causeKey].line)
 		f.Fix = key + "=false"
-	case key == "transientStorePoolEnable" && effectiveValue == "true" && c.effective.isTrue(dledger):
+	case key == "transientStorePoolEnable" && effectiveValue == "true" && c.effective.isTrue(enableDLedgerKey):
 		f.Consequence = Performance
 		f.Problem = fmt.Sprintf("line %d enables DLedger, and DLedger does not use the transient store pool",
 			dledgerLine)
@@ -294,8 +294,8 @@ func (c *checker) ineffectiveValue(key string, k keyInfo, fileValue string) (f F
 		f.Advice = "delete the line; synchronous flush needs a broker without DLedger"
 	case key == "warmMapedFileEnable" && isOverridden:
 		causeKey := "writeWithoutMmap"
-		if c.effective.isTrue(dledger) {
-			causeKey = dledger
+		if c.effective.isTrue(enableDLedgerKey) {
+			causeKey = enableDLedgerKey
 		}
 		f.Consequence = Performance
 		f.Problem = fmt.Sprintf("%s=true in line %d disables the warm-up of new commit log files",
@@ -304,7 +304,7 @@ func (c *checker) ineffectiveValue(key string, k keyInfo, fileValue string) (f F
 	case key == "haListenPort" && c.version == V4 && isOverridden:
 		f.Problem = "RocketMQ 4.9 always uses listenPort + 1"
 		f.Advice = "delete the line"
-	case key == "brokerId" && isOverridden && !c.effective.isTrue(dledger):
+	case key == "brokerId" && isOverridden && !c.effective.isTrue(enableDLedgerKey):
 		f.Problem = "the broker is a master, and a master always has the ID 0"
 		f.Advice = "for a slave, set brokerRole=SLAVE; otherwise delete the line"
 	case key == "aclEnable" && c.version != V4 && effectiveValue == "true":
@@ -315,12 +315,12 @@ func (c *checker) ineffectiveValue(key string, k keyInfo, fileValue string) (f F
 		f.Problem = "the size in use is not positive"
 		f.Effect = "the store cannot create these files"
 		f.Fix = key + "=" + k.defaultValue
-	case adjustments[key] != "" && isOverridden: // RocketMQ has limited or rounded the value
+	case adjustmentMessages[key] != "" && isOverridden: // RocketMQ has limited or rounded the value
 		f.Consequence = Harmless
 		if strings.HasPrefix(key, "diskSpace") { // thresholds for forced deletion and refused sends
 			f.Consequence = c.consequence(key, fileValue)
 		}
-		f.Problem = adjustments[key]
+		f.Problem = adjustmentMessages[key]
 		f.Fix = key + "=" + effectiveValue
 	default:
 		return Finding{}, false
@@ -343,10 +343,10 @@ func (c *checker) checkPrerequisites(e entry) {
 			Effect:      fmt.Sprintf("the line changes nothing, because RocketMQ uses %s=%s", required.key, actual),
 			Advice:      "delete the line, or check " + required.key,
 		}
-		if required.key == dledger { // the author seems to expect replicas
+		if required.key == enableDLedgerKey { // the author seems to expect replicas
 			f.Consequence = Other
 		}
-		c.add(e, f)
+		c.addFinding(e, f)
 		return
 	}
 }
@@ -354,14 +354,14 @@ func (c *checker) checkPrerequisites(e entry) {
 // checkContinuation reports settings that are lost because the previous line ends with a
 // backslash. RocketMQ reads such a setting as a continuation of the value of entry e.
 func (c *checker) checkContinuation(e entry) {
-	_, offset := cutLine(c.data, e.start) // skip the entry's first line
-	for lineNumber := e.line + 1; offset < e.end; lineNumber++ {
+	_, offset := cutLine(c.data, e.startOffset) // skip the entry's first line
+	for lineNumber := e.line + 1; offset < e.endOffset; lineNumber++ {
 		var line string
 		line, offset = cutLine(c.data, offset)
 		key, value, _ := strings.Cut(line, "=")
 		key = strings.TrimSpace(key)
 		if _, isSetting := c.effective[key]; isSetting {
-			c.add(entry{key: key, line: lineNumber}, Finding{
+			c.addFinding(entry{key: key, line: lineNumber}, Finding{
 				Consequence: c.consequence(key, strings.TrimSpace(value)),
 				Problem: fmt.Sprintf("line %d ends with a backslash, so RocketMQ reads this line as part of the previous setting's value",
 					lineNumber-1),

@@ -28,8 +28,8 @@ import (
 	"commitlab/bench/internal/textfile"
 )
 
-// maxBytes is the largest file size that Parse accepts. A file that sets every key is about 20 KiB.
-const maxBytes = 1 << 20
+// maxFileBytes is the largest file size that Parse accepts. A file that sets every key is about 20 KiB.
+const maxFileBytes = 1 << 20
 
 // File is a parsed broker.conf. It is immutable.
 type File struct {
@@ -41,11 +41,11 @@ type File struct {
 // entry is one key with its value. If a line ends with a backslash, the entry continues on the next
 // line.
 type entry struct {
-	key, value string // decoded
-	rawValue   string // before decoding, with continuation lines joined
-	line       int    // number of the entry's first line, starting at 1
-	start, end int    // offsets in the file, without indentation and the final line ending
-	continued  bool
+	key, value             string // decoded
+	rawValue               string // before decoding, with continuation lines joined
+	line                   int    // number of the entry's first line, starting at 1
+	startOffset, endOffset int    // offsets in the file, without indentation and the final line ending
+	isMultiline            bool
 }
 
 // Load reads and parses the file at path. In addition to the errors of Parse, it refuses a file
@@ -57,10 +57,10 @@ func Load(path string) (*File, error) {
 	}
 	defer in.Close()
 	// Read one byte more, so that Parse notices a file that is too large.
-	data, err := io.ReadAll(io.LimitReader(in, maxBytes+1))
+	data, err := io.ReadAll(io.LimitReader(in, maxFileBytes+1))
 	if err != nil {
 		// Prefer an error that says what the path is, for example a store's directory.
-		return nil, cmp.Or(textfile.Mistaken(path, textfile.BrokerConf), err)
+		return nil, cmp.Or(textfile.WrongKindError(path, textfile.BrokerConf), err)
 	}
 	if err := checkFileKind(path, data); err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func checkFileKind(path string, data []byte) error {
 	keyLines, otherLines := countKeys(data)
 	if keyLines < otherLines {
 		// Refuse the file if it is of another kind that the lab recognizes.
-		if err := textfile.Mistaken(path, textfile.BrokerConf); err != nil {
+		if err := textfile.WrongKindError(path, textfile.BrokerConf); err != nil {
 			return err
 		}
 	}
@@ -123,7 +123,7 @@ func isEmptyOrComment(line string) bool { return line == "" || line[0] == '#' ||
 func Parse(data []byte) (*File, error) {
 	nul := bytes.IndexByte(data, 0)
 	switch {
-	case len(data) > maxBytes:
+	case len(data) > maxFileBytes:
 		return nil, errors.New("the file is larger than 1 MiB; want a broker.conf with key=value lines")
 	case bytes.HasPrefix(data, []byte("\xff\xfe")), bytes.HasPrefix(data, []byte("\xfe\xff")):
 		return nil, errors.New("the file is encoded in UTF-16, so RocketMQ ignores every line; save it as UTF-8 without a byte order mark")
@@ -158,11 +158,11 @@ func parseEntries(data []byte) (entries []entry, err error) {
 			if isEmptyOrComment(line) {
 				continue
 			}
-			e = entry{line: lineNumber, start: lineEnd - len(line)}
+			e = entry{line: lineNumber, startOffset: lineEnd - len(line)}
 		} else {
-			e.continued = true
+			e.isMultiline = true
 		}
-		e.end = lineEnd
+		e.endOffset = lineEnd
 		line, endsWithBackslash := cutContinuation(line)
 		joinedLines.WriteString(line)
 		text := joinedLines.String()
@@ -284,9 +284,9 @@ func escape(value string) string {
 	return b.String()
 }
 
-// With returns the contents of the file, followed by a line for each of the changes. RocketMQ uses
+// WithOverrides returns the contents of the file, followed by a line for each of the changes. RocketMQ uses
 // the last line that sets a key.
-func (f *File) With(changes map[string]string) []byte {
+func (f *File) WithOverrides(changes map[string]string) []byte {
 	out := append(bytes.Clone(f.data), "\n\n"...) // an empty line ends any continuation
 	for _, key := range slices.Sorted(maps.Keys(changes)) {
 		out = append(out, key+"="+escape(changes[key])+"\n"...)

@@ -33,13 +33,13 @@ const (
 	Harmless Consequence = "harmless"
 )
 
-// consequences is ordered from the worst to the mildest.
-var consequences = []Consequence{DataLoss, NoStart, Performance, Other, Harmless}
+// consequencesWorstFirst is ordered from the worst to the mildest.
+var consequencesWorstFirst = []Consequence{DataLoss, NoStart, Performance, Other, Harmless}
 
 var (
 	// unsafeValues holds, by key, the value that protects messages least.
 	unsafeValues = map[string]string{
-		"flushDiskType": "ASYNC_FLUSH", "brokerRole": "ASYNC_MASTER", dledger: "false", "allAckInSyncStateSet": "false",
+		"flushDiskType": "ASYNC_FLUSH", "brokerRole": "ASYNC_MASTER", enableDLedgerKey: "false", "allAckInSyncStateSet": "false",
 		"cleanFileForciblyEnable": "true", "transientStorePoolEnable": "true",
 	}
 	// saferIfHigher matches the keys of the numbers that protect messages better as they rise.

@@ -42,7 +42,7 @@ func TestJava_HasTheSameKeysAndDefaults(t *testing.T) {
 	for _, v := range versions {
 		text := string(runJava(t, v, "keys"))
 		jar := parseTable(text)
-		for key, n := range cpuDefaults { // parseTable has replaced the jar's values of these
+		for key, n := range cpuDependentDefaults { // parseTable has replaced the jar's values of these
 			if _, ok := jar[key]; ok && !strings.Contains(text, fmt.Sprintf("\n%s\tbroker\tint\t%d\n", key, n)) {
 				t.Errorf("the default of %s in %s is not %d", key, v, n)
 			}
@@ -67,7 +67,7 @@ func TestJava_ReadsTheSameSettings(t *testing.T) {
 			for i, data := range generate(1000) {
 				files = append(files, data)
 				if f, err := Parse(data); err == nil && i%5 == 0 {
-					files = append(files, f.With(someChanges))
+					files = append(files, f.WithOverrides(someChanges))
 				}
 			}
 			dir := t.TempDir()
@@ -90,7 +90,7 @@ func TestJava_ReadsTheSameSettings(t *testing.T) {
 					rejected++
 					continue
 				}
-				got := f.resolve(v)
+				got := f.settingsAsRead(v)
 				for key, k := range v.keys() {
 					if text, ok := want[key]; ok && k.kind == "double" {
 						want[key], _ = k.parse(v, text) // Java prints exponents

@@ -40,7 +40,7 @@ var (
 	//go:embed keys-v5.txt
 	keysV5 string
 
-	tables = sync.OnceValue(func() map[Version]table {
+	keyTables = sync.OnceValue(func() map[Version]table {
 		return map[Version]table{V4: parseTable(keysV4), V5: parseTable(keysV5)}
 	})
 )
@@ -50,17 +50,17 @@ type table map[string]keyInfo
 
 // keyInfo holds the type and the default value of a setting.
 type keyInfo struct {
-	part         string // what reads it: store, broker (with its network layer) or extension
+	component    string // what reads it: store, broker (with its network layer) or extension
 	kind         string // int, long, double, boolean, string, or an enumeration's constants with commas
 	defaultValue string // the default; empty if it comes from the host's name, address or environment
 	acceptsIndex bool   // an enumeration that also accepts the index of a constant
-	secret       bool   // free text that may hold a password, so it is neither checked nor shown
+	mayBeSecret  bool   // free text that may hold a password, so it is neither checked nor shown
 }
 
-func (v Version) keys() table { return tables()[v] }
+func (v Version) keys() table { return keyTables()[v] }
 
-// cpuDefaults holds the defaults that depend on the number of CPUs, for this machine.
-var cpuDefaults = func(cpus int) map[string]int {
+// cpuDependentDefaults holds the defaults that depend on the number of CPUs, for this machine.
+var cpuDependentDefaults = func(cpus int) map[string]int {
 	return map[string]int{
 		"sendMessageThreadPoolNums":         min(cpus, 4),
 		"putMessageFutureThreadPoolNums":    min(cpus, 4),
@@ -74,8 +74,8 @@ var cpuDefaults = func(cpus int) map[string]int {
 	}
 }(runtime.NumCPU())
 
-// publicText matches the string settings outside the store that hold no secret.
-var publicText = regexp.MustCompile(`^(broker(Cluster)?Name|brokerIP\d|(namesrv|controller)Addr|bindAddress)$`)
+// nonSecretKey matches the string settings outside the store that hold no secret.
+var nonSecretKey = regexp.MustCompile(`^(broker(Cluster)?Name|brokerIP\d|(namesrv|controller)Addr|bindAddress)$`)
 
 // parseTable parses keys-v4.txt or keys-v5.txt. Each line has these fields, separated by tabs: a
 // key, the part of RocketMQ that reads it, its type, and its default value.
@@ -84,10 +84,10 @@ func parseTable(text string) table {
 	for line := range strings.Lines(text) {
 		fields := append(strings.Split(strings.TrimSpace(line), "\t"), "") // the default may be missing
 		key := fields[0]
-		k := keyInfo{part: fields[1], kind: fields[2], defaultValue: fields[3]}
+		k := keyInfo{component: fields[1], kind: fields[2], defaultValue: fields[3]}
 		k.acceptsIndex = key == "metricsExporterType" || key == "tieredStorageLevel"
-		k.secret = k.kind == "string" && k.part != "store" && !publicText.MatchString(key)
-		if n, ok := cpuDefaults[key]; ok {
+		k.mayBeSecret = k.kind == "string" && k.component != "store" && !nonSecretKey.MatchString(key)
+		if n, ok := cpuDependentDefaults[key]; ok {
 			k.defaultValue = strconv.Itoa(n)
 		}
 		t[key] = k

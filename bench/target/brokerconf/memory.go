@@ -48,7 +48,7 @@ func (c *checker) checkMemory() {
 			blamedKey = "transientStorePoolSize"
 		}
 	}
-	c.add(c.lastEntry[blamedKey], f)
+	c.addFinding(c.lastEntry[blamedKey], f)
 }
 
 // suggestSmallerPool sets f.Fix and f.Advice to suggest a transient pool that fits in half of the

@@ -19,16 +19,16 @@ func (s values) number(key string) int64 {
 
 func (s values) isTrue(key string) bool { return s[key] == "true" }
 
-// resolve returns the value of every setting after a broker has read the file, as the getters of
+// settingsAsRead returns the value of every setting after a broker has read the file, as the getters of
 // RocketMQ's configuration classes would report it. If another setting disables the transient pool,
 // transientStorePoolEnable is false in the result.
-func (f *File) resolve(v Version) values {
+func (f *File) settingsAsRead(v Version) values {
 	settings := make(values)
 	for key, k := range v.keys() {
 		settings[key] = k.defaultValue
 		if e, ok := f.lastEntry[key]; ok {
 			if value, ok := k.parse(v, e.value); ok {
-				settings[key] = clamp(v, key, value)
+				settings[key] = limitOrRound(v, key, value)
 			}
 		}
 	}
@@ -46,9 +46,9 @@ func (f *File) resolve(v Version) values {
 	return settings
 }
 
-// clamp limits or rounds value in the same way as RocketMQ's Java setter and getter for key. The
+// limitOrRound limits or rounds value in the same way as RocketMQ's Java setter and getter for key. The
 // value must be in canonical form.
-func clamp(v Version, key, value string) string {
+func limitOrRound(v Version, key, value string) string {
 	const queueEntryBytes = 20
 	n, _ := strconv.ParseInt(value, 10, 64) // cannot fail for the keys below, which are integers
 	switch {
@@ -106,24 +106,24 @@ func matchesFormat(key, value string) bool {
 	return format != nil && format.MatchString(value)
 }
 
-// Broker returns the settings in which a broker with this file differs from a default broker. Each
+// ChangedSettings returns the settings in which a broker with this file differs from a default broker. Each
 // value is the one that the broker would use, in canonical form. Paths, addresses, free text and
 // the settings of RocketMQ's extensions are omitted. If a default depends on the number of CPUs, a
 // valid value from the file is included even if it equals the default on this machine.
 //
 // Settings depend on each other, so do not override a setting in the returned map. Instead, call
 // WithOverrides, parse its result, and call ChangedSettings on the new File.
-func (f *File) Broker(v Version) map[string]string {
+func (f *File) ChangedSettings(v Version) map[string]string {
 	changed := make(map[string]string)
-	for key, value := range f.resolve(v) {
+	for key, value := range f.settingsAsRead(v) {
 		k := v.keys()[key]
 		// The only strings to keep are store settings with a fixed syntax, such as deleteWhen=04.
-		isFormattedStoreValue := k.part == "store" && matchesFormat(key, value)
+		isFormattedStoreValue := k.component == "store" && matchesFormat(key, value)
 		isFreeText := k.kind == "string" && !isFormattedStoreValue
-		if k.part == "extension" || isFreeText {
+		if k.component == "extension" || isFreeText {
 			continue
 		}
-		replacesCPUDefault := cpuDefaults[key] > 0 && f.setsValidValue(v, key)
+		replacesCPUDefault := cpuDependentDefaults[key] > 0 && f.setsValidValue(v, key)
 		if value != k.defaultValue || replacesCPUDefault {
 			changed[key] = value
 		}

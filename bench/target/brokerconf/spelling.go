@@ -16,9 +16,9 @@ import (
 // byteOrderMark is the UTF-8 byte order mark as RocketMQ reads it: three ISO 8859-1 characters.
 const byteOrderMark = "\u00ef\u00bb\u00bf"
 
-// fixedPaths lists path settings that appear in many tutorials but that no supported version reads.
+// unconfigurablePaths lists path settings that appear in many tutorials but that no supported version reads.
 // Each key maps to the path, relative to storePathRootDir, that RocketMQ always uses instead.
-var fixedPaths = map[string]string{
+var unconfigurablePaths = map[string]string{
 	"storePathConsumeQueue": "consumequeue",
 	"storePathIndex":        "index",
 	"storeCheckpoint":       "checkpoint",
@@ -26,9 +26,9 @@ var fixedPaths = map[string]string{
 }
 
 var (
-	// foreignSeparator matches a key and a value with, for example, a full-width = between them.
-	foreignSeparator = regexp.MustCompile(`^(\w+)[^\x00-\x7f]+([!-~]+)$`)
-	keyLike          = regexp.MustCompile(`^[a-z]{2,}(\.?[A-Za-z]+\d?){0,12}$`)
+	// nonASCIISeparator matches a key and a value with, for example, a full-width = between them.
+	nonASCIISeparator = regexp.MustCompile(`^(\w+)[^\x00-\x7f]+([!-~]+)$`)
+	keyLike           = regexp.MustCompile(`^[a-z]{2,}(\.?[A-Za-z]+\d?){0,12}$`)
 )
 
 // checkUnknownKey adds a finding for an entry whose key RocketMQ does not know. The finding gives
@@ -42,7 +42,7 @@ func (c *checker) checkUnknownKey(e entry) {
 		return // the start-up code reads these two itself, without a configuration class
 	}
 	keyIsASCII := isASCII(key)
-	if m := foreignSeparator.FindStringSubmatch(key); m != nil && e.value == "" {
+	if m := nonASCIISeparator.FindStringSubmatch(key); m != nil && e.value == "" {
 		// A separator such as a full-width = has made the value a part of the key.
 		key = m[1]
 		e.value = m[2]
@@ -58,7 +58,7 @@ func (c *checker) checkUnknownKey(e entry) {
 	}
 	meantAsComment := e.value == "" || startsLikeComment(key)
 	switch {
-	case fixedPaths[key] != "":
+	case unconfigurablePaths[key] != "":
 		c.explainUnconfigurablePath(&f, key, e.value)
 	case intendedKey == "" && meantAsComment:
 		f.Consequence = Harmless
@@ -82,7 +82,7 @@ func (c *checker) checkUnknownKey(e entry) {
 	if inThisVersion {
 		c.suggestKey(&f, intendedKey, k, e)
 	}
-	c.add(entry{line: e.line}, f) // without e.key, which may not be safe to print
+	c.addFinding(entry{line: e.line}, f) // without e.key, which may not be safe to print
 }
 
 // suggestKey completes the finding f for an entry whose key is a misspelling of intendedKey. It
@@ -104,9 +104,9 @@ func (c *checker) suggestKey(f *Finding, intendedKey string, k keyInfo, e entry)
 func (c *checker) explainUnconfigurablePath(f *Finding, key, value string) {
 	f.Problem = "RocketMQ has no such key"
 	f.Advice = "delete the line"
-	f.Effect += "; RocketMQ always uses <storePathRootDir>/" + fixedPaths[key]
+	f.Effect += "; RocketMQ always uses <storePathRootDir>/" + unconfigurablePaths[key]
 	wantedPath := path.Clean(javaTrim(value))
-	actualPath := path.Join(c.effective["storePathRootDir"], fixedPaths[key])
+	actualPath := path.Join(c.effective["storePathRootDir"], unconfigurablePaths[key])
 	if wantedPath == actualPath {
 		f.Consequence = Harmless
 	}
@@ -171,7 +171,7 @@ func nearestKey(key string) string {
 		if candidate.key == key {
 			return key
 		}
-		edits := textfile.Distance(normalized, candidate.normalized, maxEdits)
+		edits := textfile.EditDistance(normalized, candidate.normalized, maxEdits)
 		// Each match lowers maxEdits to its own distance. In a tie, the earlier match wins.
 		isFirstMatch := nearest == "" && edits <= maxEdits
 		if isFirstMatch || edits < maxEdits {

@@ -16,9 +16,9 @@ var mustBePositive = regexp.MustCompile(`^(` +
 	`\w*(ThreadPoolNums|PoolQueueCapacity)|` +
 	`(server|client)WorkerThreads|cleanResourceInterval|flushConsumerOffsetInterval)$`)
 
-// addNoStart reports a problem that keeps the broker from starting. It blames the line of the first
+// addStartFailure reports a problem that keeps the broker from starting. It blames the line of the first
 // of the keys that the file sets.
-func (c *checker) addNoStart(problem, advice string, keys ...string) {
+func (c *checker) addStartFailure(problem, advice string, keys ...string) {
 	blamed := c.firstEntryOf(keys...)
 	// An earlier finding for that line, such as a misread value, already gives the cause and the
 	// fix. Change its consequence instead of adding a second finding.
@@ -29,7 +29,7 @@ func (c *checker) addNoStart(problem, advice string, keys ...string) {
 			return
 		}
 	}
-	c.add(blamed, Finding{Consequence: NoStart, Problem: problem, Effect: "the broker does not start", Advice: advice})
+	c.addFinding(blamed, Finding{Consequence: NoStart, Problem: problem, Effect: "the broker does not start", Advice: advice})
 }
 
 // checkStart adds a finding for each setting that keeps the broker from starting.
@@ -38,25 +38,25 @@ func (c *checker) checkStart() {
 	controllerMode := c.effective.isTrue("enableControllerMode")
 	// The broker checks the ID that it read from the file. c.effective may hold another one,
 	// because DLedger (Raft replication) replaces the ID later.
-	configuredID := c.resolve(c.version).number("brokerId")
+	configuredID := c.settingsAsRead(c.version).number("brokerId")
 	if c.effective["brokerRole"] == "SLAVE" && !controllerMode && configuredID <= 0 {
-		c.addNoStart("a slave needs a brokerId above 0",
+		c.addStartFailure("a slave needs a brokerId above 0",
 			"set brokerId=1, or another number that no other slave of this master has", "brokerId", "brokerRole")
 	}
-	if controllerMode && c.effective.isTrue(dledger) {
-		c.addNoStart("controller mode and DLedger exclude each other",
-			"keep either enableControllerMode or "+dledger, "enableControllerMode")
+	if controllerMode && c.effective.isTrue(enableDLedgerKey) {
+		c.addStartFailure("controller mode and DLedger exclude each other",
+			"keep either enableControllerMode or "+enableDLedgerKey, "enableControllerMode")
 	}
 	if !textFormats["messageDelayLevel"].MatchString(c.effective["messageDelayLevel"]) {
-		c.addNoStart("it cannot parse the delays", "delete the line", "messageDelayLevel")
+		c.addStartFailure("it cannot parse the delays", "delete the line", "messageDelayLevel")
 	}
 	low, high := c.effective.number("writeBufferLowWaterMark"), c.effective.number("writeBufferHighWaterMark")
 	if high > 0 && high < low {
-		c.addNoStart("the high water mark is below the low one",
+		c.addStartFailure("the high water mark is below the low one",
 			"raise it above writeBufferLowWaterMark", "writeBufferHighWaterMark")
 	}
 	if strings.ContainsAny(c.effective["bindAddress"], " \t#\"'") {
-		c.addNoStart("the value is not an address", "give one IP address of the broker's machine", "bindAddress")
+		c.addStartFailure("the value is not an address", "give one IP address of the broker's machine", "bindAddress")
 	}
 	c.checkNameServers()
 	c.checkPorts()
@@ -75,7 +75,7 @@ func (c *checker) checkPositive() {
 		notPositive := n <= 0 && mustBePositive.MatchString(e.key)
 		negativeSelectors := n < 0 && e.key == "serverSelectorThreads"
 		if notPositive || negativeSelectors {
-			c.addNoStart("the value is not positive", "delete the line to get the default, "+k.defaultValue, e.key)
+			c.addStartFailure("the value is not positive", "delete the line to get the default, "+k.defaultValue, e.key)
 		}
 	}
 }
@@ -91,7 +91,7 @@ func (c *checker) checkNameServers() {
 	}
 	for address := range strings.SplitSeq(strings.TrimRight(list, ";"), ";") {
 		if _, ok := portOf(address); !ok {
-			c.addNoStart("an address does not end with a port number", "set namesrvAddr to "+expectedByKey[key], key)
+			c.addStartFailure("an address does not end with a port number", "set namesrvAddr to "+expectedByKey[key], key)
 			return
 		}
 	}
@@ -113,13 +113,13 @@ func (c *checker) checkPorts() {
 	listenPort := c.effective.number("listenPort")
 	replicaPort := c.effective.number("haListenPort")
 	blamedKey := "haListenPort" // the finding appears at the line of this key
-	if c.effective.isTrue(dledger) {
+	if c.effective.isTrue(enableDLedgerKey) {
 		var ok bool
 		replicaPort, ok = c.dledgerPort()
 		if !ok {
-			c.addNoStart("DLedger needs a dLegerSelfId such as n0, and an address for it in dLegerPeers",
+			c.addStartFailure("DLedger needs a dLegerSelfId such as n0, and an address for it in dLegerPeers",
 				"write, for example, dLegerSelfId=n0 and dLegerPeers=n0-host0:40911;n1-host1:40911;n2-host2:40911",
-				"dLegerSelfId", dledger)
+				"dLegerSelfId", enableDLedgerKey)
 			return
 		}
 		blamedKey = "dLegerPeers"
@@ -132,9 +132,9 @@ func (c *checker) checkPorts() {
 		if replicaPortIsDerived || replicaPort <= maxPort {
 			blamedKey = "listenPort"
 		}
-		c.addNoStart("a port is outside the range up to 65535", "choose a port between 1026 and 65534", blamedKey)
+		c.addStartFailure("a port is outside the range up to 65535", "choose a port between 1026 and 65534", blamedKey)
 	case replicaPort == listenPort || replicaPort == listenPort-2:
-		c.addNoStart(fmt.Sprintf("replicas and clients would both use port %d", replicaPort),
+		c.addStartFailure(fmt.Sprintf("replicas and clients would both use port %d", replicaPort),
 			"give the replicas a port other than listenPort and listenPort - 2", blamedKey)
 	}
 }

@@ -20,7 +20,7 @@ func (c *checker) checkSendWait() {
 	queueWaitMs := c.effective.number("waitTimeMillsInSendQueue")
 	busyTimeoutMs := c.effective.number("osPageCacheBusyTimeOutMills")
 	if queueWaitMs > busyTimeoutMs && c.effective.isTrue("brokerFastFailureEnable") {
-		c.add(c.firstEntryOf("waitTimeMillsInSendQueue", "osPageCacheBusyTimeOutMills"), Finding{
+		c.addFinding(c.firstEntryOf("waitTimeMillsInSendQueue", "osPageCacheBusyTimeOutMills"), Finding{
 			Consequence: Performance,
 			Problem: fmt.Sprintf("a send may wait %d ms in the queue, but osPageCacheBusyTimeOutMills is only %d",
 				queueWaitMs, busyTimeoutMs),
@@ -35,7 +35,7 @@ func (c *checker) checkSendWait() {
 // checkMessageSize checks that the network server accepts the largest message.
 func (c *checker) checkMessageSize() {
 	if c.effective.number("maxMessageSize") > maxFrameBytes {
-		c.add(c.lastEntry["maxMessageSize"], Finding{
+		c.addFinding(c.lastEntry["maxMessageSize"], Finding{
 			Consequence: Other,
 			Problem:     "by default, the network server accepts no request above 16 MiB",
 			Effect:      "the broker closes the connection of a client that sends a larger message",
@@ -47,12 +47,12 @@ func (c *checker) checkMessageSize() {
 // checkSyncMaster checks that a synchronous master waits for a slave. The check applies only to
 // RocketMQ 5 with a fixed role.
 func (c *checker) checkSyncMaster() {
-	roleIsElected := c.effective.isTrue("enableControllerMode") || c.effective.isTrue(dledger)
+	roleIsElected := c.effective.isTrue("enableControllerMode") || c.effective.isTrue(enableDLedgerKey)
 	if c.version == V4 || roleIsElected {
 		return
 	}
 	if c.effective["brokerRole"] == "SYNC_MASTER" && c.effective.number("inSyncReplicas") == 1 {
-		c.add(c.lastEntry["brokerRole"], Finding{
+		c.addFinding(c.lastEntry["brokerRole"], Finding{
 			Consequence: DataLoss,
 			Problem:     "RocketMQ 5 waits for inSyncReplicas copies of a message, which is 1 and counts the master's own",
 			Effect:      "the master waits for no slave, so its failure can lose acknowledged messages",
@@ -78,7 +78,7 @@ func (c *checker) checkDiskRatios() {
 	expireEarlier := fmt.Sprint("diskMaxUsedSpaceRatio=", min(forcePercent, refusePercent)-expireGap)
 	switch {
 	case deletesByForce && expirePercent >= forcePercent:
-		c.add(c.firstEntryOf("diskMaxUsedSpaceRatio", "diskSpaceCleanForciblyRatio"), Finding{
+		c.addFinding(c.firstEntryOf("diskMaxUsedSpaceRatio", "diskSpaceCleanForciblyRatio"), Finding{
 			Consequence: DataLoss,
 			Fix:         expireEarlier,
 			Problem: fmt.Sprintf("expired files are to be deleted when the disk is %d%% full, but above %d%% the broker already deletes by force",
@@ -86,7 +86,7 @@ func (c *checker) checkDiskRatios() {
 			Effect: "the first deletion on a filling disk can include messages that have not expired, even unread ones",
 		})
 	case expirePercent >= refusePercent:
-		c.add(c.firstEntryOf("diskMaxUsedSpaceRatio", "diskSpaceWarningLevelRatio"), Finding{
+		c.addFinding(c.firstEntryOf("diskMaxUsedSpaceRatio", "diskSpaceWarningLevelRatio"), Finding{
 			Consequence: Other,
 			Fix:         expireEarlier,
 			Problem: fmt.Sprintf("expired files are to be deleted when the disk is %d%% full, but above %d%% the broker already refuses sends",
@@ -94,7 +94,7 @@ func (c *checker) checkDiskRatios() {
 			Effect: "a filling disk makes sends fail although deleting expired files would have made room",
 		})
 	case deletesByForce && forcePercent > refusePercent:
-		c.add(c.lastEntry["diskSpaceWarningLevelRatio"], Finding{
+		c.addFinding(c.lastEntry["diskSpaceWarningLevelRatio"], Finding{
 			Consequence: DataLoss,
 			Fix:         fmt.Sprint("diskSpaceWarningLevelRatio=", forcePercent+refuseGap),
 			Problem: fmt.Sprintf("above %d%% the broker refuses sends and deletes by force, without waiting for diskSpaceCleanForciblyRatio=%d",

@@ -20,7 +20,7 @@ var trailingComment = regexp.MustCompile(`(?s)(^|\s+)(#|//\s|!).*|\s+//.*`)
 // result of that conversion.
 func readsAsIntended(e entry, k keyInfo, value string, parsed bool) bool {
 	switch {
-	case k.secret: // the text of a secret is not examined
+	case k.mayBeSecret: // the text of a secret is not examined
 		return parsed
 	case k.kind == "boolean":
 		return strings.EqualFold(e.value, value) // any text parses, and a typo becomes "false"
@@ -129,12 +129,12 @@ var expectedByKind = map[string]string{
 // If there is no valid guess, it only sets f.Advice and returns "". It never guesses a secret,
 // because the fix would print it.
 func (c *checker) suggestFix(f *Finding, key string, k keyInfo, e entry) (guess string) {
-	if k.secret {
+	if k.mayBeSecret {
 		f.Advice = cmp.Or(f.Advice, "write the key as "+key)
 		return ""
 	}
 	guess = guessValue(key, k, bareValue(e, k))
-	mayIncludeNextLine := e.continued && k.kind == "string"
+	mayIncludeNextLine := e.isMultiline && k.kind == "string"
 	if mayIncludeNextLine || !c.isValidValue(key, k, guess) {
 		f.Advice = fmt.Sprintf("set %s to %s", key, describeValidValues(key, k))
 		return ""
@@ -205,7 +205,7 @@ func guessBoolean(text string) string {
 	}
 	const maxEdits = 1
 	for _, word := range []string{"true", "false"} {
-		if textfile.Distance(text, word, maxEdits) <= maxEdits {
+		if textfile.EditDistance(text, word, maxEdits) <= maxEdits {
 			return word
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 func TestDeletionTimer_CountsTheSyncButNoPausesOrWaits(t *testing.T) {
 	var got time.Duration
-	timer := &deletionTimer{done: func(_ int64, work time.Duration) { got = work }, work: make(map[int64]time.Duration)}
+	timer := &deletionTimer{onDeleted: func(_ int64, work time.Duration) { got = work }, workByFile: make(map[int64]time.Duration)}
 	for _, step := range []engine.DestroyPhase{
 		{Name: engine.PhaseSync, Duration: 1},
 		{Name: engine.PhaseUnlink, Duration: 2},
@@ -19,7 +19,7 @@ func TestDeletionTimer_CountsTheSyncButNoPausesOrWaits(t *testing.T) {
 		{Name: engine.PhaseTotal, Duration: 1000},
 	} {
 		step.Path = "store/commitlog/00000000000000004096"
-		timer.add(step)
+		timer.addPhase(step)
 	}
 	if want := time.Duration(1 + 2 + 4 + 8); got != want {
 		t.Errorf("the work is %v, want %v", got, want)

@@ -52,8 +52,8 @@ var optionDocs = map[string]string{
 
 const generatorDeletes = "the generator deletes files, to keep the log at the workload's size"
 
-// reserved lists the options that the lab chooses, with the reason.
-var reserved = map[string]string{
+// reservedReasons lists the options that the lab chooses, with the reason.
+var reservedReasons = map[string]string{
 	"commitLogFileBytes":       "set file in the workload",
 	"flush":                    "set sync in the workload",
 	"dispatch":                 "every workload reads from queues",

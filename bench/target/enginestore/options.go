@@ -23,8 +23,8 @@ type field struct {
 	inverted bool // the field is true when the option is off
 }
 
-// fields lists the options that have an entry in optionDocs, in declaration order.
-var fields = func() (all []field) {
+// settableFields lists the options that have an entry in optionDocs, in declaration order.
+var settableFields = func() (all []field) {
 	t := reflect.TypeFor[engine.Options]()
 	for i := range t.NumField() {
 		name, inverted := strings.CutPrefix(t.Field(i).Name, "Disable")
@@ -84,32 +84,32 @@ func (f field) invalidValue(got, want string) error {
 	return fmt.Errorf("option %s: got %q, want %s", f.name, got, want)
 }
 
-// currentNames maps the names that options had in version 0.2 to their current ones.
-var currentNames = map[string]string{
+// renamedOptions maps the names that options had in version 0.2 to their current ones.
+var renamedOptions = map[string]string{
 	"syncFlushTimeout":     "putTimeout",
 	"pageCacheBusyTimeout": "appendStallTimeout",
 }
 
-// apply sets options in o from a map of names to values. The error lists every invalid setting.
-func apply(o *engine.Options, settings map[string]string) error {
+// setOptions sets options in o from a map of names to values. The error lists every invalid setting.
+func setOptions(o *engine.Options, settings map[string]string) error {
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
-		errs = append(errs, applyOne(o, name, settings[name]))
+		errs = append(errs, setOption(o, name, settings[name]))
 	}
 	return errors.Join(errs...)
 }
 
-// applyOne sets the option with the given name, or explains why no such option can be set.
-func applyOne(o *engine.Options, name, value string) error {
-	for _, f := range fields {
+// setOption sets the option with the given name, or explains why no such option can be set.
+func setOption(o *engine.Options, name, value string) error {
+	for _, f := range settableFields {
 		if f.name == name {
 			return f.set(o, value)
 		}
 	}
-	if current, ok := currentNames[name]; ok {
+	if current, ok := renamedOptions[name]; ok {
 		return fmt.Errorf("option %s is now called %s", name, current)
 	}
-	if reason, ok := reserved[name]; ok {
+	if reason, ok := reservedReasons[name]; ok {
 		return fmt.Errorf("option %s cannot be set: %s", name, reason)
 	}
 	return fmt.Errorf("option %q does not exist; loadgen list --options shows those that do", name)
@@ -118,7 +118,7 @@ func applyOne(o *engine.Options, name, value string) error {
 // settingsOf returns the options that are not zero, in the form that setOptions accepts.
 func settingsOf(o engine.Options) map[string]string {
 	settings := make(map[string]string)
-	for _, f := range fields {
+	for _, f := range settableFields {
 		v := f.valueIn(&o)
 		switch {
 		case v.IsZero(): // omitted
@@ -135,15 +135,15 @@ func settingsOf(o engine.Options) map[string]string {
 
 // An Option describes a setting that Program accepts.
 type Option struct {
-	Name  string
-	Doc   string
-	Takes string // accepted values
+	Name           string
+	Doc            string
+	AcceptedValues string // accepted values
 }
 
 // Options describes all settings, in the order of the fields of engine.Options.
 func Options() (all []Option) {
-	for _, f := range fields {
-		all = append(all, Option{Name: f.name, Doc: optionDocs[f.name], Takes: f.acceptedValues()})
+	for _, f := range settableFields {
+		all = append(all, Option{Name: f.name, Doc: optionDocs[f.name], AcceptedValues: f.acceptedValues()})
 	}
 	return all
 }

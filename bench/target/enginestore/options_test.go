@@ -23,7 +23,7 @@ func TestProgram_PassesOptionsToTheStore(t *testing.T) {
 		want.Advise, want.MaxBodyBytes, want.FlushInterval = engine.AdviseRandom, 64<<10, 1500*time.Millisecond
 		want.FlushLeastPages, want.DisableIndex, want.WarmUp = 7, true, false
 		var got engine.Options
-		if err := apply(&got, program.Settings); err != nil || !reflect.DeepEqual(got, want) {
+		if err := setOptions(&got, program.Settings); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s:\ngot  %+v, %v\nwant %+v", c.Name, got, err, want)
 		}
 	}
@@ -49,13 +49,13 @@ func TestOptions_CoverEveryField(t *testing.T) {
 			settable++
 		}
 	}
-	if len(fields) != len(optionDocs) || len(fields)+len(reserved) != settable {
+	if len(settableFields) != len(optionDocs) || len(settableFields)+len(reservedReasons) != settable {
 		t.Errorf("the engine has %d options; %d are reserved and %d documented, of which %d exist",
-			settable, len(reserved), len(optionDocs), len(fields))
+			settable, len(reservedReasons), len(optionDocs), len(settableFields))
 	}
 	for _, o := range Options() {
-		if o.Takes == "" || o.Name == "syncPath" && o.Takes != "msync, pwrite" {
-			t.Errorf("%s takes %q", o.Name, o.Takes)
+		if o.AcceptedValues == "" || o.Name == "syncPath" && o.AcceptedValues != "msync, pwrite" {
+			t.Errorf("%s takes %q", o.Name, o.AcceptedValues)
 		}
 	}
 }

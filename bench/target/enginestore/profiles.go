@@ -35,10 +35,10 @@ func WithProfiles(p target.Program, dir string, kinds []profile.Kind) (_ target.
 	}
 }
 
-// awaitProfiles starts a goroutine that waits for profileSignal and then records the profiles
+// profileOnSignal starts a goroutine that waits for profileSignal and then records the profiles
 // listed in the environment. The function finish ends the goroutine, and writes any recorded
 // profiles.
-func awaitProfiles() (finish func() error, err error) {
+func profileOnSignal() (finish func() error, err error) {
 	kinds, err := profile.ParseKinds(os.Getenv(profileKindsVariable))
 	if err != nil {
 		return nil, err

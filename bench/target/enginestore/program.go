@@ -21,7 +21,7 @@ func Program(executable, config string, overrides map[string]string) (target.Pro
 			validNames = append(validNames, c.Name)
 			continue
 		}
-		if err := apply(&c.Options, overrides); err != nil {
+		if err := setOptions(&c.Options, overrides); err != nil {
 			return target.Program{}, err
 		}
 		// Only validate the options; the store resolves them itself.
@@ -39,7 +39,7 @@ func Program(executable, config string, overrides map[string]string) (target.Pro
 // the memory.
 func OptionsOf(p target.Program) (engine.Options, error) {
 	var o engine.Options
-	if err := apply(&o, p.Settings); err != nil {
+	if err := setOptions(&o, p.Settings); err != nil {
 		return o, err
 	}
 	return o.Resolve()

@@ -47,11 +47,11 @@ func open(setup target.Setup, events *target.Events) (target.Store, target.Opene
 	if err != nil {
 		return nil, target.Opened{}, err
 	}
-	s.finishProfiles, err = awaitProfiles()
+	s.finishProfiles, err = profileOnSignal()
 	if err != nil {
 		return nil, target.Opened{}, errors.Join(err, s.engine.Close())
 	}
-	return s, describe(s.engine.Options()), nil
+	return s, openedReply(s.engine.Options()), nil
 }
 
 // options returns the engine's options for a setup, with callbacks that send the events. Deletion
@@ -62,13 +62,13 @@ func (s *store) options(setup target.Setup, events *target.Events) (engine.Optio
 	for i, topic := range s.topics {
 		firstQueueByTopic[topic] = uint32(i) * s.queuesPerTopic
 	}
-	deletions := &deletionTimer{done: events.Destroyed, work: make(map[int64]time.Duration)}
+	deletions := &deletionTimer{onDeleted: events.Destroyed, workByFile: make(map[int64]time.Duration)}
 	o := engine.Options{
 		CommitLogFileBytes:       setup.FileBytes,
 		MemoryBytes:              setup.MemoryBytes,
 		FileReserved:             forever,
 		DisableCleanFileForcibly: true,
-		OnDestroy:                deletions.add,
+		OnDestroy:                deletions.addPhase,
 		OnArrived: func(topic message.Topic, queueID int32, offset int64) {
 			// Ignore the internal topic in which delayed messages wait.
 			if first, ok := firstQueueByTopic[string(topic)]; ok {
@@ -80,7 +80,7 @@ func (s *store) options(setup target.Setup, events *target.Events) (engine.Optio
 	if setup.Sync {
 		o.Flush = engine.FlushSync
 	}
-	if err := apply(&o, setup.Settings); err != nil {
+	if err := setOptions(&o, setup.Settings); err != nil {
 		return o, err
 	}
 	// Fill in the defaults now. Otherwise the sizes of queue and index files would depend on the
@@ -88,8 +88,8 @@ func (s *store) options(setup target.Setup, events *target.Events) (engine.Optio
 	return o.Resolve()
 }
 
-// describe returns the reply to the request to open a store, given the options in use.
-func describe(o engine.Options) target.Opened {
+// openedReply returns the reply to the request to open a store, given the options in use.
+func openedReply(o engine.Options) target.Opened {
 	opened := target.Opened{
 		Store:      "commitlab engine",
 		Durability: durability(o),
@@ -115,12 +115,12 @@ func durability(o engine.Options) string {
 	return fmt.Sprintf("survives a crash of the process; flushed every %v", o.FlushInterval)
 }
 
-// status returns a JSON list of the engine's techniques, such as mlock, that are not in effect.
+// shortfallsJSON returns a JSON list of the engine's techniques, such as mlock, that are not in effect.
 //
 // Huge pages and prefaulting may fail while the generator fills the log at full speed, and still
 // work during the measurement. For these two, only the engine's checks since the previous call
 // count. The first call just saves their counters, and does not list them.
-func (s *store) status() ([]byte, error) {
+func (s *store) shortfallsJSON() ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	shortfalls := []result.Shortfall{} // so that JSON has [] instead of null
@@ -136,7 +136,7 @@ func (s *store) status() ([]byte, error) {
 			t.InEffect = isFirstCall || newFailures <= newSuccesses
 		}
 		if !t.InEffect {
-			shortfalls = append(shortfalls, result.Shortfall{What: t.Name, Reason: t.Reason, Remedy: t.Remedy})
+			shortfalls = append(shortfalls, result.Shortfall{Feature: t.Name, Reason: t.Reason, Remedy: t.Remedy})
 		}
 	}
 	s.lastTechniques = currentTechniques

@@ -12,10 +12,10 @@ import (
 // MemoryLock is the name under which a store reports that it could not lock its files.
 const MemoryLock = engine.TechniqueMemoryLock
 
-// Needs returns the engine techniques, such as huge pages, that an override selects.
+// RequestedTechniques returns the engine techniques, such as huge pages, that an override selects.
 // It also lists mlock if the built-in configuration enables it. It returns nil if config or an
 // override is invalid.
-func Needs(config string, overrides map[string]string) (techniques []string) {
+func RequestedTechniques(config string, overrides map[string]string) (techniques []string) {
 	p, err := Program("", config, overrides) // no executable, because only the settings are needed
 	if err != nil {
 		return nil
@@ -51,7 +51,7 @@ func Probe(dir string) (missing []result.Shortfall, err error) {
 	_, putErr := store.Put(&message.Message{Topic: "probe", Body: []byte{0}})
 	for _, t := range store.Techniques() {
 		if !t.InEffect {
-			missing = append(missing, result.Shortfall{What: t.Name, Reason: t.Reason, Remedy: t.Remedy})
+			missing = append(missing, result.Shortfall{Feature: t.Name, Reason: t.Reason, Remedy: t.Remedy})
 		}
 	}
 	return missing, errors.Join(putErr, store.Close())

@@ -57,7 +57,7 @@ func (w *worker) handle(request, reply *target.Frame) (err error) {
 		log := w.engine.Snapshot().CommitLog
 		reply.Position = max(log.AppendedOffset-log.FlushedOffset, 0) // the unflushed bytes
 	case target.OpStatus:
-		reply.Payload, err = w.status()
+		reply.Payload, err = w.shortfallsJSON()
 	default:
 		err = fmt.Errorf("%w: got %v, want a request to an open store", target.ErrProtocol, request.Op)
 	}

@@ -24,33 +24,33 @@ func (c *Broker) createTopicsAndGroups(ctx context.Context) error {
 	defer stopWatching()
 
 	r := adminRequest(codeGetConfig)
-	config, err := c.callAdmin(conn, r.end(nil))
+	config, err := c.callAdmin(conn, r.finish(nil))
 	if err != nil {
 		return fmt.Errorf("read its settings: %w (want a broker's listenPort; name servers, proxies, TLS and authentication are not supported)",
 			err)
 	}
 	settings := strings.Fields(string(config)) // these include secrets, and are not kept
-	c.Sync = slices.Contains(settings, "flushDiskType=SYNC_FLUSH")
-	c.Indexed = !slices.Contains(settings, "messageIndexEnable=false")
+	c.SyncFlush = slices.Contains(settings, "flushDiskType=SYNC_FLUSH")
+	c.IndexesKeys = !slices.Contains(settings, "messageIndexEnable=false")
 
-	c.created = true // set first, so that Stop also cleans up after a partial failure
+	c.needsCleanup = true // set first, so that Stop also cleans up after a partial failure
 	for _, topic := range c.topics {
 		const readAndWrite = 6
 		r := adminRequest(codeCreateTopic)
 		r.addText("topic", topic)
 		r.addText("defaultTopic", topic)
-		r.addNumber("readQueueNums", int64(c.Queues))
-		r.addNumber("writeQueueNums", int64(c.Queues))
+		r.addNumber("readQueueNums", int64(c.QueuesPerTopic))
+		r.addNumber("writeQueueNums", int64(c.QueuesPerTopic))
 		r.addNumber("perm", readAndWrite)
 		r.addText("topicFilterType", "SINGLE_TAG")
 		r.addText("order", "false")
-		if _, err := c.callAdmin(conn, r.end(nil)); err != nil {
+		if _, err := c.callAdmin(conn, r.finish(nil)); err != nil {
 			return fmt.Errorf("create the topic %s: %w", topic, err)
 		}
 	}
 	for _, group := range c.groups {
 		r := adminRequest(codeCreateGroup)
-		if _, err := c.callAdmin(conn, r.end(fmt.Appendf(nil, `{"groupName":%q}`, group))); err != nil {
+		if _, err := c.callAdmin(conn, r.finish(fmt.Appendf(nil, `{"groupName":%q}`, group))); err != nil {
 			return fmt.Errorf("create the consumer group %s: %w", group, err)
 		}
 	}
@@ -68,7 +68,7 @@ func (c *Broker) deleteTopicsAndGroups() error {
 	for _, topic := range c.topics {
 		r := adminRequest(codeDeleteTopic)
 		r.addText("topic", topic)
-		if _, err := c.callAdmin(conn, r.end(nil)); err != nil {
+		if _, err := c.callAdmin(conn, r.finish(nil)); err != nil {
 			return err
 		}
 	}
@@ -76,7 +76,7 @@ func (c *Broker) deleteTopicsAndGroups() error {
 		r := adminRequest(codeDeleteGroup)
 		r.addText("groupName", group)
 		r.addText("cleanOffset", "true")
-		if _, err := c.callAdmin(conn, r.end(nil)); err != nil {
+		if _, err := c.callAdmin(conn, r.finish(nil)); err != nil {
 			return err
 		}
 	}

@@ -17,8 +17,8 @@ const NamePrefix = "commitlab-"
 
 // Options say which broker is driven, and what is created on it.
 type Options struct {
-	Address                string // HOST:PORT
-	Topics, Queues, Groups int
+	Address                        string // HOST:PORT
+	Topics, QueuesPerTopic, Groups int
 	// Process is the broker's process if the lab has started it, and otherwise nil.
 	Process *target.Process
 	// Timeout limits the time to connect, and that of each request to create or remove something.
@@ -28,21 +28,21 @@ type Options struct {
 // A Broker is a client of one broker. It is not safe for concurrent use.
 type Broker struct {
 	Options
-	Sync, Indexed bool // from the broker's settings
+	SyncFlush, IndexesKeys bool // from the broker's settings
 
-	prefix         string
+	namePrefix     string
 	topics, groups []string
-	created        bool           // some of the topics and groups may exist
+	needsCleanup   bool           // some of the topics and groups may exist
 	links          []*target.Link // the connections, followed by the pipes of the process
 	lastKeepAlive  time.Time
 
-	calls       []call
+	pendingByID []call
 	inFlight    int
 	storedBytes int64 // bytes of the acknowledged puts
 
-	response          response
-	reply             target.Frame
-	properties, batch []byte
+	response                response
+	reply                   target.Frame
+	propertiesBuf, batchBuf []byte
 }
 
 // These are the indexes of the connections in Broker.links.
@@ -58,12 +58,12 @@ const (
 // (o.Process is nil), a failure to connect wraps target.ErrUnavailable.
 func Connect(ctx context.Context, o Options) (*Broker, error) {
 	c := &Broker{Options: o, lastKeepAlive: time.Now()}
-	c.prefix = NamePrefix + rand.Text()[:8] + "-"
+	c.namePrefix = NamePrefix + rand.Text()[:8] + "-"
 	for i := range o.Topics {
-		c.topics = append(c.topics, c.prefix+strconv.Itoa(i))
+		c.topics = append(c.topics, c.namePrefix+strconv.Itoa(i))
 	}
 	for i := range max(o.Groups, 1) { // the producer uses the first group's name
-		c.groups = append(c.groups, c.prefix+strconv.Itoa(i))
+		c.groups = append(c.groups, c.namePrefix+strconv.Itoa(i))
 	}
 	err := c.setUp(ctx)
 	switch {
@@ -121,7 +121,7 @@ func (c *Broker) Send(f *target.Frame) {
 	case target.OpPut:
 		l := c.links[producerLink]
 		l.Unsent = c.appendSend(l.Unsent, f)
-		sent.bytes = len(f.Payload)
+		sent.putBytes = len(f.Payload)
 	case target.OpGet:
 		l := c.links[oldDataLink]
 		if f.Flags&target.Old == 0 {
@@ -131,15 +131,15 @@ func (c *Broker) Send(f *target.Frame) {
 	case target.OpQuery:
 		l := c.links[oldDataLink]
 		l.Unsent = c.appendQuery(l.Unsent, f)
-		sent.key = string(f.Payload)
+		sent.queryKey = string(f.Payload)
 	default:
 		c.Process.Send(f)
 		return
 	}
-	for int(f.ID) >= len(c.calls) {
-		c.calls = append(c.calls, call{})
+	for int(f.ID) >= len(c.pendingByID) {
+		c.pendingByID = append(c.pendingByID, call{})
 	}
-	c.calls[f.ID] = sent
+	c.pendingByID[f.ID] = sent
 	c.inFlight++
 }
 
@@ -192,20 +192,20 @@ func (c *Broker) readResponses(link *target.Link, receive func(*target.Frame, ti
 // translateResponse converts c.response to the frame c.reply, and marks its request as answered.
 func (c *Broker) translateResponse() error {
 	id := c.response.ID
-	isUnanswered := int(id) < len(c.calls) && c.calls[id].op != 0
+	isUnanswered := int(id) < len(c.pendingByID) && c.pendingByID[id].op != 0
 	if !isUnanswered {
 		return fmt.Errorf("%w: got a response with ID %d, but no such request is unanswered", target.ErrProtocol, id)
 	}
-	sent := c.calls[id]
-	c.calls[id] = call{}
+	sent := c.pendingByID[id]
+	c.pendingByID[id] = call{}
 	c.inFlight--
-	err := sent.translate(&c.response, &c.reply)
+	err := sent.fillReply(&c.response, &c.reply)
 	isExternalBroker := c.Process == nil // the lab did not start it
 	if isExternalBroker && !c.reply.Failed() {
 		// Other clients may write to the same log, so replace the log position with the bytes that
 		// this client has stored. A put counts even if err says that its response is malformed.
 		c.reply.Position = c.storedBytes
-		c.storedBytes += int64(sent.bytes) // 0 for a get or a query
+		c.storedBytes += int64(sent.putBytes) // 0 for a get or a query
 	}
 	return err
 }
@@ -222,7 +222,7 @@ func (c *Broker) keepAlive() {
 		r := beginRequest(l.Unsent, codeMaxOffset, 0, flagOneWay)
 		r.addText("topic", c.topics[0])
 		r.addNumber("queueId", 0)
-		l.Unsent = r.end(nil)
+		l.Unsent = r.finish(nil)
 	}
 }
 
@@ -232,7 +232,7 @@ func (c *Broker) keepAlive() {
 func (c *Broker) connectionLostError() error {
 	start := time.Now()
 	for c.Process != nil && time.Since(start) < 2*time.Second {
-		if err := c.Process.Exchange(time.Second, discard); err != nil {
+		if err := c.Process.Exchange(time.Second, discardFrame); err != nil {
 			return err
 		}
 	}
@@ -240,13 +240,13 @@ func (c *Broker) connectionLostError() error {
 		c.Address, c.inFlight)
 }
 
-func discard(*target.Frame, time.Time) error { return nil }
+func discardFrame(*target.Frame, time.Time) error { return nil }
 
 // awaitResponses discards responses until none is outstanding, an error occurs or c.Timeout passes.
 func (c *Broker) awaitResponses() {
 	start := time.Now()
 	for c.inFlight > 0 && time.Since(start) < c.Timeout {
-		if err := c.Exchange(100*time.Millisecond, discard); err != nil {
+		if err := c.Exchange(100*time.Millisecond, discardFrame); err != nil {
 			return
 		}
 	}
@@ -265,11 +265,11 @@ func (c *Broker) Stop(timeout time.Duration) error {
 	switch {
 	case startedByLab:
 		return c.Process.Stop(timeout)
-	case !c.created:
+	case !c.needsCleanup:
 		return nil
 	}
 	if err := c.deleteTopicsAndGroups(); err != nil {
-		return fmt.Errorf("the topics and groups %s* may be left on the broker: %w", c.prefix, err)
+		return fmt.Errorf("the topics and groups %s* may be left on the broker: %w", c.namePrefix, err)
 	}
 	return nil
 }

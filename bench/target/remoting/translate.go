@@ -10,9 +10,9 @@ import (
 	"commitlab/bench/target"
 )
 
-// longPoll is how long the broker may hold a pull for which there is no message. It checks this
+// longPollTimeout is how long the broker may hold a pull for which there is no message. It checks this
 // only every 5 s. RocketMQ's consumers allow 15 s, for which Stop would have to wait.
-const longPoll = time.Second
+const longPollTimeout = time.Second
 
 // encodeMessages returns the code, the properties and the body of the request for a put. In a
 // batch, the key and the tag of each message are part of the body. The results are valid until the
@@ -21,10 +21,10 @@ func (c *Broker) encodeMessages(put *target.Frame) (code int, properties, body [
 	if put.Count == 1 {
 		m, _, _ := target.CutMessage(put.Payload) // cannot fail: the generator has encoded it
 		code, body = codeSend, m.Body
-		properties = appendKeyAndTag(c.properties[:0], m)
+		properties = appendKeyAndTag(c.propertiesBuf[:0], m)
 	} else {
 		code, body = codeSendBatch, c.encodeBatch(put.Payload)
-		properties = c.properties[:0]
+		properties = c.propertiesBuf[:0]
 	}
 	if put.Flags&target.NoWait != 0 {
 		properties = appendProperty(properties, "WAIT", []byte("false"))
@@ -34,21 +34,21 @@ func (c *Broker) encodeMessages(put *target.Frame) (code int, properties, body [
 	if put.Flags&target.Delayed != 0 {
 		properties = appendProperty(properties, "DELAY", []byte("1")) // the shortest delay level
 	}
-	c.properties = properties // reuse the memory in the next call
+	c.propertiesBuf = properties // reuse the memory in the next call
 	return code, properties, body
 }
 
 // encodeBatch converts the payload of a put to the body of a batch, which is valid until the next
-// call. It uses c.properties as scratch space.
+// call. It uses c.propertiesBuf as scratch space.
 func (c *Broker) encodeBatch(payload []byte) []byte {
-	c.batch = c.batch[:0]
+	c.batchBuf = c.batchBuf[:0]
 	for len(payload) > 0 {
 		m, rest, _ := target.CutMessage(payload) // cannot fail: the generator has encoded it
-		c.properties = appendKeyAndTag(c.properties[:0], m)
-		c.batch = appendBatched(c.batch, m.Body, c.properties)
+		c.propertiesBuf = appendKeyAndTag(c.propertiesBuf[:0], m)
+		c.batchBuf = appendBatched(c.batchBuf, m.Body, c.propertiesBuf)
 		payload = rest
 	}
-	return c.batch
+	return c.batchBuf
 }
 
 // appendKeyAndTag appends the properties for the key of a message, and for its tag if it has one.
@@ -70,7 +70,7 @@ func (c *Broker) appendSend(b []byte, put *target.Frame) []byte {
 	// The broker creates a missing topic from the template in "c". With the topic as its own
 	// template, a late send cannot recreate a deleted topic.
 	r.addText("c", topic)
-	r.addNumber("d", int64(c.Queues)) // queues of a topic that is created in that way
+	r.addNumber("d", int64(c.QueuesPerTopic)) // queues of a topic that is created in that way
 	r.addNumber("e", queue)
 	r.addNumber("f", 0)                      // system flag
 	r.addNumber("g", time.Now().UnixMilli()) // born timestamp
@@ -79,7 +79,7 @@ func (c *Broker) appendSend(b []byte, put *target.Frame) []byte {
 	if code == codeSendBatch {
 		r.addText("m", "true") // the body is a batch
 	}
-	return r.end(body)
+	return r.finish(body)
 }
 
 // appendPull translates a get to RocketMQ's pull request, and appends that to b.
@@ -102,11 +102,11 @@ func (c *Broker) appendPull(b []byte, get *target.Frame) []byte {
 	r.addNumber("commitOffset", get.Offset)
 	r.addNumber("maxMsgNums", int64(get.Count))
 	r.addNumber("sysFlag", flag)
-	r.addNumber("suspendTimeoutMillis", longPoll.Milliseconds())
+	r.addNumber("suspendTimeoutMillis", longPollTimeout.Milliseconds())
 	r.addText("subscription", cmp.Or(string(get.Payload), "*")) // * accepts every tag
 	r.addText("expressionType", "TAG")
 	r.addNumber("subVersion", 0)
-	return r.end(nil)
+	return r.finish(nil)
 }
 
 // appendQuery appends the request for a query to b.
@@ -118,40 +118,40 @@ func (c *Broker) appendQuery(b []byte, query *target.Frame) []byte {
 	r.addNumber("maxNum", 32)        // the index compares only hashes, so other messages may match
 	r.addNumber("beginTimestamp", 0) // search the whole time range
 	r.addNumber("endTimestamp", math.MaxInt64)
-	return r.end(nil)
+	return r.finish(nil)
 }
 
 // topicAndQueue converts f.Queue, which counts across all topics, to a topic and a queue in it.
 func (c *Broker) topicAndQueue(f *target.Frame) (topic string, queue int64) {
-	return c.topics[int(f.Queue)/c.Queues], int64(int(f.Queue) % c.Queues)
+	return c.topics[int(f.Queue)/c.QueuesPerTopic], int64(int(f.Queue) % c.QueuesPerTopic)
 }
 
 // A call is what the client remembers of a request.
 type call struct {
-	op    target.Op // 0 if the ID is free
-	queue uint32
-	bytes int
-	key   string
+	op       target.Op // 0 if the ID is free
+	queue    uint32
+	putBytes int
+	queryKey string
 }
 
 var (
-	pullAnswers  = []int{codeSuccess, codePullNotFound, codePullRetry, codePullMoved}
-	queryAnswers = []int{codeSuccess, codeQueryNotFound}
+	pullOKCodes  = []int{codeSuccess, codePullNotFound, codePullRetry, codePullMoved}
+	queryOKCodes = []int{codeSuccess, codeQueryNotFound}
 )
 
-// translate fills in reply from r, which is the broker's response to the request c. A get or a
+// fillReply fills in reply from r, which is the broker's response to the request c. A get or a
 // query that finds nothing is not a failure. It reuses the memory of reply.Payload.
-func (c call) translate(r *response, reply *target.Frame) (err error) {
+func (c call) fillReply(r *response, reply *target.Frame) (err error) {
 	*reply = target.Frame{Op: c.op, Queue: c.queue, ID: r.ID, Payload: reply.Payload[:0]}
 	switch {
 	case c.op == target.OpPut && r.Code == codeSuccess:
 		reply.Offset = r.Fields.QueueOffset
-		reply.Position, err = r.position()
-	case c.op == target.OpGet && slices.Contains(pullAnswers, r.Code):
+		reply.Position, err = r.logPosition()
+	case c.op == target.OpGet && slices.Contains(pullOKCodes, r.Code):
 		reply.Offset = r.Fields.NextOffset
 		err = addRecords(reply, r.body, "") // no key: add every record
-	case c.op == target.OpQuery && slices.Contains(queryAnswers, r.Code):
-		err = addRecords(reply, r.body, c.key)
+	case c.op == target.OpQuery && slices.Contains(queryOKCodes, r.Code):
+		err = addRecords(reply, r.body, c.queryKey)
 	default:
 		reply.Flags = target.Failed
 		reply.Payload = append(reply.Payload, r.failureText()...)

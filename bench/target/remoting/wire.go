@@ -76,7 +76,7 @@ const noFlags = 0
 
 // A request is appended to a buffer piece by piece: beginRequest, the fields, and finish.
 type request struct {
-	b     []byte
+	buf   []byte
 	start int // of the request in b
 }
 
@@ -86,7 +86,7 @@ type request struct {
 func beginRequest(b []byte, code int, id uint32, flag int) request {
 	const clientVersion = "413" // 5.0.0
 	start := len(b)
-	b = append(b, make([]byte, prefixBytes)...) // request.end fills in the lengths
+	b = append(b, make([]byte, prefixBytes)...) // request.finish fills in the lengths
 	b = append(b, `{"language":"GO","version":`+clientVersion+`,"code":`...)
 	b = strconv.AppendInt(b, int64(code), 10)
 	b = append(b, `,"opaque":`...)
@@ -94,14 +94,14 @@ func beginRequest(b []byte, code int, id uint32, flag int) request {
 	b = append(b, `,"flag":`...)
 	b = strconv.AppendInt(b, int64(flag), 10)
 	b = append(b, `,"extFields":{`...)
-	return request{b: b, start: start}
+	return request{buf: b, start: start}
 }
 
 // beginField adds the name of a field, and the opening quote of its value.
 func (r *request) beginField(name string) {
-	r.b = append(r.b, '"')
-	r.b = append(r.b, name...)
-	r.b = append(r.b, `":"`...)
+	r.buf = append(r.buf, '"')
+	r.buf = append(r.buf, name...)
+	r.buf = append(r.buf, `":"`...)
 }
 
 // addText adds a field. The value must be ASCII without quotes or backslashes.
@@ -110,28 +110,28 @@ func (r *request) addText(name, value string) {
 	r.beginField(name)
 	for i := range len(value) {
 		if c := value[i]; c < ' ' { // JSON requires an escape for a control character
-			r.b = append(r.b, `\u00`...)
-			r.b = append(r.b, hexDigits[c>>4], hexDigits[c&15])
+			r.buf = append(r.buf, `\u00`...)
+			r.buf = append(r.buf, hexDigits[c>>4], hexDigits[c&15])
 		} else {
-			r.b = append(r.b, c)
+			r.buf = append(r.buf, c)
 		}
 	}
-	r.b = append(r.b, `",`...)
+	r.buf = append(r.buf, `",`...)
 }
 
 // addNumber adds a field. RocketMQ expects numbers as strings.
 func (r *request) addNumber(name string, value int64) {
 	r.beginField(name)
-	r.b = strconv.AppendInt(r.b, value, 10)
-	r.b = append(r.b, `",`...)
+	r.buf = strconv.AppendInt(r.buf, value, 10)
+	r.buf = append(r.buf, `",`...)
 }
 
-// end completes the request with its body, and returns the whole buffer. The request then has this
+// finish completes the request with its body, and returns the whole buffer. The request then has this
 // layout, in which length counts all bytes after that field:
 //
 //	length (4 bytes) | format (1) | header length (3) | JSON header | body
-func (r *request) end(body []byte) []byte {
-	b := append(bytes.TrimSuffix(r.b, []byte(",")), "}}"...) // closes extFields and the header
+func (r *request) finish(body []byte) []byte {
+	b := append(bytes.TrimSuffix(r.buf, []byte(",")), "}}"...) // closes extFields and the header
 	headerBytes := len(b) - r.start - prefixBytes
 	bytesAfterLength := prefixBytes - lengthBytes + headerBytes + len(body)
 	be.PutUint32(b[r.start:], uint32(bytesAfterLength))
@@ -206,9 +206,9 @@ func (r *response) busy() bool {
 	return r.Code == codeSystemBusy || r.Code == codeFlushTimeout || strings.Contains(r.Remark, "busy")
 }
 
-// position returns the log position of the first message of a send. The position is the last 16
+// logPosition returns the log position of the first message of a send. The position is the last 16
 // hexadecimal digits of the message's ID.
-func (r *response) position() (int64, error) {
+func (r *response) logPosition() (int64, error) {
 	const digits = 16
 	id, _, _ := strings.Cut(r.Fields.MessageIDs, ",")
 	positionAt := max(len(id)-digits, 0)

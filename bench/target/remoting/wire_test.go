@@ -48,7 +48,7 @@ func TestTranslate_ReadsTheResponsesOfARealBroker(t *testing.T) {
 		var r response
 		var got target.Frame
 		_, err := r.decode(responses[c.id])
-		if err := errors.Join(err, call{op: c.want.Op}.translate(&r, &got)); err != nil {
+		if err := errors.Join(err, call{op: c.want.Op}.fillReply(&r, &got)); err != nil {
 			t.Fatalf("%s: %v", c.name, err)
 		}
 		c.want.ID, c.want.Payload = c.id, got.Payload
@@ -81,9 +81,9 @@ func FuzzResponse(f *testing.F) {
 		if size < prefixBytes {
 			t.Fatalf("a response has %d bytes", size)
 		}
-		for _, c := range []call{{op: target.OpPut}, {op: target.OpGet}, {op: target.OpQuery, key: "UNIQ_KEY"}} {
+		for _, c := range []call{{op: target.OpPut}, {op: target.OpGet}, {op: target.OpQuery, queryKey: "UNIQ_KEY"}} {
 			var reply target.Frame
-			if rejected(c.translate(&r, &reply)) || reply.Failed() {
+			if rejected(c.fillReply(&r, &reply)) || reply.Failed() {
 				continue
 			}
 			var records uint16

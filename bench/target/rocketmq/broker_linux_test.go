@@ -112,7 +112,7 @@ func TestJava_KeepsTheRejectionsOfABrokerThatIsKilled(t *testing.T) {
 	if run.Status != result.Crashed || len(run.Steps) != 2 {
 		t.Fatalf("got status %s and %d steps, want a crash in the second", run.Status, len(run.Steps))
 	}
-	if step := run.Steps[0]; step.Rejections["OVERLOAD"] == 0 || step.Met {
+	if step := run.Steps[0]; step.Rejections["OVERLOAD"] == 0 || step.MetObjective {
 		t.Errorf("got %v, want a step that fails with OVERLOAD", step.Rejections)
 	}
 }

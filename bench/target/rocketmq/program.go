@@ -44,10 +44,10 @@ var Configs = []Config{
 // WarmUp is the time under load in which a JVM compiles most of its code.
 const WarmUp = 8 * time.Second
 
-// defaultJVM holds the JVM's flags. As in RocketMQ's start script, the heap has a fixed size and is
+// defaultJVMFlags holds the JVM's flags. As in RocketMQ's start script, the heap has a fixed size and is
 // pre-touched. It is smaller than in that script, because the lab has at most 64 MiB of puts in
 // flight. MaxDirectMemorySize allocates nothing; it only allows a large transient pool.
-const defaultJVM = "-Xms512m -Xmx512m -XX:+UseG1GC -XX:+AlwaysPreTouch -XX:MaxDirectMemorySize=64g"
+const defaultJVMFlags = "-Xms512m -Xmx512m -XX:+UseG1GC -XX:+AlwaysPreTouch -XX:MaxDirectMemorySize=64g"
 
 // Program returns the program for one of Configs. If necessary, it first runs a Maven build, which
 // may take minutes. If the build fails, the error wraps target.ErrUnavailable.
@@ -64,7 +64,7 @@ func Program(ctx context.Context, config string, overrides map[string]string) (t
 	if err != nil {
 		return target.Program{}, err
 	}
-	jvmFlags := cmp.Or(overrides["jvm"], defaultJVM)
+	jvmFlags := cmp.Or(overrides["jvm"], defaultJVMFlags)
 	startup, err := startupBytes(jvmFlags, settings)
 	if err != nil {
 		return target.Program{}, err
@@ -89,8 +89,8 @@ func brokerSettings(config string, overrides map[string]string) (map[string]stri
 	settings := maps.Clone(overrides)
 	delete(settings, "jvm")
 	for name, value := range settings {
-		if config == Broker && Replaced(name) {
-			return nil, fmt.Errorf("setting %s cannot be set: the lab chooses a broker's %s", name, ReplacedKinds)
+		if config == Broker && LabOverrides(name) {
+			return nil, fmt.Errorf("setting %s cannot be set: the lab chooses a broker's %s", name, OverriddenKinds)
 		}
 		if strings.HasPrefix(name, "mappedFileSize") {
 			n, err := workload.ParseBytes(value)
@@ -103,17 +103,17 @@ func brokerSettings(config string, overrides map[string]string) (map[string]stri
 	return settings, nil
 }
 
-// ReplacedKinds says in words what LabOverrides matches.
-const ReplacedKinds = "paths, addresses, replication, authentication, retention, log file size and delay levels"
+// OverriddenKinds says in words what LabOverrides matches.
+const OverriddenKinds = "paths, addresses, replication, authentication, retention, log file size and delay levels"
 
-var replacedKeyPattern = regexp.MustCompile(`(?i:path|addr|ip[12]$|rocketmqHome|plugin|` +
+var overriddenKeyPattern = regexp.MustCompile(`(?i:path|addr|ip[12]$|rocketmqHome|plugin|` +
 	`^metrics|^acl|^authenti|^authori|usetls|` +
 	`dleger|controller|replica|slaveActing|duplicationEnable|allAckInSync)|Port$|` +
 	`^(brokerRole|brokerId|fileReservedTime|deleteWhen|cleanFileForciblyEnable|mappedFileSizeCommitLog|messageDelayLevel)$`)
 
-// Replaced reports whether the lab overrides a key of broker.conf. The overrides keep the broker in
+// LabOverrides reports whether the lab overrides a key of broker.conf. The overrides keep the broker in
 // its directory and away from other machines, and leave deletions to the generator.
-func Replaced(key string) bool { return replacedKeyPattern.MatchString(key) }
+func LabOverrides(key string) bool { return overriddenKeyPattern.MatchString(key) }
 
 // build builds the Java program unless that has been done, and returns the path of its run.sh. If
 // the build fails, the error quotes the last line of its output.
@@ -137,8 +137,8 @@ func build(ctx context.Context, generation string) (script string, err error) {
 	return script, nil
 }
 
-// maxHeap matches the last flag -Xmx, which is the one that applies.
-var maxHeap = regexp.MustCompile(`.*-Xmx(\d+)([kKmMgG]?)(?:\s|$)`)
+// maxHeapFlag matches the last flag -Xmx, which is the one that applies.
+var maxHeapFlag = regexp.MustCompile(`.*-Xmx(\d+)([kKmMgG]?)(?:\s|$)`)
 
 // startupBytes returns an upper bound on the anonymous memory of a JVM with the flags jvm. It is
 // the sum of the heap (-Xmx), a fixed overhead, and RocketMQ's transient pool if the settings
@@ -149,7 +149,7 @@ func startupBytes(jvm string, settings map[string]string) (int64, error) {
 		largestFile    = 2 << 30   // each buffer of the transient pool has the size of a log file
 		defaultBuffers = 5
 	)
-	heapFlag := maxHeap.FindStringSubmatch(jvm)
+	heapFlag := maxHeapFlag.FindStringSubmatch(jvm)
 	if heapFlag == nil {
 		return 0, fmt.Errorf("setting jvm: got %q, want flags that include the size of the heap, such as -Xmx1g", jvm)
 	}

@@ -87,7 +87,7 @@ func TestStartupBytes_CoverTheHeapAndThePool(t *testing.T) {
 		t.Errorf("got %d, %v; want a little more than the last heap size", n, err)
 	}
 	withPool := map[string]string{"transientStorePoolEnable": "true"}
-	if n, err := startupBytes(defaultJVM, withPool); err != nil || n <= 5<<30 {
+	if n, err := startupBytes(defaultJVMFlags, withPool); err != nil || n <= 5<<30 {
 		t.Errorf("got %d, %v; want room for five buffers of 1 GiB", n, err)
 	}
 	if _, err := startupBytes("-server", nil); err == nil {

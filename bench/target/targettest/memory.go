@@ -18,30 +18,30 @@ import (
 // A memory is a running test store.
 type memory struct {
 	Store
-	setup    target.Setup
-	events   *target.Events
-	arrivals chan arrival
-	fillPuts atomic.Int64
+	setup        target.Setup
+	events       *target.Events
+	arrivals     chan arrival
+	fillPutCount atomic.Int64
 
 	putMu         sync.Mutex
-	puts          int       // guarded by putMu; not counting the fill
-	firstPut      time.Time // guarded by putMu
+	putCount      int       // guarded by putMu; not counting the fill
+	firstPutAt    time.Time // guarded by putMu
 	lastBodyBytes int       // guarded by putMu; of the first message in the last put
 	putPace       pace      // guarded by putMu
 
-	mu         sync.Mutex
-	queues     []queue // guarded by mu
-	unindexed  bool    // guarded by mu
-	start, end int64   // guarded by mu
+	mu               sync.Mutex
+	queues           []queue // guarded by mu
+	indexLost        bool    // guarded by mu
+	logStart, logEnd int64   // guarded by mu
 }
 
 type queue struct {
-	first   int64 // offset of records[0]
-	records []record
+	firstOffset int64 // offset of records[0]
+	records     []record
 }
 
-// end returns the offset of the next message.
-func (q *queue) end() int64 { return q.first + int64(len(q.records)) }
+// endOffset returns the offset of the next message.
+func (q *queue) endOffset() int64 { return q.firstOffset + int64(len(q.records)) }
 
 type record struct {
 	target.Message
@@ -49,9 +49,9 @@ type record struct {
 }
 
 type arrival struct {
-	queue uint32
-	end   int64
-	due   time.Time
+	queue     uint32
+	endOffset int64
+	due       time.Time
 }
 
 // open creates the in-memory store, and starts a dispatcher that sends the arrival events with the
@@ -74,27 +74,27 @@ func (s Store) open(setup target.Setup, events *target.Events) (target.Store, ta
 			const maxLead = 0 // never run ahead of the schedule
 			p.wait(s.DispatchPerSecond, maxLead)
 			time.Sleep(time.Until(a.due))
-			events.Arrived(a.queue, a.end)
+			events.Arrived(a.queue, a.endOffset)
 		}
 	}()
 	return m, target.Opened{Store: "test store", Durability: "none", Backlog: s.Buffer > 0}, nil
 }
 
 // A pace limits the rate of calls.
-type pace struct{ next time.Time }
+type pace struct{ busyUntil time.Time }
 
-// wait limits its calls to perSecond; 0 means no limit. Each call advances the schedule, p.next, by
-// one interval. It then sleeps until p.next is at most maxLead in the future.
+// wait limits its calls to perSecond; 0 means no limit. Each call advances the schedule, p.busyUntil, by
+// one interval. It then sleeps until p.busyUntil is at most maxLead in the future.
 func (p *pace) wait(perSecond float64, maxLead time.Duration) {
 	if perSecond == 0 {
 		return
 	}
 	// The schedule may lag by at most 10 ms, so that only a short burst follows an idle period.
-	if earliest := time.Now().Add(-10 * time.Millisecond); p.next.Before(earliest) {
-		p.next = earliest
+	if earliest := time.Now().Add(-10 * time.Millisecond); p.busyUntil.Before(earliest) {
+		p.busyUntil = earliest
 	}
-	p.next = p.next.Add(time.Duration(float64(time.Second) / perSecond))
-	time.Sleep(time.Until(p.next) - maxLead)
+	p.busyUntil = p.busyUntil.Add(time.Duration(float64(time.Second) / perSecond))
+	time.Sleep(time.Until(p.busyUntil) - maxLead)
 }
 
 func (m *memory) Close() error { return nil }
@@ -123,7 +123,7 @@ func (m *memory) handle(request, reply *target.Frame) error {
 func (m *memory) bufferedBytes() int64 {
 	m.putMu.Lock()
 	defer m.putMu.Unlock()
-	timeToDrain := max(time.Until(m.putPace.next), 0)
+	timeToDrain := max(time.Until(m.putPace.busyUntil), 0)
 	bufferedPuts := int64(timeToDrain.Seconds() * m.PutsPerSecond)
 	return bufferedPuts * int64(m.lastBodyBytes)
 }
@@ -133,19 +133,19 @@ func (m *memory) bufferedBytes() int64 {
 func (m *memory) admit(bodyBytes int) (fault string) {
 	m.putMu.Lock()
 	defer m.putMu.Unlock()
-	m.puts++
-	if m.puts == 1 {
-		m.firstPut = time.Now()
+	m.putCount++
+	if m.putCount == 1 {
+		m.firstPutAt = time.Now()
 	}
 	m.lastBodyBytes = bodyBytes
 	m.putPace.wait(m.PutsPerSecond, m.Buffer)
 	if m.StallEvery > 0 {
-		leftInCycle := m.StallEvery - time.Since(m.firstPut)%m.StallEvery
+		leftInCycle := m.StallEvery - time.Since(m.firstPutAt)%m.StallEvery
 		if leftInCycle < m.Stall { // each cycle ends with a stall
 			time.Sleep(leftInCycle)
 		}
 	}
-	if m.puts == m.FaultAt {
+	if m.putCount == m.FaultAt {
 		return m.Fault
 	}
 	return ""
@@ -160,7 +160,7 @@ func (m *memory) put(request, reply *target.Frame) (err error) {
 	fault := ""
 	filling := request.Flags&target.NoWait != 0
 	if filling {
-		fillPutsSoFar := m.fillPuts.Add(1)
+		fillPutsSoFar := m.fillPutCount.Add(1)
 		if fillPutsSoFar <= m.BusyPuts {
 			return target.ErrBusy
 		}
@@ -231,8 +231,8 @@ func (m *memory) append(queueID uint32, batch []target.Message, fault string, fi
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	q := &m.queues[queueID]
-	offset = q.end()
-	position = m.end
+	offset = q.endOffset()
+	position = m.logEnd
 	switch fault {
 	case Lose:
 		batch[0].Body = nil // get skips such a record
@@ -246,17 +246,17 @@ func (m *memory) append(queueID uint32, batch []target.Message, fault string, fi
 	case Overshoot:
 		m.events.Arrived(queueID, 1<<62) // far more messages than exist
 	case Unindex:
-		m.unindexed = true
+		m.indexLost = true
 	}
 	for _, message := range batch {
 		q.records = append(q.records, record{message, position})
-		m.end += int64(len(message.Body))
+		m.logEnd += int64(len(message.Body))
 	}
 	dispatchesAtOnce := m.DispatchPerSecond == 0 && m.DispatchDelay == 0
 	if filling || dispatchesAtOnce {
-		m.events.Arrived(queueID, q.end())
+		m.events.Arrived(queueID, q.endOffset())
 	} else {
-		m.arrivals <- arrival{queueID, q.end(), time.Now().Add(m.DispatchDelay)}
+		m.arrivals <- arrival{queueID, q.endOffset(), time.Now().Add(m.DispatchDelay)}
 	}
 	return offset, position
 }
@@ -268,9 +268,9 @@ func (m *memory) get(request, reply *target.Frame) {
 	defer m.mu.Unlock()
 	q := &m.queues[request.Queue]
 	tags := bytes.Split(request.Payload, []byte("||"))
-	reply.Offset = max(request.Offset, q.first)
-	for reply.Offset < q.end() && reply.Count < request.Count {
-		r := q.records[reply.Offset-q.first]
+	reply.Offset = max(request.Offset, q.firstOffset)
+	for reply.Offset < q.endOffset() && reply.Count < request.Count {
+		r := q.records[reply.Offset-q.firstOffset]
 		equalsRecordTag := func(tag []byte) bool { return bytes.Equal(tag, r.Tag) }
 		accepted := len(request.Payload) == 0 || slices.ContainsFunc(tags, equalsRecordTag)
 		lost := r.Body == nil // by the fault Lose
@@ -289,7 +289,7 @@ func (m *memory) query(request, reply *target.Frame) {
 	defer m.mu.Unlock()
 	records := m.queues[request.Queue].records // the generator names the message's own queue
 	i := slices.IndexFunc(records, func(r record) bool { return bytes.Equal(r.Key, request.Payload) })
-	if i >= 0 && !m.unindexed {
+	if i >= 0 && !m.indexLost {
 		reply.Payload = target.Record{Body: records[i].Body}.Append(reply.Payload)
 		reply.Count = 1
 	}
@@ -300,16 +300,16 @@ func (m *memory) query(request, reply *target.Frame) {
 func (m *memory) deleteOldest() int64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	filePosition := m.start
-	m.start += m.setup.FileBytes
+	filePosition := m.logStart
+	m.logStart += m.setup.FileBytes
 	for i := range m.queues {
 		q := &m.queues[i]
-		for len(q.records) > 0 && q.records[0].position < m.start {
+		for len(q.records) > 0 && q.records[0].position < m.logStart {
 			q.records[0] = record{} // lets the garbage collector free the body
 			q.records = q.records[1:]
-			q.first++
+			q.firstOffset++
 		}
 	}
 	time.AfterFunc(m.DestroyDelay, func() { m.events.Destroyed(filePosition, m.DestroyDelay) })
-	return m.start
+	return m.logStart
 }

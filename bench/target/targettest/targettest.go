@@ -50,8 +50,8 @@ const (
 	Unindex   = "unindex"   // queries no longer find anything
 )
 
-// argument is the first argument of a test binary that is started as a store.
-const argument = "serve-as-test-store"
+// serveArgument is the first argument of a test binary that is started as a store.
+const serveArgument = "serve-as-test-store"
 
 // Program returns the program that runs the store. The test binary must call Main.
 func (s Store) Program() target.Program {
@@ -60,13 +60,13 @@ func (s Store) Program() target.Program {
 		panic(err)
 	}
 	behaviour, _ := json.Marshal(s) // has only numbers and strings
-	return target.Program{Command: []string{executable, argument, string(behaviour)}, Env: []string{"GOGC=600"}}
+	return target.Program{Command: []string{executable, serveArgument, string(behaviour)}, Env: []string{"GOGC=600"}}
 }
 
 // Main serves as a store and exits, if this process was started by a Program. Otherwise it returns.
 // Call it first in TestMain.
 func Main() {
-	if len(os.Args) != 3 || os.Args[1] != argument {
+	if len(os.Args) != 3 || os.Args[1] != serveArgument {
 		return
 	}
 	if err := serve(os.Args[2]); err != nil {

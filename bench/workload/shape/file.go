@@ -15,33 +15,33 @@ import (
 )
 
 // These constants limit the workload that is generated from a store's traffic, so that the workload
-// can run on an ordinary machine. maxLog is the commit log size of the built-in workload
+// can run on an ordinary machine. maxLogBytes is the commit log size of the built-in workload
 // "soak".
 const (
-	minLog, maxLog = 320 << 20, 2 << 30
-	minFile        = 8 << 20 // holds the largest message
-	maxQueues      = 1 << 18
-	maxRunGroups   = 32
-	maxTags        = 64
-	maxBatch       = 1024
-	catchUpRate    = 100e6 // bytes per second, of all lagging groups together
-	// minDelayed keeps a few retries, which most stores have, from ruling out runs on the store
+	minLogBytes, maxLogBytes = 320 << 20, 2 << 30
+	minFileBytes             = 8 << 20 // holds the largest message
+	maxQueues                = 1 << 18
+	maxRunGroups             = 32
+	maxTags                  = 64
+	maxBatch                 = 1024
+	totalCatchUpRate         = 100e6 // bytes per second, of all lagging groups together
+	// minDelayedShare keeps a few retries, which most stores have, from ruling out runs on the store
 	// of RocketMQ 5, which does not deliver delayed messages.
-	minDelayed   = 0.01
-	fewPuts      = 100 // per second; a step then has 10 puts above its p99
-	stepDuration = 10 * time.Second
+	minDelayedShare  = 0.01
+	minPutsPerSecond = 100 // per second; a step then has 10 puts above its p99
+	stepDuration     = 10 * time.Second
 )
 
-// laggingGroup is an example of a lagging consumer group. A comment in the workload file suggests
+// laggingGroupExample is an example of a lagging consumer group. A comment in the workload file suggests
 // adding this group if no lagging group was found in the store.
-const laggingGroup = "{name: lagging, lag: oldest}"
+const laggingGroupExample = "{name: lagging, lag: oldest}"
 
 // A writer builds the text of a workload file. It also builds the same workload as a struct, so
 // that the finished workload can be validated.
 type writer struct {
 	*shape
 	bytes.Buffer
-	load workload.Spec
+	spec workload.Spec
 }
 
 // section writes a YAML comment, preceded by a blank line unless it is at the start of the file.
@@ -91,8 +91,8 @@ func (s *shape) workloadFile() ([]byte, error) {
 	w.section("The shape of a store's traffic, written by loadgen workload. This file holds no names, " +
 		"keys or payloads. Give it to loadgen run with --workload FILE.")
 	w.comment("The commit log holds %s, written in %s. The values are from %d records in %s of it.",
-		human.Size(s.log.end-s.log.first), roundDuration(s.rates.span), s.sample.records, human.Size(s.sample.covered))
-	if s.cached {
+		human.Size(s.log.endOffset-s.log.startOffset), roundDuration(s.byteRates.span), s.sample.records, human.Size(s.sample.coveredBytes))
+	if s.usedPageCache {
 		w.comment("Direct I/O was not available, so the samples were read through the page cache.")
 	}
 	w.writeSizes()
@@ -107,7 +107,7 @@ func (s *shape) workloadFile() ([]byte, error) {
 		"and the flush mode. The run has no lookups and one producer, " +
 		"unless you set these (a whole broker ignores producers):")
 	w.comment("lookups: 100\nproducers: 16\nsync: true")
-	if _, err := w.load.Resolve(); err != nil {
+	if _, err := w.spec.Resolve(); err != nil {
 		return nil, fmt.Errorf("the traffic of this store cannot be expressed as a workload: %w", err)
 	}
 	return w.Bytes(), nil
@@ -117,9 +117,9 @@ func (s *shape) workloadFile() ([]byte, error) {
 // power of two. Each class becomes an item such as "700x30": 30 messages with a mean of 700 bytes.
 func (w *writer) writeSizes() {
 	sample := w.sample
-	spec := &w.load
+	spec := &w.spec
 	var parts []string
-	for _, class := range sample.sizes {
+	for _, class := range sample.sizeClasses {
 		if class.count > 0 {
 			mean := divideRounded(class.bytes, class.count)
 			parts = append(parts, fmt.Sprintf("%dx%d", mean, class.count))
@@ -129,43 +129,43 @@ func (w *writer) writeSizes() {
 		parts[0], _, _ = strings.Cut(parts[0], "x")
 	}
 	// This cannot fail, because the sample holds only sizes within the valid range.
-	spec.Size, _ = workload.ParseSizes(strings.Join(parts, ","))
+	spec.BodySizes, _ = workload.ParseSizes(strings.Join(parts, ","))
 	w.section("Stored bodies have %.0f bytes on average; similar sizes are merged into SIZExWEIGHT. "+
 		"With its topic and properties, a record has %d bytes in the store and about %.0f in the run.",
-		spec.Size.Mean(), sample.bytes/sample.records, spec.RecordBytes())
-	w.field("size", spec.Size)
+		spec.BodySizes.Mean(), sample.recordBytes/sample.records, spec.RecordBytes())
+	w.field("size", spec.BodySizes)
 }
 
 // writeBatch writes the number of messages per put, and says whether it could be measured.
 func (w *writer) writeBatch() {
 	batch, known := w.sample.estimateBatch()
-	w.load.Batch = min(batch, maxBatch)
+	w.spec.BatchSize = min(batch, maxBatch)
 	if known {
 		w.section("The log does not mark batches. This is the usual number of adjacent records with the same queue, producer and timestamps.")
 	} else {
 		w.section("NOT MEASURED: the log does not mark batches, " +
 			"and with so few busy queues they look like single messages. Set this if your producers send batches.")
 	}
-	w.field("batch", w.load.Batch)
+	w.field("batch", w.spec.BatchSize)
 }
 
 // writeDelayed writes the share of delayed messages. It writes only a comment if the workload has
 // batches, or if the share is negligible.
 func (w *writer) writeDelayed() {
-	delayedShare := float64(w.sample.delayed) / float64(w.sample.messages)
-	if delayedShare > 0 && w.load.Batch > 1 {
+	delayedShare := float64(w.sample.delayedMessages) / float64(w.sample.messages)
+	if delayedShare > 0 && w.spec.BatchSize > 1 {
 		w.section("%s of the messages are delayed. A workload cannot combine that with batches, "+
 			"so the run sends them and their deliveries as ordinary messages.",
 			percent(delayedShare))
 		return
 	}
-	if delayedShare < minDelayed {
+	if delayedShare < minDelayedShare {
 		w.section("%s of the messages are delayed, including timers and retries. Below %s, "+
 			"the run sends them and their deliveries as ordinary messages.",
-			percent(delayedShare), percent(minDelayed))
+			percent(delayedShare), percent(minDelayedShare))
 		return
 	}
-	w.load.Delayed = delayedShare
+	w.spec.DelayedShare = delayedShare
 	w.section("The share of delayed messages, including timers and retries. The run delays each by 1 s. " +
 		"The store of RocketMQ 5 cannot do that without its broker, so remove this line for --config rocketmq.")
 	w.field("delayed", formatNumber(delayedShare))
@@ -175,12 +175,12 @@ func (w *writer) writeDelayed() {
 // with the duration of a step.
 func (w *writer) writeRate() {
 	sample := w.sample
-	byteRates := w.rates
-	messagesPerByte := float64(sample.messages) / float64(sample.bytes)
-	if w.load.Delayed == 0 {
+	byteRates := w.byteRates
+	messagesPerByte := float64(sample.messages) / float64(sample.recordBytes)
+	if w.spec.DelayedShare == 0 {
 		// A delayed message has two records in the log. A workload without delays must send one
 		// message for each record to write as much.
-		messagesPerByte = float64(sample.records) / float64(sample.bytes)
+		messagesPerByte = float64(sample.records) / float64(sample.recordBytes)
 	}
 	const minRate = 1 // message per second
 	rate := max(byteRates.typical*messagesPerByte, minRate)
@@ -190,12 +190,12 @@ func (w *writer) writeRate() {
 		formatNumber(byteRates.typical*messagesPerByte), formatNumber(byteRates.typical/1e6))
 	w.comment("  peak     %s (%s MB/s), over %s; shorter bursts may be higher",
 		formatNumber(byteRates.peak*messagesPerByte), formatNumber(byteRates.peak/1e6),
-		roundDuration(byteRates.resolution))
+		roundDuration(byteRates.peakResolution))
 	w.comment("  mean     %s, including idle periods", formatNumber(byteRates.mean*messagesPerByte))
 	w.comment("This file runs the TYPICAL rate. If your broker is busy only at peak times, change it to %s. "+
 		"Puts that the broker rejected are not in the log, so the offered rate may have been higher.",
 		peak)
-	if puts := rate / float64(w.load.Batch); puts < fewPuts {
+	if puts := rate / float64(w.spec.BatchSize); puts < minPutsPerSecond {
 		w.comment("This is only %s puts per second, so a run has too few for a reliable p99. Use the peak rate, or the rate that you expect.",
 			formatNumber(puts))
 	}
@@ -209,14 +209,14 @@ func (w *writer) writeRate() {
 // the busiest topic and queue of the store with their counterparts in the run.
 func (w *writer) writeTopics() {
 	sample := w.sample
-	spec := &w.load
+	spec := &w.spec
 	// In a workload, all topics have the same number of queues. Use the store's mean, and choose
 	// the number of topics that comes closest to the total.
-	totalQueues := min(w.queues, maxQueues)
-	queuesPerTopic := divideRounded(w.queues, w.topics)
-	spec.Queues = max(min(queuesPerTopic, totalQueues), 1)
-	spec.Topics = divideRounded(totalQueues, spec.Queues)
-	spec.Skew = sample.estimateSkew(spec.Topics, spec.Batch)
+	totalQueues := min(w.queueCount, maxQueues)
+	queuesPerTopic := divideRounded(w.queueCount, w.topicCount)
+	spec.QueuesPerTopic = max(min(queuesPerTopic, totalQueues), 1)
+	spec.Topics = divideRounded(totalQueues, spec.QueuesPerTopic)
+	spec.Skew = sample.estimateSkew(spec.Topics, spec.BatchSize)
 
 	maxPerTopic, maxPerQueue := sample.maxMessages()
 	busiestShareInRun := zipfShares(spec.Topics, spec.Skew)[0]
@@ -224,12 +224,12 @@ func (w *writer) writeTopics() {
 		"all topics have the same number of queues. The busiest topic gets %s of the messages (%s in the run), "+
 		"and the busiest queue %s (%s). Retry and system topics are not counted, "+
 		"but their %s of the messages are part of the rate.",
-		w.topics, w.queues,
+		w.topicCount, w.queueCount,
 		percent(sample.share(maxPerTopic)), percent(busiestShareInRun),
-		percent(sample.share(maxPerQueue)), percent(busiestShareInRun/float64(spec.Queues)),
-		percent(float64(sample.system)/float64(sample.messages)))
+		percent(sample.share(maxPerQueue)), percent(busiestShareInRun/float64(spec.QueuesPerTopic)),
+		percent(float64(sample.systemMessages)/float64(sample.messages)))
 	w.field("topics", spec.Topics)
-	w.field("queues", spec.Queues)
+	w.field("queues", spec.QueuesPerTopic)
 	w.field("skew", formatNumber(spec.Skew))
 }
 
@@ -237,7 +237,7 @@ func (w *writer) writeTopics() {
 func (s *sample) maxMessages() (perTopic, perQueue int64) {
 	for _, t := range s.topics {
 		perTopic = max(perTopic, t.messages)
-		for _, n := range t.queues {
+		for _, n := range t.messagesByQueue {
 			perQueue = max(perQueue, n)
 		}
 	}
@@ -252,23 +252,23 @@ func roundDownToMiB(n workload.Bytes) workload.Bytes { return n >> 20 << 20 }
 // writeLog writes the log size, the file size and the memory limit, scaled to fit an ordinary
 // machine.
 func (w *writer) writeLog() {
-	spec := &w.load
-	storedBytes := w.log.end - w.log.first
-	spec.Log = roundDownToMiB(workload.Bytes(min(max(storedBytes, minLog), maxLog)))
+	spec := &w.spec
+	storedBytes := w.log.endOffset - w.log.startOffset
+	spec.LogSize = roundDownToMiB(workload.Bytes(min(max(storedBytes, minLogBytes), maxLogBytes)))
 	const minFilesInLog = 8
-	maxFile := spec.Log / minFilesInLog
-	fileBytes := max(workload.Bytes(w.log.fileBytes), minFile)
-	spec.File = roundDownToMiB(min(fileBytes, maxFile))
+	maxFile := spec.LogSize / minFilesInLog
+	fileBytes := max(workload.Bytes(w.log.fileBytes), minFileBytes)
+	spec.FileSize = roundDownToMiB(min(fileBytes, maxFile))
 	const memoryPerQueue = 16 << 10
-	leastMemory := workload.MinMemoryBytes + spec.Topics*spec.Queues*memoryPerQueue
-	spec.Memory = max(spec.Log/2, workload.Bytes(leastMemory))
+	leastMemory := workload.MinMemoryBytes + spec.Topics*spec.QueuesPerTopic*memoryPerQueue
+	spec.Memory = max(spec.LogSize/2, workload.Bytes(leastMemory))
 	w.section("The store has %s of log in files of %s. Each run must first write its own log, "+
 		"so the size is SCALED by a factor of %s. Rates and messages are not scaled, "+
 		"but a lag that exceeds this log becomes oldest. If the workload does not fit your machine, "+
 		"reduce these sizes.",
-		human.Size(storedBytes), human.Size(w.log.fileBytes), formatNumber(float64(spec.Log)/float64(storedBytes)))
-	w.field("log", formatSize(spec.Log))
-	w.field("file", formatSize(spec.File))
+		human.Size(storedBytes), human.Size(w.log.fileBytes), formatNumber(float64(spec.LogSize)/float64(storedBytes)))
+	w.field("log", formatSize(spec.LogSize))
+	w.field("file", formatSize(spec.FileSize))
 	w.comment("NOT MEASURED: the broker's memory. This limit assumes that the older half of the log is not in the " +
 		"page cache, unless the queues need more. If your groups lag by less than your page cache holds, " +
 		"remove it.")
@@ -279,20 +279,20 @@ func (w *writer) writeLog() {
 // groups that were found in the store.
 type runGroup struct {
 	group
-	merged int // number of the store's groups that it represents
+	mergedCount int // number of the store's groups that it represents
 }
 
-// add merges one of the store's consumer groups into r, which may be empty. The lag becomes the
+// merge merges one of the store's consumer groups into r, which may be empty. The lag becomes the
 // mean of both lags, weighted by the share of the messages that each reads. r counts as expired if
 // the next messages of all its groups have expired, and as unknown if any group's lag is unknown.
-func (r *runGroup) add(g group) {
-	allExpiredSoFar := r.merged == 0 || r.expired
-	r.expired = allExpiredSoFar && g.expired
-	r.unknown = r.unknown || g.unknown
-	r.lag = (r.lag*r.share + g.lag*g.share) / (r.share + g.share)
-	r.share += g.share
-	r.topics += g.topics
-	r.merged++
+func (r *runGroup) merge(g group) {
+	allExpiredSoFar := r.mergedCount == 0 || r.positionsExpired
+	r.positionsExpired = allExpiredSoFar && g.positionsExpired
+	r.lagUnknown = r.lagUnknown || g.lagUnknown
+	r.lagBytes = (r.lagBytes*r.messageShare + g.lagBytes*g.messageShare) / (r.messageShare + g.messageShare)
+	r.messageShare += g.messageShare
+	r.topicCount += g.topicCount
+	r.mergedCount++
 }
 
 // minGroupShare returns the share of all messages that a group of the workload should read at
@@ -306,7 +306,7 @@ func (s *shape) minGroupShare(busiestShare float64) float64 {
 	// There are too many groups, so divide the total share evenly among the allowed number.
 	var totalShare float64
 	for _, g := range s.groups {
-		totalShare += g.share
+		totalShare += g.messageShare
 	}
 	const remainderGroups = 2 // merging may leave a small group that lags, and one that keeps up
 	const maxEvenShare = 0.5
@@ -323,16 +323,16 @@ func (s *shape) mergeGroups(busiestShare float64) (merged []runGroup) {
 	for _, wantLagging := range []bool{true, false} {
 		var current runGroup
 		for _, g := range s.groups {
-			if lags := g.lag > 0; lags != wantLagging {
+			if lags := g.lagBytes > 0; lags != wantLagging {
 				continue
 			}
-			current.add(g)
-			if current.share >= minShare {
+			current.merge(g)
+			if current.messageShare >= minShare {
 				merged = append(merged, current)
 				current = runGroup{}
 			}
 		}
-		if current.merged > 0 { // the remainder, which is below minShare
+		if current.mergedCount > 0 { // the remainder, which is below minShare
 			merged = append(merged, current)
 		}
 	}
@@ -342,12 +342,12 @@ func (s *shape) mergeGroups(busiestShare float64) (merged []runGroup) {
 // writeGroups writes the consumer groups, and the catch-up rate if any group lags. If no group was
 // found in the store, it writes one group that reads all topics.
 func (w *writer) writeGroups() {
-	spec := &w.load
+	spec := &w.spec
 	if len(w.groups) == 0 {
 		w.section("NOT MEASURED: the consumer groups. "+
 			"%sThe run assumes one group that reads all topics and keeps up. "+
 			"If your broker is busy when consumers catch up, add this group:\n  - %s",
-			w.groupsNote+"No offset was found for a topic that is in use. ", laggingGroup)
+			w.groupsNote+"No offset was found for a topic that is in use. ", laggingGroupExample)
 		w.WriteString("groups:\n  - name: assumed\n")
 		spec.Groups = []workload.Group{{}} // by default, a group reads all topics and has no lag
 		return
@@ -362,7 +362,7 @@ func (w *writer) writeGroups() {
 	}
 	laggingCount := 0
 	for _, g := range groups {
-		if g.lag != 0 {
+		if g.lagBytes != 0 {
 			laggingCount++
 		}
 	}
@@ -374,16 +374,16 @@ func (w *writer) writeGroups() {
 	if laggingCount > 0 {
 		w.comment("NOT MEASURED: how fast a lagging group reads, and whether it still runs. "+
 			"Together they are assumed to read %s MB/s. Delete any group that is no longer in use.",
-			formatNumber(catchUpRate/1e6))
-		megabytesPerGroup := int(catchUpRate/1e6) / laggingCount
+			formatNumber(totalCatchUpRate/1e6))
+		megabytesPerGroup := int(totalCatchUpRate/1e6) / laggingCount
 		w.field("catchUp", fmt.Sprintf("%dMB/s", megabytesPerGroup))
 	} else {
 		w.comment("No group lags at the moment. If your broker is busy when consumers catch up, add this group:\n  - %s",
-			laggingGroup)
+			laggingGroupExample)
 	}
 	w.WriteString("groups:\n")
 	for i, g := range groups {
-		w.writeGroup(i+1, g, topicCountForShare(g.share, topicShares))
+		w.writeGroup(i+1, g, topicCountForShare(g.messageShare, topicShares))
 	}
 }
 
@@ -401,39 +401,39 @@ func topicCountForShare(share float64, topicShares []float64) int {
 	return topics
 }
 
-// writeGroup writes one item of the list of groups, and adds the group to w.load. A lag of more
+// writeGroup writes one item of the list of groups, and adds the group to w.spec. A lag of more
 // than 98 % of the workload's log becomes "oldest".
 func (w *writer) writeGroup(number int, g runGroup, topics int) {
 	specGroup := workload.Group{Topics: topics}
 	lagField := ""
-	if g.lag > 0 {
-		specGroup.Lag.Bytes = workload.Bytes(math.Ceil(g.lag))
+	if g.lagBytes > 0 {
+		specGroup.Lag.Bytes = workload.Bytes(math.Ceil(g.lagBytes))
 		lagField = ", lag: " + formatSize(specGroup.Lag.Bytes)
-		if specGroup.Lag.Bytes > w.load.Log/100*98 {
+		if specGroup.Lag.Bytes > w.spec.LogSize/100*98 {
 			specGroup.Lag = workload.Lag{Oldest: true}
 			lagField = ", lag: oldest"
 		}
 	}
 	description := w.describeLag(g.group)
-	if g.merged > 1 {
-		description = fmt.Sprintf("%d groups merged, %s", g.merged, description)
+	if g.mergedCount > 1 {
+		description = fmt.Sprintf("%d groups merged, %s", g.mergedCount, description)
 	}
 	fmt.Fprintf(w, "  # In the store, this group reads %d topic(s) and %s of the messages; %s\n",
-		g.topics, percent(g.share), description)
+		g.topicCount, percent(g.messageShare), description)
 	fmt.Fprintf(w, "  - {name: group-%d, topics: %d%s}\n", number, topics, lagField)
-	w.load.Groups = append(w.load.Groups, specGroup)
+	w.spec.Groups = append(w.spec.Groups, specGroup)
 }
 
 // describeLag says in words whether g lags, and by how much.
 func (s *shape) describeLag(g group) string {
 	switch {
-	case g.lag > 0 && g.expired:
+	case g.lagBytes > 0 && g.positionsExpired:
 		return "its next messages have expired, so it may be abandoned"
-	case g.lag > 0:
-		lagTime := time.Duration(g.lag / s.rates.typical * float64(time.Second))
+	case g.lagBytes > 0:
+		lagTime := time.Duration(g.lagBytes / s.byteRates.typical * float64(time.Second))
 		return fmt.Sprintf("lags by %s, which producers write in %s at their typical rate",
-			human.Size(int64(g.lag)), roundDuration(lagTime))
-	case g.unknown:
+			human.Size(int64(g.lagBytes)), roundDuration(lagTime))
+	case g.lagUnknown:
 		return "assumed to keep up"
 	}
 	return "keeps up"
@@ -442,11 +442,11 @@ func (s *shape) describeLag(g group) string {
 // writeTags writes the number of distinct tags, with a comment on the store's tags and keys.
 func (w *writer) writeTags() {
 	s := w.sample
-	spec := &w.load
-	spec.Tags = min(len(s.tags), maxTags)
+	spec := &w.spec
+	spec.Tags = min(len(s.tagHashes), maxTags)
 	n := float64(s.messages)
 	w.section("%s of the messages have a tag, and %d different tags were seen. %s have a unique key, "+
 		"and a message has %s other keys on average. In the run, each message has exactly one key in the index.",
-		percent(float64(s.tagged)/n), len(s.tags), percent(float64(s.unique)/n), formatNumber(float64(s.keys)/n))
+		percent(float64(s.withTag)/n), len(s.tagHashes), percent(float64(s.withUniqueKey)/n), formatNumber(float64(s.otherKeys)/n))
 	w.field("tags", spec.Tags)
 }

@@ -22,20 +22,20 @@ const (
 	maxLagProbes    = 1024 // queue entries that are read, for all groups together
 	maxGroupProbes  = 32
 	entryBytes      = 20 // of a consume queue: log offset, record size and tags code
-	// commitInterval is how often a client reports its offsets to the broker. A group that keeps up
+	// offsetReportInterval is how often a client reports its offsets to the broker. A group that keeps up
 	// may appear to lag by this much.
-	commitInterval = 5 * time.Second
+	offsetReportInterval = 5 * time.Second
 )
 
 // offsets is the content of config/consumerOffset.json.
 type offsets struct {
-	Table map[string]map[int32]int64 `json:"offsetTable"` // by "topic@group" and queue ID
-	saved time.Time
-	note  string
+	Table   map[string]map[int32]int64 `json:"offsetTable"` // by "topic@group" and queue ID
+	savedAt time.Time
+	note    string
 }
 
-// bareKey matches the integer keys that RocketMQ writes without the quotes that JSON requires.
-var bareKey = regexp.MustCompile(`([{,]\s*)(-?\d+)\s*:`)
+// unquotedKey matches the integer keys that RocketMQ writes without the quotes that JSON requires.
+var unquotedKey = regexp.MustCompile(`([{,]\s*)(-?\d+)\s*:`)
 
 // readOffsets reads the consumer offsets from config/consumerOffset.json. That file is briefly
 // missing or incomplete while the broker rewrites it. If the file cannot be read, readOffsets uses
@@ -64,8 +64,8 @@ func readOffsets(r *reader, dir string) offsets {
 			problem = unreadable
 			continue
 		}
-		o := offsets{saved: info.ModTime()}
-		text = bareKey.ReplaceAll(text, []byte(`$1"$2":`))
+		o := offsets{savedAt: info.ModTime()}
+		text = unquotedKey.ReplaceAll(text, []byte(`$1"$2":`))
 		if err := json.Unmarshal(text, &o); err != nil {
 			problem = malformed
 			continue
@@ -81,21 +81,21 @@ func readOffsets(r *reader, dir string) offsets {
 // A group describes one consumer group of the store. Only the topics that appear in the sample of
 // the commit log are taken into account.
 type group struct {
-	topics int
-	share  float64 // of the applications' messages
-	// lag is the mean distance from the group's position in a queue to the end of the log, in bytes
+	topicCount   int
+	messageShare float64 // of the applications' messages
+	// lagBytes is the mean distance from the group's position in a queue to the end of the log, in bytes
 	// of log. It is zero if the group keeps up.
-	lag     float64
-	unknown bool // no queue entry could be read
-	expired bool // all probed positions are before the start of the log
+	lagBytes         float64
+	lagUnknown       bool // no queue entry could be read
+	positionsExpired bool // all probed positions are before the start of the log
 
 	positions []position
 }
 
 // A position identifies the next message that a consumer group will read from one consume queue.
 type position struct {
-	dir             string
-	offset          int64
+	queueDir        string
+	queueOffset     int64
 	cumulativeShare float64 // share of the messages in this queue and the group's earlier ones
 }
 
@@ -116,19 +116,19 @@ func (s *shape) findGroups(saved offsets) {
 			g = &group{}
 			byName[groupName] = g
 		}
-		g.topics++
+		g.topicCount++
 		// Assume that a topic's messages are spread evenly over its queues.
 		sharePerQueue := s.sample.share(topicStats.messages) / float64(len(offsetByQueue))
 		for _, id := range slices.Sorted(maps.Keys(offsetByQueue)) {
-			g.share += sharePerQueue
+			g.messageShare += sharePerQueue
 			dir := filepath.Join(s.queueDir, filepath.Base(topic), strconv.Itoa(int(id)))
-			g.positions = append(g.positions, position{dir: dir, offset: offsetByQueue[id], cumulativeShare: g.share})
+			g.positions = append(g.positions, position{queueDir: dir, queueOffset: offsetByQueue[id], cumulativeShare: g.messageShare})
 		}
 	}
 	for _, groupName := range slices.Sorted(maps.Keys(byName)) {
 		s.groups = append(s.groups, *byName[groupName])
 	}
-	slices.SortStableFunc(s.groups, func(a, b group) int { return cmp.Compare(b.share, a.share) })
+	slices.SortStableFunc(s.groups, func(a, b group) int { return cmp.Compare(b.messageShare, a.messageShare) })
 }
 
 // measureGroups finds the consumer groups and estimates the lag of each.
@@ -141,8 +141,8 @@ func (s *shape) measureGroups(r *reader, consumerOffsets offsets, growth timelin
 	}
 
 	// Choose the log offset from which the lag is measured.
-	logEnd := float64(s.log.end)
-	offsetsAge := time.UnixMilli(s.log.last.ms).Sub(consumerOffsets.saved)
+	logEnd := float64(s.log.endOffset)
+	offsetsAge := time.UnixMilli(s.log.lastRecord.timeMs).Sub(consumerOffsets.savedAt)
 	switch {
 	case offsetsAge >= time.Minute && len(s.groups) > 0:
 		// A broker saves the offsets every few seconds, so these are stale. Only warn.
@@ -152,12 +152,12 @@ func (s *shape) measureGroups(r *reader, consumerOffsets offsets, growth timelin
 			roundDuration(offsetsAge))
 	case offsetsAge > 0:
 		// The log has grown since the offsets were saved. That is not lag, so use the earlier end.
-		savedAtMs := growth[len(growth)-1].ms - offsetsAge.Milliseconds()
+		savedAtMs := growth[len(growth)-1].timeMs - offsetsAge.Milliseconds()
 		logEnd = growth.offsetAt(savedAtMs)
 	}
 	for i := range s.groups {
 		if i >= maxGroups {
-			s.groups[i].unknown = true
+			s.groups[i].lagUnknown = true
 			continue
 		}
 		if err := s.measureLag(r, &s.groups[i], logEnd); err != nil {
@@ -167,10 +167,10 @@ func (s *shape) measureGroups(r *reader, consumerOffsets offsets, growth timelin
 	return nil
 }
 
-// positionAt picks one of the group's queues, weighted by traffic, and returns its index in
+// queueIndexAt picks one of the group's queues, weighted by traffic, and returns its index in
 // g.positions. share ranges from 0 to g.share. For example, if two queues carry 0.1 and 0.3 of the
 // messages, a share up to 0.1 picks the first, and any larger share picks the second.
-func (g *group) positionAt(share float64) int {
+func (g *group) queueIndexAt(share float64) int {
 	return sort.Search(len(g.positions)-1, func(i int) bool { return g.positions[i].cumulativeShare >= share })
 }
 
@@ -178,9 +178,9 @@ func (g *group) positionAt(share float64) int {
 // logEnd. Each probe measures that distance for one of the group's queues, and busier queues get
 // more probes. It sets:
 //
-//   - g.lag to the mean distance, or 0 if that is negligible;
-//   - g.unknown if no probe succeeded;
-//   - g.expired if all probed messages have been deleted from the log.
+//   - g.lagBytes to the mean distance, or 0 if that is negligible;
+//   - g.lagUnknown if no probe succeeded;
+//   - g.positionsExpired if all probed messages have been deleted from the log.
 func (s *shape) measureLag(r *reader, g *group, logEnd float64) error {
 	measuredGroups := min(len(s.groups), maxGroups)
 	probes := min(maxLagProbes/measuredGroups, maxGroupProbes) // all groups share maxLagProbes
@@ -188,11 +188,11 @@ func (s *shape) measureLag(r *reader, g *group, logEnd float64) error {
 	var validProbes, expiredProbes int
 	for probe := 0; probe < probes && r.beforeDeadline(lagDeadline); probe++ {
 		// Divide the group's traffic into equal parts, and probe the middle of each.
-		index := g.positionAt(g.share * (float64(probe) + 0.5) / float64(probes))
+		index := g.queueIndexAt(g.messageShare * (float64(probe) + 0.5) / float64(probes))
 		logOffset, ok := logOffsets[index]
 		if !ok {
 			var err error
-			logOffset, err = s.log.offsetOf(g.positions[index])
+			logOffset, err = s.log.logOffsetOf(g.positions[index])
 			if err != nil {
 				return err
 			}
@@ -202,17 +202,17 @@ func (s *shape) measureLag(r *reader, g *group, logEnd float64) error {
 			continue
 		}
 		validProbes++
-		nextReadable := max(logOffset, s.log.first)
-		g.lag += max(logEnd-float64(nextReadable), 0)
-		if logOffset < s.log.first {
+		nextReadable := max(logOffset, s.log.startOffset)
+		g.lagBytes += max(logEnd-float64(nextReadable), 0)
+		if logOffset < s.log.startOffset {
 			expiredProbes++
 		}
 	}
-	g.lag /= float64(max(validProbes, 1))
-	g.unknown = validProbes == 0
-	g.expired = validProbes > 0 && expiredProbes == validProbes
-	if g.lag <= s.negligibleLagBytes() {
-		g.lag = 0
+	g.lagBytes /= float64(max(validProbes, 1))
+	g.lagUnknown = validProbes == 0
+	g.positionsExpired = validProbes > 0 && expiredProbes == validProbes
+	if g.lagBytes <= s.negligibleLagBytes() {
+		g.lagBytes = 0
 	}
 	return nil
 }
@@ -220,8 +220,8 @@ func (s *shape) measureLag(r *reader, g *group, logEnd float64) error {
 // negligibleLagBytes returns the lag that even a group that keeps up appears to have, because
 // clients report their offsets only periodically. It is at most 2 % of the log.
 func (s *shape) negligibleLagBytes() float64 {
-	bytesPerInterval := commitInterval.Seconds() * s.rates.typical
-	logBytes := float64(s.log.end - s.log.first)
+	bytesPerInterval := offsetReportInterval.Seconds() * s.byteRates.typical
+	logBytes := float64(s.log.endOffset - s.log.startOffset)
 	return min(bytesPerInterval, logBytes/50)
 }
 
@@ -231,26 +231,26 @@ const (
 	expiredOffset = 0 // before the start of any log from which files have been deleted
 )
 
-// offsetOf returns the log offset of the message at queue position p, which it reads from the
+// logOffsetOf returns the log offset of the message at queue position p, which it reads from the
 // consume queue. If there is no such queue entry, it returns:
 //
-//   - l.end if the message has not been written yet;
+//   - l.endOffset if the message has not been written yet;
 //   - expiredOffset if the entry's file has been deleted;
 //   - unknownOffset if the queue has no files or p is invalid.
-func (l *commitLog) offsetOf(p position) (int64, error) {
+func (l *commitLog) logOffsetOf(p position) (int64, error) {
 	const maxQueueOffset = 1 << 56 // keeps entryByteOffset from overflowing
-	fileStarts, err := l.listNumericNames(p.dir)
+	fileStarts, err := l.listNumericNames(p.queueDir)
 	// err alone does not end the search, because a partial listing is still useful.
-	if len(fileStarts) == 0 || p.offset < 0 || p.offset > maxQueueOffset {
+	if len(fileStarts) == 0 || p.queueOffset < 0 || p.queueOffset > maxQueueOffset {
 		return unknownOffset, err
 	}
-	entryByteOffset := p.offset * entryBytes // from the start of the queue, like fileStarts
+	entryByteOffset := p.queueOffset * entryBytes // from the start of the queue, like fileStarts
 	// The entry is in the last file that starts at or before it.
 	i := sort.Search(len(fileStarts), func(i int) bool { return fileStarts[i] > entryByteOffset }) - 1
 	if i < 0 { // the entry is before the oldest file
 		return expiredOffset, nil
 	}
-	entry, err := l.read(filePath(p.dir, fileStarts[i]), entryByteOffset-fileStarts[i], entryBytes)
+	entry, err := l.read(filePath(p.queueDir, fileStarts[i]), entryByteOffset-fileStarts[i], entryBytes)
 	if err != nil {
 		return unknownOffset, err
 	}
@@ -261,7 +261,7 @@ func (l *commitLog) offsetOf(p position) (int64, error) {
 	case missing && !isLastFile: // deleted since the listing
 		return expiredOffset, nil
 	case missing || binary.BigEndian.Uint32(entry[sizeField:]) == 0: // not written yet
-		return l.end, nil
+		return l.endOffset, nil
 	}
 	return int64(binary.BigEndian.Uint64(entry)), nil
 }

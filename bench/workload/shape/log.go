@@ -18,10 +18,10 @@ const (
 	maxWindows  = 2048
 	// slackBytes are read after a window, so that its last record rarely needs another read.
 	slackBytes = 12 << 10
-	// usualRecordBytes is the largest record with RocketMQ's default settings. A longer range of
+	// defaultMaxRecordBytes is the largest record with RocketMQ's default settings. A longer range of
 	// the log in which no record starts is taken as unwritten.
-	usualRecordBytes = message.DefaultMaxBodyBytes + 64<<10
-	maxRecordBytes   = 64 << 20
+	defaultMaxRecordBytes = message.DefaultMaxBodyBytes + 64<<10
+	maxRecordBytes        = 64 << 20
 	// These are the byte offsets, within a record, of its magic number and its own log offset.
 	magicField    = 4
 	positionField = 28
@@ -35,10 +35,10 @@ var magicPrefix = binary.BigEndian.AppendUint32(nil, message.MagicV1)[:3]
 // appends after openLog has returned are ignored.
 type commitLog struct {
 	*reader
-	dir        string
-	first, end int64
-	fileBytes  int64
-	last       point
+	dir                    string
+	startOffset, endOffset int64
+	fileBytes              int64
+	lastRecord             point
 }
 
 func filePath(dir string, base int64) string { return filepath.Join(dir, fmt.Sprintf("%020d", base)) }
@@ -70,55 +70,55 @@ func openLog(r *reader, dir string) (*commitLog, error) {
 		if !isLogFile || !r.beforeDeadline(sampleDeadline) {
 			continue
 		}
-		l := &commitLog{reader: r, dir: dir, first: fileStarts[0], end: fileStart, fileBytes: info.Size()}
+		l := &commitLog{reader: r, dir: dir, startOffset: fileStarts[0], endOffset: fileStart, fileBytes: info.Size()}
 		if err := l.findEnd(fileStart + l.fileBytes); err != nil {
 			return nil, err
 		}
-		if l.end > fileStart { // findEnd found a record
+		if l.endOffset > fileStart { // findEnd found a record
 			return l, nil
 		}
 	}
 	return nil, fmt.Errorf("%w: the commit log in %s holds no messages", ErrNoTraffic, dir)
 }
 
-// findEnd moves l.end forward to the end of the last complete record before limit. It is a binary
-// search of the range [l.end, limit): a probe that finds a record raises l.end, and a probe that
+// findEnd moves l.endOffset forward to the end of the last complete record before limit. It is a binary
+// search of the range [l.endOffset, limit): a probe that finds a record raises l.endOffset, and a probe that
 // finds none lowers limit. At the deadline, it settles for the last record found so far.
 func (l *commitLog) findEnd(limit int64) error {
-	probeStart := l.end
-	for l.end < limit && l.beforeDeadline(sampleDeadline) {
-		if limit-l.end <= windowBytes {
-			probeStart = l.end // the rest is small enough for one read
+	probeStart := l.endOffset
+	for l.endOffset < limit && l.beforeDeadline(sampleDeadline) {
+		if limit-l.endOffset <= windowBytes {
+			probeStart = l.endOffset // the rest is small enough for one read
 		}
 		// A shorter probe could lie inside one record and find nothing.
-		probeEnd := min(limit, probeStart+usualRecordBytes)
+		probeEnd := min(limit, probeStart+defaultMaxRecordBytes)
 		if err := l.advanceEnd(probeStart, probeEnd, limit); err != nil {
 			return err
 		}
-		if l.end <= probeStart { // no record was found, so the log ends before the probe
+		if l.endOffset <= probeStart { // no record was found, so the log ends before the probe
 			limit = probeStart
 		}
-		probeStart = l.end + (limit-l.end)/2
+		probeStart = l.endOffset + (limit-l.endOffset)/2
 	}
 	return nil
 }
 
 // advanceEnd searches the log range [from, to) for records, one window of windowBytes at a time. It
 // stops after the first window that has any. It then leaves the last record of that window in
-// l.last, and the end of that record in l.end. If it finds none, both are unchanged.
+// l.lastRecord, and the end of that record in l.endOffset. If it finds none, both are unchanged.
 //
 // The last window may extend past the range, but not past limit. The search gives up at
-// sampleDeadline. The caller must ensure that l.end <= from.
+// sampleDeadline. The caller must ensure that l.endOffset <= from.
 func (l *commitLog) advanceEnd(from, to, limit int64) error {
 	for windowStart := from; windowStart < to && l.beforeDeadline(sampleDeadline); windowStart += windowBytes {
 		err := l.scan(windowStart, min(windowStart+windowBytes, limit), func(rec *message.Record) {
-			l.end = rec.PhysicalOffset + int64(rec.Size)
-			l.last = pointOf(rec)
+			l.endOffset = rec.PhysicalOffset + int64(rec.Size)
+			l.lastRecord = pointOf(rec)
 		})
 		if err != nil {
 			return err
 		}
-		if l.end > from { // the window contained a record
+		if l.endOffset > from { // the window contained a record
 			return nil
 		}
 	}
@@ -130,7 +130,7 @@ func (l *commitLog) advanceEnd(from, to, limit int64) error {
 // offset and checksum that are stored in the record.
 func (l *commitLog) scan(from, to int64, visit func(*message.Record)) error {
 	for from < to {
-		fileStart := from - (from-l.first)%l.fileBytes
+		fileStart := from - (from-l.startOffset)%l.fileBytes
 		stop := min(to, fileStart+l.fileBytes)
 		if err := l.scanFile(fileStart, from, stop, visit); err != nil {
 			return err
@@ -194,8 +194,8 @@ func (l *commitLog) scanFile(fileStartInLog, fromInLog, toInLog int64, visit fun
 // byte, so large and small records are equally likely to be counted.
 func (l *commitLog) sample(windows int) (*sample, error) {
 	s := newSample()
-	s.points = append(s.points, l.last) // the timeline needs the last record, sampled or not
-	logBytes := l.end - l.first
+	s.logGrowth = append(s.logGrowth, l.lastRecord) // the timeline needs the last record, sampled or not
+	logBytes := l.endOffset - l.startOffset
 	partBytes := (logBytes + int64(windows) - 1) / int64(windows) // rounded up
 	partBytes = max(partBytes, windowBytes)
 	random := rand.New(rand.NewPCG(1, 1)) // a fixed seed makes the sample repeatable
@@ -206,8 +206,8 @@ func (l *commitLog) sample(windows int) (*sample, error) {
 	for i := uint(0); i < 1<<indexBits && l.beforeDeadline(sampleDeadline); i++ {
 		part := int64(bits.Reverse(i) >> (bits.UintSize - indexBits))
 		offsetInPart := random.Int64N(partBytes - windowBytes + 1)
-		from := l.first + part*partBytes + offsetInPart
-		to := min(from+windowBytes, l.end)
+		from := l.startOffset + part*partBytes + offsetInPart
+		to := min(from+windowBytes, l.endOffset)
 		if err := l.scan(from, to, s.add); err != nil {
 			return nil, err
 		}

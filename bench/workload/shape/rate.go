@@ -11,7 +11,7 @@ import (
 
 // A point is the commit log offset of a record and the time at which the record was stored, in Unix
 // milliseconds.
-type point struct{ offset, ms int64 }
+type point struct{ offset, timeMs int64 }
 
 func pointOf(rec *message.Record) point { return point{rec.PhysicalOffset, rec.StoreTimestamp} }
 
@@ -31,13 +31,13 @@ func (t timeline) sorted() timeline {
 	var shiftMs int64 // the correction so far; the points before i already include it
 	for i := 1; i < len(t); i++ {
 		previous := t[i-1]
-		clockWasSetBack := t[i].ms+shiftMs < previous.ms
+		clockWasSetBack := t[i].timeMs+shiftMs < previous.timeMs
 		if clockWasSetBack {
-			meanMsPerByte := float64(previous.ms-t[0].ms) / float64(max(previous.offset-t[0].offset, 1))
-			expectedMs := previous.ms + int64(meanMsPerByte*float64(t[i].offset-previous.offset))
-			shiftMs = expectedMs - t[i].ms
+			meanMsPerByte := float64(previous.timeMs-t[0].timeMs) / float64(max(previous.offset-t[0].offset, 1))
+			expectedMs := previous.timeMs + int64(meanMsPerByte*float64(t[i].offset-previous.offset))
+			shiftMs = expectedMs - t[i].timeMs
 		}
-		t[i].ms += shiftMs
+		t[i].timeMs += shiftMs
 	}
 	return t
 }
@@ -45,7 +45,7 @@ func (t timeline) sorted() timeline {
 // offsetAt returns the offset that the log had reached at the given time, by linear interpolation
 // between the two nearest points. Outside the timeline, it returns the first or last offset.
 func (t timeline) offsetAt(ms int64) float64 {
-	i := sort.Search(len(t), func(i int) bool { return t[i].ms >= ms })
+	i := sort.Search(len(t), func(i int) bool { return t[i].timeMs >= ms })
 	if i == 0 {
 		return float64(t[0].offset)
 	}
@@ -53,7 +53,7 @@ func (t timeline) offsetAt(ms int64) float64 {
 		return float64(t[i-1].offset)
 	}
 	a, b := t[i-1], t[i]
-	bytesSinceA := float64(b.offset-a.offset) * float64(ms-a.ms) / float64(b.ms-a.ms)
+	bytesSinceA := float64(b.offset-a.offset) * float64(ms-a.timeMs) / float64(b.timeMs-a.timeMs)
 	return float64(a.offset) + bytesSinceA
 }
 
@@ -66,17 +66,17 @@ type stretch struct {
 	rate     float64 // bytes per second, during the second around its middle
 }
 
-// stretches splits the commit log at the sampled records in t and returns the resulting ranges,
+// stretchesFastestFirst splits the commit log at the sampled records in t and returns the resulting ranges,
 // starting with the range that has the highest write rate. The timeline must be sorted by offset.
-func (t timeline) stretches() (all []stretch) {
-	firstMs, lastMs := t[0].ms, t[len(t)-1].ms
+func (t timeline) stretchesFastestFirst() (all []stretch) {
+	firstMs, lastMs := t[0].timeMs, t[len(t)-1].timeMs
 	widthMs := min(rateIntervalMs, lastMs-firstMs)
 	if widthMs <= 0 { // no time has passed, so there is no rate
 		return nil
 	}
 	for i := 1; i < len(t); i++ {
 		// Average over widthMs around the middle of the stretch, but stay inside the timeline.
-		startMs := (t[i-1].ms + t[i].ms - widthMs) / 2
+		startMs := (t[i-1].timeMs + t[i].timeMs - widthMs) / 2
 		startMs = min(max(startMs, firstMs), lastMs-widthMs)
 		writtenBytes := t.offsetAt(startMs+widthMs) - t.offsetAt(startMs)
 		bytesPerSec := writtenBytes * 1000 / float64(widthMs)
@@ -93,8 +93,8 @@ func (t timeline) stretches() (all []stretch) {
 func (l *commitLog) refinePeaks(points timeline) (timeline, error) {
 	const maxGaps, partsPerGap = 16, 16
 	var longGaps []stretch
-	for _, gap := range points.sorted().stretches() {
-		canHidePeak := gap.to.ms-gap.from.ms >= 2*rateIntervalMs
+	for _, gap := range points.sorted().stretchesFastestFirst() {
+		canHidePeak := gap.to.timeMs-gap.from.timeMs >= 2*rateIntervalMs
 		hasRoomForWindows := gap.to.offset-gap.from.offset >= partsPerGap*windowBytes
 		if canHidePeak && hasRoomForWindows {
 			longGaps = append(longGaps, gap)
@@ -134,22 +134,22 @@ type rates struct {
 	// because they add nothing to the log.
 	typical, peak, mean float64
 	span                time.Duration // from the first to the last record
-	resolution          time.Duration // time over which the peak is averaged
+	peakResolution      time.Duration // time over which the peak is averaged
 }
 
 // rates computes the peak, mean and typical write rate of a sorted timeline. Half of the log was
 // written at the typical rate or faster.
 func (t timeline) rates() (r rates) {
-	fastestFirst := t.stretches()
+	fastestFirst := t.stretchesFastestFirst()
 	if len(fastestFirst) == 0 { // the timeline spans no time
 		return rates{}
 	}
 	totalBytes := t[len(t)-1].offset - t[0].offset
-	r.span = time.Duration(t[len(t)-1].ms-t[0].ms) * time.Millisecond
+	r.span = time.Duration(t[len(t)-1].timeMs-t[0].timeMs) * time.Millisecond
 	r.peak = fastestFirst[0].rate
 	r.mean = float64(totalBytes) / r.span.Seconds()
 	finestResolution := min(time.Second, r.span)
-	r.resolution = max(t.resolutionAt(fastestFirst[0]), finestResolution)
+	r.peakResolution = max(t.resolutionAt(fastestFirst[0]), finestResolution)
 	var bytesSoFar int64
 	for _, s := range fastestFirst {
 		bytesSoFar += s.to.offset - s.from.offset
@@ -166,11 +166,11 @@ func (t timeline) rates() (r rates) {
 // result is the time between the two points that enclose that second. For example, points that are
 // a minute apart give a resolution of one minute.
 func (t timeline) resolutionAt(s stretch) time.Duration {
-	middleMs := (s.from.ms + s.to.ms) / 2
+	middleMs := (s.from.timeMs + s.to.timeMs) / 2
 	startMs, endMs := middleMs-rateIntervalMs/2, middleMs+rateIntervalMs/2
-	firstAfterStart := sort.Search(len(t), func(i int) bool { return t[i].ms > startMs })
+	firstAfterStart := sort.Search(len(t), func(i int) bool { return t[i].timeMs > startMs })
 	before := max(firstAfterStart-1, 0)
 	last := len(t) - 1 // the result of the search if no earlier point matches
-	after := sort.Search(last, func(i int) bool { return t[i].ms >= endMs })
-	return time.Duration(t[after].ms-t[before].ms) * time.Millisecond
+	after := sort.Search(last, func(i int) bool { return t[i].timeMs >= endMs })
+	return time.Duration(t[after].timeMs-t[before].timeMs) * time.Millisecond
 }

@@ -24,22 +24,22 @@ const (
 // A reader reads the files of a store at a limited rate. A file that does not exist reads as
 // empty, because the broker may have just deleted it.
 type reader struct {
-	ctx    context.Context
-	start  time.Time
-	next   time.Time // earliest start of the next read
-	buf    []byte
-	cached bool // a file could not be read past the page cache
+	ctx           context.Context
+	start         time.Time
+	nextReadAt    time.Time // earliest start of the next read
+	buf           []byte
+	usedPageCache bool // a file could not be read past the page cache
 }
 
 // beforeDeadline reports whether the time elapsed since r.start is less than deadline.
 func (r *reader) beforeDeadline(deadline time.Duration) bool { return time.Since(r.start) < deadline }
 
 // throttle keeps the reads within readsPerSecond and bytesPerSecond. Call it before a read of n
-// bytes. It sleeps until r.next, which the previous call has set, and then sets r.next for the
+// bytes. It sleeps until r.nextReadAt, which the previous call has set, and then sets r.nextReadAt for the
 // following read. It fails if the reader's context has been canceled.
 func (r *reader) throttle(n int64) error {
-	time.Sleep(time.Until(r.next))
-	r.next = time.Now().Add(max(time.Second/readsPerSecond, time.Duration(n)*time.Second/bytesPerSecond))
+	time.Sleep(time.Until(r.nextReadAt))
+	r.nextReadAt = time.Now().Add(max(time.Second/readsPerSecond, time.Duration(n)*time.Second/bytesPerSecond))
 	return r.ctx.Err()
 }
 
@@ -58,7 +58,7 @@ func (r *reader) read(path string, offset, n int64) ([]byte, error) {
 		return nil, ignoreMissing(err)
 	}
 	defer f.Close()
-	r.cached = r.cached || !direct
+	r.usedPageCache = r.usedPageCache || !direct
 	if int64(len(r.buf)) < alignedLength {
 		r.buf = mmap.Aligned(int(alignedLength))
 	}

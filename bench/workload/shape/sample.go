@@ -18,31 +18,31 @@ import (
 // A sample holds statistics about the records in the sampled ranges of the commit log. Each range
 // is called a window.
 type sample struct {
-	windows int
-	covered int64 // bytes of log in the windows
-	points  timeline
+	finishedWindows int
+	coveredBytes    int64 // bytes of log in the windows
+	logGrowth       timeline
 
-	records, bytes int64 // all records
+	records, recordBytes int64 // all records
 	// messages excludes the copies that the broker writes when it delivers a delayed message. The
 	// counts below are of these messages.
-	messages, delayed, system int64
-	tagged, unique, keys      int64
-	sizes                     [32]struct{ count, bytes int64 } // of bodies, by power of two
-	tags                      map[int32]bool                   // by hash
-	topics                    map[string]*topic                // of applications
-	batches                   map[int]int64
+	messages, delayedMessages, systemMessages int64
+	withTag, withUniqueKey, otherKeys         int64
+	sizeClasses                               [32]struct{ count, bytes int64 } // of bodies, by power of two
+	tagHashes                                 map[int32]bool                   // by hash
+	topics                                    map[string]*topic                // of applications
+	messagesByBatchSize                       map[int]int64
 
 	// These describe the current window.
-	put     put
-	putSize int
-	latest  point
+	currentBatch     put
+	currentBatchSize int
+	lastInWindow     point
 }
 
 // A topic counts the sampled messages of one topic.
 type topic struct {
-	messages            int64
-	queues              map[int32]int64 // without delayed and half messages
-	windows, lastWindow int             // number of windows that hold it, and the last of them
+	messages                  int64
+	messagesByQueue           map[int32]int64 // without delayed and half messages
+	windowsSeenIn, lastWindow int             // number of windows that hold it, and the last of them
 }
 
 // A put holds the fields that are equal in all records of a batch. Adjacent records with the same
@@ -55,7 +55,7 @@ type put struct {
 }
 
 func newSample() *sample {
-	return &sample{tags: map[int32]bool{}, topics: map[string]*topic{}, batches: map[int]int64{}}
+	return &sample{tagHashes: map[int32]bool{}, topics: map[string]*topic{}, messagesByBatchSize: map[int]int64{}}
 }
 
 var systemTopicPrefixes = []string{
@@ -63,16 +63,16 @@ var systemTopicPrefixes = []string{
 	"RMQ_SYS_", "rmq_sys_", "TRANS_CHECK_MAX_TIME_TOPIC",
 }
 
-// isSystem reports whether the broker, not an application, owns a topic.
-func isSystem(topic string) bool {
+// isSystemTopic reports whether the broker, not an application, owns a topic.
+func isSystemTopic(topic string) bool {
 	return slices.ContainsFunc(systemTopicPrefixes, func(prefix string) bool {
 		return strings.HasPrefix(topic, prefix)
 	})
 }
 
-// isDelivery reports whether a record is the second copy of a delayed message. A broker first
+// isDelayedCopy reports whether a record is the second copy of a delayed message. A broker first
 // stores such a message in a system topic, and copies it to its real topic when it is due.
-func isDelivery(rec *message.Record) bool {
+func isDelayedCopy(rec *message.Record) bool {
 	if _, timed := rec.Properties.Get("TIMER_DEQUEUE_MS"); timed {
 		return true
 	}
@@ -83,41 +83,41 @@ func isDelivery(rec *message.Record) bool {
 	return isCopy && message.TransactionOf(rec.SysFlag) == message.TransactionNone
 }
 
-// isDelayed reports whether a topic is one in which delayed messages wait.
-func isDelayed(topic string) bool {
+// isDelayTopic reports whether a topic is one in which delayed messages wait.
+func isDelayTopic(topic string) bool {
 	return topic == message.ScheduleTopic || topic == message.TimerTopic
 }
 
 // add adds a record to the statistics. Call it for each record of a window (a sampled range of the
 // log) in order, and then call endWindow.
 func (s *sample) add(rec *message.Record) {
-	if s.latest == (point{}) { // rec is the window's first record
-		s.points = append(s.points, pointOf(rec))
+	if s.lastInWindow == (point{}) { // rec is the window's first record
+		s.logGrowth = append(s.logGrowth, pointOf(rec))
 	}
-	s.latest = pointOf(rec)
+	s.lastInWindow = pointOf(rec)
 	s.records++
-	s.bytes += int64(rec.Size)
-	if isDelivery(rec) { // the broker's second copy of a delayed message is not a new message
+	s.recordBytes += int64(rec.Size)
+	if isDelayedCopy(rec) { // the broker's second copy of a delayed message is not a new message
 		return
 	}
 	s.messages++
-	s.countPut(rec)
+	s.countInBatch(rec)
 	s.countContent(rec)
 	s.countTopic(rec)
 }
 
-// countPut adds rec to the current batch if it has the same queue, producer and timestamps, and
+// countInBatch adds rec to the current batch if it has the same queue, producer and timestamps, and
 // otherwise starts a new batch. A delayed message is a batch of one.
-func (s *sample) countPut(rec *message.Record) {
+func (s *sample) countInBatch(rec *message.Record) {
 	p := put{string(rec.Topic), rec.QueueID, rec.BornTimestamp, rec.StoreTimestamp, rec.BornHost}
-	delayed := isDelayed(p.topic)
-	if p != s.put || delayed {
-		s.endPut()
+	delayed := isDelayTopic(p.topic)
+	if p != s.currentBatch || delayed {
+		s.endBatch()
 	}
-	s.put = p
-	s.putSize++
+	s.currentBatch = p
+	s.currentBatchSize++
 	if delayed {
-		s.delayed++
+		s.delayedMessages++
 	}
 }
 
@@ -125,72 +125,72 @@ func (s *sample) countPut(rec *message.Record) {
 func (s *sample) countContent(rec *message.Record) {
 	// Limit the size to what a workload can send.
 	size := min(max(len(rec.Body), workload.MinBodyBytes), message.DefaultMaxBodyBytes)
-	class := &s.sizes[bits.Len(uint(size))] // one class per power of two
+	class := &s.sizeClasses[bits.Len(uint(size))] // one class per power of two
 	class.count++
 	class.bytes += int64(size)
 	values := rec.Properties.DispatchValues()
 	if values.Tags != nil {
-		s.tagged++
-		s.tags[message.StringHash(values.Tags)] = true
+		s.withTag++
+		s.tagHashes[message.StringHash(values.Tags)] = true
 	}
 	if values.UniqueKey != nil {
-		s.unique++
+		s.withUniqueKey++
 	}
 	for range rec.Properties.Keys() {
-		s.keys++
+		s.otherKeys++
 	}
 }
 
 // countTopic counts a message for the topic and the queue to which its producer sent it.
-// A message for a system topic is counted only in s.system.
+// A message for a system topic is counted only in s.systemMessages.
 func (s *sample) countTopic(rec *message.Record) {
 	name := string(rec.Topic)
 	// Delayed messages and uncommitted transactional ("half") messages wait in a system topic.
 	// A property holds the topic that the producer chose.
-	waitsInBroker := isDelayed(name) || name == message.HalfTopic
+	waitsInBroker := isDelayTopic(name) || name == message.HalfTopic
 	if destination, ok := rec.Properties.Get(message.PropertyRealTopic); ok && waitsInBroker {
 		name = string(destination)
 	}
-	if isSystem(name) {
-		s.system++
+	if isSystemTopic(name) {
+		s.systemMessages++
 		return
 	}
 	t := s.topics[name]
 	if t == nil {
-		t = &topic{queues: map[int32]int64{}, lastWindow: -1} // not seen in any window yet
+		t = &topic{messagesByQueue: map[int32]int64{}, lastWindow: -1} // not seen in any window yet
 		s.topics[name] = t
 	}
 	t.messages++
 	if name == string(rec.Topic) { // otherwise the queue ID is that of a system topic
-		t.queues[rec.QueueID]++
+		t.messagesByQueue[rec.QueueID]++
 	}
-	if currentWindow := s.windows; t.lastWindow != currentWindow {
-		t.windows++
+	if currentWindow := s.finishedWindows; t.lastWindow != currentWindow {
+		t.windowsSeenIn++
 		t.lastWindow = currentWindow
 	}
 }
 
-// endPut counts the messages of the current batch, and starts an empty batch.
-func (s *sample) endPut() {
-	s.batches[s.putSize] += int64(s.putSize)
-	s.put = put{}
-	s.putSize = 0
+// endBatch counts the messages of the current batch, and starts an empty batch.
+func (s *sample) endBatch() {
+	s.messagesByBatchSize[s.currentBatchSize] += int64(s.currentBatchSize)
+	s.currentBatch = put{}
+	s.currentBatchSize = 0
 }
 
 // endWindow finishes one sampled range of the log, after add was called for its records. It adds
 // the range's last record to the timeline of log growth, and resets the state for the next range.
 func (s *sample) endWindow(coveredBytes int64) {
-	s.endPut()
-	if s.latest != (point{}) { // the window had a record
-		s.points = append(s.points, s.latest)
+	s.endBatch()
+	if s.lastInWindow != (point{}) { // the window had a record
+		s.logGrowth = append(s.logGrowth, s.lastInWindow)
 	}
-	s.windows++
-	s.covered += coveredBytes
-	s.latest = point{}
+	s.finishedWindows++
+	s.coveredBytes += coveredBytes
+	s.lastInWindow = point{}
 }
 
 // share returns n divided by the number of sampled messages, excluding messages in system topics.
-func (s *sample) share(n int64) float64 { return float64(n) / float64(s.messages-s.system) }
+func (s *sample) share(n int64) float64 { return float64(n) / float64(s.messages-s.systemMessages) }
 
 // estimateBatch estimates how many messages the producers send in one batch. The log does not mark
 // batches, so adjacent records with the same queue, producer and timestamps are counted as one
@@ -202,7 +202,7 @@ func (s *sample) estimateBatch() (size int, known bool) {
 	size = s.medianBatchSize()
 	var sameQueueChance float64 // that two messages go to the same queue
 	for _, t := range s.topics {
-		for _, n := range t.queues {
+		for _, n := range t.messagesByQueue {
 			sameQueueChance += s.share(n) * s.share(n)
 		}
 	}
@@ -219,8 +219,8 @@ func (s *sample) estimateBatch() (size int, known bool) {
 // batches up to that size.
 func (s *sample) medianBatchSize() (size int) {
 	var messagesSoFar int64
-	for _, size = range slices.Sorted(maps.Keys(s.batches)) {
-		messagesSoFar += s.batches[size]
+	for _, size = range slices.Sorted(maps.Keys(s.messagesByBatchSize)) {
+		messagesSoFar += s.messagesByBatchSize[size]
 		if 2*messagesSoFar >= s.messages {
 			break
 		}
@@ -279,19 +279,19 @@ func (s *shape) topicNames(r *reader) ([]string, error) {
 	names := slices.Sorted(maps.Keys(s.sample.topics))
 	seenOnce := 0
 	for _, t := range s.sample.topics {
-		if t.windows == 1 {
+		if t.windowsSeenIn == 1 {
 			seenOnce++
 		}
 	}
 	// If many topics were seen only once, the sample has missed others.
-	isPartialSample := s.sample.covered < s.log.end-s.log.first
+	isPartialSample := s.sample.coveredBytes < s.log.endOffset-s.log.startOffset
 	manySeenOnce := seenOnce > len(names)/20 // more than 5 %
 	if isPartialSample && manySeenOnce {
 		dirNames, err := r.listNames(s.queueDir)
 		if err != nil {
 			return nil, err
 		}
-		dirNames = slices.DeleteFunc(dirNames, isSystem)
+		dirNames = slices.DeleteFunc(dirNames, isSystemTopic)
 		isRocksDB := slices.Contains(dirNames, "CURRENT") // then the names are database files, not topics
 		if len(dirNames) > len(names) && !isRocksDB {
 			names = slices.Sorted(slices.Values(dirNames))
@@ -319,7 +319,7 @@ func (s *shape) countQueues(r *reader) error {
 		// Directories may be missing, so the queues seen in the log sample give a lower bound.
 		minQueues := 1
 		if t := s.sample.topics[name]; t != nil {
-			minQueues = max(minQueues, len(t.queues))
+			minQueues = max(minQueues, len(t.messagesByQueue))
 		}
 		listedQueues += max(len(queueIDs), minQueues)
 		listedTopics++
@@ -327,7 +327,7 @@ func (s *shape) countQueues(r *reader) error {
 			break
 		}
 	}
-	s.topics = len(names)
-	s.queues = listedQueues * len(names) / listedTopics
+	s.topicCount = len(names)
+	s.queueCount = listedQueues * len(names) / listedTopics
 	return nil
 }

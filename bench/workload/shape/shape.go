@@ -32,16 +32,16 @@ const (
 // A shape holds the measurements of a store's traffic. The workload file is generated from these
 // measurements.
 type shape struct {
-	log      *commitLog
-	queueDir string
-	sample   *sample
-	rates    rates
+	log       *commitLog
+	queueDir  string
+	sample    *sample
+	byteRates rates
 
-	topics, queues int // of applications, in total
-	groups         []group
-	groupsNote     string // why groups are missing or uncertain
+	topicCount, queueCount int // of applications, in total
+	groups                 []group
+	groupsNote             string // why groups are missing or uncertain
 
-	cached bool
+	usedPageCache bool
 }
 
 // Derive measures the traffic of the store in dir, whose commit log is in logDir. It returns the
@@ -72,12 +72,12 @@ func measure(ctx context.Context, dir, logDir string, windows int) (*shape, erro
 	if err != nil {
 		return nil, err
 	}
-	timeline, err := s.log.refinePeaks(s.sample.points)
+	timeline, err := s.log.refinePeaks(s.sample.logGrowth)
 	if err != nil {
 		return nil, err
 	}
-	s.rates = timeline.rates()
-	if len(s.sample.topics) == 0 || s.rates.typical == 0 {
+	s.byteRates = timeline.rates()
+	if len(s.sample.topics) == 0 || s.byteRates.typical == 0 {
 		return nil, fmt.Errorf("%w: the commit log in %s holds too few application messages to measure a message rate",
 			ErrNoTraffic, logDir)
 	}
@@ -87,6 +87,6 @@ func measure(ctx context.Context, dir, logDir string, windows int) (*shape, erro
 	if err := s.measureGroups(r, consumerOffsets, timeline); err != nil {
 		return nil, err
 	}
-	s.cached = r.cached
+	s.usedPageCache = r.usedPageCache
 	return s, nil
 }

@@ -39,7 +39,7 @@ type testStore struct {
 }
 
 func newStore(t *testing.T, b workload.Spec, sizes string) *testStore {
-	b.Size, _ = workload.ParseSizes(sizes)
+	b.BodySizes, _ = workload.ParseSizes(sizes)
 	b, err := b.Resolve()
 	must(t, err)
 	return &testStore{t: t, dir: t.TempDir(), load: b, messages: b.Messages(1),
@@ -56,14 +56,14 @@ func must(t *testing.T, err error) {
 }
 
 func (s *testStore) produce(rate, seconds float64) {
-	buffer := make([]byte, s.load.Size.Max())
+	buffer := make([]byte, s.load.BodySizes.Max())
 	host := netip.MustParseAddrPort("127.0.0.1:10911")
-	for range int(rate*seconds) / s.load.Batch {
-		for range s.load.Batch {
+	for range int(rate*seconds) / s.load.BatchSize {
+		for range s.load.BatchSize {
 			n := s.sent
 			s.sent++
 			queue := s.messages.Queue(n)
-			m := message.Message{Topic: topicName(queue / s.load.Queues), QueueID: int32(queue % s.load.Queues),
+			m := message.Message{Topic: topicName(queue / s.load.QueuesPerTopic), QueueID: int32(queue % s.load.QueuesPerTopic),
 				Body:          s.messages.Body(buffer, n, 0),
 				BornTimestamp: testStartMs, BornHost: host, StoreHost: host}
 			m.Properties, _ = m.Properties.Set(message.PropertyUniqueKey, string(s.messages.AppendKey(nil, n)))
@@ -79,7 +79,7 @@ func (s *testStore) produce(rate, seconds float64) {
 			}
 			s.append(&m)
 		}
-		s.ms += 1000 * float64(s.load.Batch) / rate
+		s.ms += 1000 * float64(s.load.BatchSize) / rate
 	}
 }
 
@@ -102,7 +102,7 @@ func (s *testStore) commit(group string, topics int) {
 	for i := range topics {
 		topic := topicName(i)
 		var members []string
-		for id := range s.load.Queues {
+		for id := range s.load.QueuesPerTopic {
 			entries := len(s.queues[fmt.Sprintf("%s/%d", topic, id)]) / entryBytes
 			members = append(members, fmt.Sprintf("%d:%d", id, entries))
 		}
@@ -138,8 +138,8 @@ func derive(t *testing.T, dir string, windows int) (s *shape, b workload.Spec, t
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
 		s, err = measure(t.Context(), dir, filepath.Join(dir, "commitlog"), windows)
-		if err == nil && time.Since(start).Seconds() < float64(s.sample.covered)/bytesPerSecond {
-			t.Errorf("read %d bytes in %s, which exceeds the rate limit", s.sample.covered, time.Since(start))
+		if err == nil && time.Since(start).Seconds() < float64(s.sample.coveredBytes)/bytesPerSecond {
+			t.Errorf("read %d bytes in %s, which exceeds the rate limit", s.sample.coveredBytes, time.Since(start))
 		}
 	})
 	must(t, err)
@@ -166,9 +166,9 @@ func TestDerive_RecoversAKnownWorkloadFromSamples(t *testing.T) {
 		t.Skip("too slow for -short")
 	}
 	for sizes, want := range map[string]workload.Spec{
-		"1KiB": {Topics: 16, Queues: 4, Batch: 4, Rate: workload.Rates{{PerSecond: 2000}}},
+		"1KiB": {Topics: 16, QueuesPerTopic: 4, BatchSize: 4, Rate: workload.Rates{{PerSecond: 2000}}},
 		"128x6,1KiBx3,8KiBx1": {
-			Topics: 20, Queues: 2, Skew: 1, Tags: 8, Delayed: 0.2, Rate: workload.Rates{{PerSecond: 1500}},
+			Topics: 20, QueuesPerTopic: 2, Skew: 1, Tags: 8, DelayedShare: 0.2, Rate: workload.Rates{{PerSecond: 1500}},
 		},
 	} {
 		store := newStore(t, want, sizes)
@@ -181,18 +181,18 @@ func TestDerive_RecoversAKnownWorkloadFromSamples(t *testing.T) {
 		dirtest.Unchanged(t, store.dir, func() {
 			s, got, text := derive(t, store.dir, 64)
 			near(t, "rate", got.Rate[0].PerSecond, want.Rate[0].PerSecond)
-			near(t, "mean size", got.Size.Mean(), store.load.Size.Mean())
+			near(t, "mean size", got.BodySizes.Mean(), store.load.BodySizes.Mean())
 			near(t, "skew", got.Skew, want.Skew)
-			near(t, "delayed share", got.Delayed, want.Delayed)
-			if got.Topics != want.Topics || got.Queues != want.Queues ||
-				got.Batch != store.load.Batch || got.Tags != want.Tags ||
+			near(t, "delayed share", got.DelayedShare, want.DelayedShare)
+			if got.Topics != want.Topics || got.QueuesPerTopic != want.QueuesPerTopic ||
+				got.BatchSize != store.load.BatchSize || got.Tags != want.Tags ||
 				len(got.Groups) != 2 || got.Groups[0].Topics != 4 ||
 				got.Groups[1].Topics != want.Topics || !got.Groups[1].Lag.IsZero() {
 				t.Fatalf("want %+v and two groups, got:\n%s", want, text)
 			}
 			near(t, "lag", int64(got.Groups[0].Lag.Bytes), int64(len(store.log)-before))
-			if s.sample.covered > 64*windowBytes {
-				t.Errorf("sampled %d bytes, want at most 64 windows", s.sample.covered)
+			if s.sample.coveredBytes > 64*windowBytes {
+				t.Errorf("sampled %d bytes, want at most 64 windows", s.sample.coveredBytes)
 			}
 			for _, private := range []string{"secret", "topic-", "tag-", "127.0", store.dir} {
 				if strings.Contains(text, private) {
@@ -212,7 +212,7 @@ func TestDerive_IdlePeriodsAndPeaksDoNotChangeTheTypicalRate(t *testing.T) {
 	store.save()
 	s, got, _ := derive(t, store.dir, 4) // only the refinement can find the peak
 	near(t, "rate", got.Rate[0].PerSecond, 200)
-	near(t, "peak rate", s.rates.peak/got.RecordBytes(), 2000)
+	near(t, "peak rate", s.byteRates.peak/got.RecordBytes(), 2000)
 }
 
 func TestDerive_ClockJumpIsNoPeak(t *testing.T) {
@@ -222,7 +222,7 @@ func TestDerive_ClockJumpIsNoPeak(t *testing.T) {
 	store.produce(500, 4)
 	store.save()
 	s, got, _ := derive(t, store.dir, maxWindows)
-	near(t, "peak rate", s.rates.peak/got.RecordBytes(), 500)
+	near(t, "peak rate", s.byteRates.peak/got.RecordBytes(), 500)
 }
 
 func TestDerive_CountsRecordsLargerThanAWindowOnce(t *testing.T) {
@@ -230,9 +230,9 @@ func TestDerive_CountsRecordsLargerThanAWindowOnce(t *testing.T) {
 	store.produce(100, 8)
 	store.save()
 	s, _, _ := derive(t, store.dir, maxWindows)
-	if s.sample.records != 800 || s.log.end != int64(len(store.log)) {
+	if s.sample.records != 800 || s.log.endOffset != int64(len(store.log)) {
 		t.Errorf("found %d records up to offset %d, want each of 800 once, up to %d",
-			s.sample.records, s.log.end, len(store.log))
+			s.sample.records, s.log.endOffset, len(store.log))
 	}
 }
 
@@ -257,9 +257,9 @@ func TestDerive_ToleratesTheStateOfARunningBroker(t *testing.T) {
 
 	s, got, text := derive(t, store.dir, maxWindows)
 	near(t, "rate", got.Rate[0].PerSecond, 1000)
-	if len(s.groups) != 2 || s.groups[0].lag != 0 || !s.groups[1].expired || s.log.end >= int64(len(store.log)) {
+	if len(s.groups) != 2 || s.groups[0].lagBytes != 0 || !s.groups[1].positionsExpired || s.log.endOffset >= int64(len(store.log)) {
 		t.Errorf("want a group that keeps up, an expired one, and no torn record; the log ends at %d:\n%s",
-			s.log.end, text)
+			s.log.endOffset, text)
 	}
 }
 
@@ -273,11 +273,11 @@ func TestDerive_ToleratesACorruptTopicName(t *testing.T) {
 }
 
 func TestDerive_FewDelayedMessagesDoNotRuleOutRocketMQ5(t *testing.T) {
-	store := newStore(t, workload.Spec{Topics: 8, Delayed: 0.004}, "32")
+	store := newStore(t, workload.Spec{Topics: 8, DelayedShare: 0.004}, "32")
 	store.produce(3000, 1)
 	store.save()
-	if s, got, text := derive(t, store.dir, maxWindows); s.sample.delayed == 0 || got.Delayed != 0 {
-		t.Errorf("want the %d delayed messages to run as ordinary ones:\n%s", s.sample.delayed, text)
+	if s, got, text := derive(t, store.dir, maxWindows); s.sample.delayedMessages == 0 || got.DelayedShare != 0 {
+		t.Errorf("want the %d delayed messages to run as ordinary ones:\n%s", s.sample.delayedMessages, text)
 	}
 }
 
@@ -289,7 +289,7 @@ func TestDerive_MergesSmallGroupsAndDoesNotInventBatches(t *testing.T) {
 		store.offsets = append(store.offsets, fmt.Sprintf(`"topic-1@g%d":{0:%d}`, i, entries))
 	}
 	store.save()
-	if _, got, text := derive(t, store.dir, maxWindows); got.Batch != 1 || len(got.Groups) < 5 || len(got.Groups) > 9 {
+	if _, got, text := derive(t, store.dir, maxWindows); got.BatchSize != 1 || len(got.Groups) < 5 || len(got.Groups) > 9 {
 		t.Errorf("want single messages, and about 6 groups for 100 that each read 6 %%:\n%s", text)
 	}
 }

@@ -25,15 +25,15 @@ type Program struct {
 	Stdout, Stderr    io.Writer
 }
 
-// errDone is the panic value that stops parsing after help or similar text has been printed.
-var errDone = errors.New("help or version text was printed, so there is no command to run")
+// errHelpPrinted is the panic value that stops parsing after help or similar text has been printed.
+var errHelpPrinted = errors.New("help or version text was printed, so there is no command to run")
 
 // Parse parses the command-line arguments. It returns nil, nil if it has printed the help text or
 // the version, in which case there is no command to run.
 func (p Program) Parse(args []string) (parsed *kong.Context, err error) {
-	// After printing help, kong calls its Exit function, which panics with errDone.
+	// After printing help, kong calls its Exit function, which panics with errHelpPrinted.
 	defer func() {
-		if r := recover(); r == errDone {
+		if r := recover(); r == errHelpPrinted {
 			parsed, err = nil, nil
 		} else if r != nil {
 			panic(r)
@@ -52,7 +52,7 @@ func (p Program) Parser() (*kong.Kong, error) {
 		kong.Name(p.Name),
 		kong.Description(p.Description),
 		kong.Writers(p.Stdout, p.Stderr),
-		kong.Exit(func(int) { panic(errDone) }), // Parse recovers, so the process does not exit
+		kong.Exit(func(int) { panic(errHelpPrinted) }), // Parse recovers, so the process does not exit
 	)
 }
 
@@ -86,6 +86,6 @@ type AnswerFlags struct {
 // Terminal returns the layout of an answer that is written to w.
 func (f AnswerFlags) Terminal(w io.Writer) report.Terminal {
 	out := report.TerminalOf(w)
-	out.Intervals = f.Intervals
+	out.ShowIntervals = f.Intervals
 	return out
 }

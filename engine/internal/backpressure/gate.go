@@ -18,17 +18,17 @@ import (
 	"commitlab/engine/internal/waits"
 )
 
-// The first waiting put polls. Between two polls, it sleeps for 1/pollShare of the time that it has
+// The first waiting put polls. Between two polls, it sleeps for 1/pollDivisor of the time that it has
 // polled so far, but at least shortestPoll and at most longestPoll.
 const (
-	pollShare    = 16
+	pollDivisor  = 16
 	shortestPoll = 200 * time.Microsecond
 	longestPoll  = 100 * time.Millisecond
 )
 
 // The dispatch backlog is at most the volume divided by this number. Its queue entries and index
 // items have no blocks yet, and must fit in the margin above DiskWarningPercent.
-const undispatchedShare = 128
+const undispatchedDivisor = 128
 
 // Config lists the parts of a store whose progress a Gate watches.
 type Config struct {
@@ -44,22 +44,22 @@ type Config struct {
 // A Gate lets puts pass while every backlog is within its bound. It is safe for concurrent use.
 type Gate struct {
 	cfg Config
-	// maxUndispatched is the bound that the volume sets for the dispatch backlog, in bytes.
-	maxUndispatched int64
-	// noWaitBefore is the log offset below which no backlog can exceed its bound. It spares most
+	// maxUndispatchedBytes is the bound that the volume sets for the dispatch backlog, in bytes.
+	maxUndispatchedBytes int64
+	// nextCheckOffset is the log offset below which no backlog can exceed its bound. It spares most
 	// puts from reading watermarks that other CPUs write.
-	noWaitBefore atomic.Int64
-	line         *waits.Line  // the waiting puts, of which the first one polls
-	cause        atomic.Int64 // the waits.Cause that has last held up a put
+	nextCheckOffset atomic.Int64
+	waitingPuts     *waits.Line  // the waiting puts, of which the first one polls
+	cause           atomic.Int64 // the waits.Cause that has last held up a put
 }
 
 // NewGate returns a Gate for the given parts.
 func NewGate(cfg Config) *Gate {
-	maxUndispatched := cfg.VolumeBytes / undispatchedShare
+	maxUndispatched := cfg.VolumeBytes / undispatchedDivisor
 	if maxUndispatched == 0 { // the size of the volume is unknown
 		maxUndispatched = math.MaxInt64
 	}
-	return &Gate{cfg: cfg, maxUndispatched: maxUndispatched, line: waits.NewLine()}
+	return &Gate{cfg: cfg, maxUndispatchedBytes: maxUndispatched, waitingPuts: waits.NewLine()}
 }
 
 // Wait blocks a put until the background work has caught up, and records the wait in d. A nil d
@@ -67,13 +67,13 @@ func NewGate(cfg Config) *Gate {
 // dispatch.ErrStopped or commitlog.ErrClosing.
 func (g *Gate) Wait(d *segment.Deadline) error {
 	// While the line is reserved, a new put must not overtake the waiting ones.
-	mayPass := !g.line.Reserved() && !g.mustWait()
+	mayPass := !g.waitingPuts.Reserved() && !g.mustWait()
 	if mayPass {
 		return g.cfg.Dispatch.Failure() // nil unless dispatch has stopped
 	}
 	began := time.Now()
 	err := g.waitInLine(d)
-	d.Waited(g.lastCause(), began)
+	d.RecordWait(g.lastCause(), began)
 	if failure := g.cfg.Dispatch.Failure(); failure != nil { // takes precedence over err
 		return failure
 	}
@@ -83,13 +83,13 @@ func (g *Gate) Wait(d *segment.Deadline) error {
 // waitInLine waits for the earlier puts to leave the line, and then polls until the background work
 // has caught up. The polling interval grows with the wait.
 func (g *Gate) waitInLine(d *segment.Deadline) error {
-	if !g.line.Join(d.Done()) { // the deadline came before this put's turn
+	if !g.waitingPuts.Join(d.Done()) { // the deadline came before this put's turn
 		return d.Err(g.lastCause())
 	}
-	defer g.line.Leave()
+	defer g.waitingPuts.Leave()
 	pollingSince := time.Now()
 	for g.mustWait() {
-		interval := time.Since(pollingSince) / pollShare
+		interval := time.Since(pollingSince) / pollDivisor
 		interval = min(max(interval, shortestPoll), longestPoll)
 		if err := g.pause(interval, d); err != nil {
 			return err
@@ -102,8 +102,8 @@ func (g *Gate) waitInLine(d *segment.Deadline) error {
 // the deadline passes first.
 func (g *Gate) pause(interval time.Duration, d *segment.Deadline) error {
 	// Keep new puts from overtaking the puts that are in the line now.
-	g.line.Reserve()
-	defer g.line.Reserve() // again, to protect the puts that join during the sleep
+	g.waitingPuts.Reserve()
+	defer g.waitingPuts.Reserve() // again, to protect the puts that join during the sleep
 	select {
 	case <-time.After(interval):
 		return nil
@@ -118,7 +118,7 @@ func (g *Gate) pause(interval time.Duration, d *segment.Deadline) error {
 // If the log or dispatch has failed, it returns false, so that the put proceeds and gets the error.
 func (g *Gate) mustWait() bool {
 	cause := g.waitCause()
-	if cause == waits.None || g.cfg.Log.Failure() != nil {
+	if cause == waits.None || g.cfg.Log.SyncFailure() != nil {
 		return false
 	}
 	if g.cfg.Dispatch.Failure() != nil {
@@ -136,14 +136,14 @@ func (g *Gate) waitCause() waits.Cause {
 		return waits.Retention
 	}
 	logEnd := g.cfg.Log.Appended()
-	if logEnd < g.noWaitBefore.Load() { // still within the room that an earlier call found
+	if logEnd < g.nextCheckOffset.Load() { // still within the room that an earlier call found
 		return waits.None
 	}
 	room, cause := g.leastRoom(logEnd)
 	if room <= 0 {
 		return cause
 	}
-	g.noWaitBefore.Store(logEnd + room)
+	g.nextCheckOffset.Store(logEnd + room)
 	return waits.None
 }
 
@@ -157,16 +157,16 @@ func (g *Gate) leastRoom(logEnd int64) (room int64, cause waits.Cause) {
 		return room, cause
 	}
 
-	maxBacklog := g.cfg.Log.MaxBacklog()
-	dispatchRoom := min(maxBacklog, g.maxUndispatched) - dispatcher.Backlog()
+	maxBacklog := g.cfg.Log.MaxUnflushedBytes()
+	dispatchRoom := min(maxBacklog, g.maxUndispatchedBytes) - dispatcher.BacklogBytes()
 	if dispatchRoom < room {
 		room, cause = dispatchRoom, waits.DispatchBacklog
 	}
 
 	// Measure the checkpoint's lag from dispatchableEnd instead of logEnd. That leaves out records
 	// that wait for a queue repair or for replication, which no checkpoint can cover yet.
-	dispatchableEnd := dispatcher.Offset() + dispatcher.Backlog()
-	allowedEnd := g.cfg.CheckpointLag.Limit(maxBacklog)
+	dispatchableEnd := dispatcher.CompleteBelow() + dispatcher.BacklogBytes()
+	allowedEnd := g.cfg.CheckpointLag.MaxLogEnd(maxBacklog)
 	checkpointRoom := allowedEnd - dispatchableEnd
 	if checkpointRoom < room {
 		room, cause = checkpointRoom, waits.Checkpoint

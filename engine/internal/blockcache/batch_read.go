@@ -19,36 +19,36 @@ type request struct {
 	absentPages pageSet // the request's other pages only fill gaps
 }
 
-// mostBatches is the number of batches in flight, which hides the latency of a slow disk.
-const mostBatches = 4
+// maxBatchesInFlight is the number of batches in flight, which hides the latency of a slow disk.
+const maxBatchesInFlight = 4
 
-// canStartBatch reports whether another batch of reads may start. The limit is mostBatches in
+// canStartBatch reports whether another batch of reads may start. The limit is maxBatchesInFlight in
 // flight, but only one while puts are waiting for the disk, because reads delay a sync of the log.
 func (c *Cache) canStartBatch() bool {
 	if c.batchesInFlight == 0 {
 		return true
 	}
-	return c.batchesInFlight < mostBatches && !c.putsWaiting()
+	return c.batchesInFlight < maxBatchesInFlight && !c.putsWaiting()
 }
 
 // queuePages queues the given pages of b for reading. It skips pages that are in memory, being
 // read, or still being appended to. The caller holds mu, and calls startQueuedReads.
 func (c *Cache) queuePages(b *block, pages pageSet) {
-	stableBytes := min(max(b.file.Settled()-b.pos, 0), BlockBytes)
+	stableBytes := min(max(b.file.StablePosition()-b.pos, 0), BlockBytes)
 	pages = b.absent(pages) & pagesCovering(0, stableBytes)
 	alreadyQueued := b.queued != noPages
 	if pages != noPages && !alreadyQueued {
-		c.queue = append(c.queue, b)
+		c.queuedBlocks = append(c.queuedBlocks, b)
 	}
 	b.queued |= pages
 }
 
-// submit starts reading the queued pages in the background, in as many batches as may be in flight.
+// startQueuedReads starts reading the queued pages in the background, in as many batches as may be in flight.
 // The remaining pages stay queued until a finished batch calls it again. Their requests are
 // planned only then, and so can include pages that readers ask for in the meantime. The caller
 // holds mu.
-func (c *Cache) submit() {
-	for len(c.queue) > 0 && c.canStartBatch() {
+func (c *Cache) startQueuedReads() {
+	for len(c.queuedBlocks) > 0 && c.canStartBatch() {
 		next := c.nextBatch()
 		if len(next.requests) > 0 {
 			c.batchesInFlight++
@@ -62,9 +62,9 @@ func (c *Cache) submit() {
 // empty. A batch reads at most blockPages pages, all from one file. A block leaves the queue once
 // it has no queued pages left.
 func (c *Cache) nextBatch() *batch {
-	next := &batch{file: c.queue[0].file}
-	for len(c.queue) > 0 && len(next.requests) < mmap.ConcurrentReads {
-		b := c.queue[0]
+	next := &batch{file: c.queuedBlocks[0].file}
+	for len(c.queuedBlocks) > 0 && len(next.requests) < mmap.ConcurrentReads {
+		b := c.queuedBlocks[0]
 		if b.file != next.file {
 			break
 		}
@@ -80,8 +80,8 @@ func (c *Cache) nextBatch() *batch {
 			c.addRequest(next, b, pages) // removes the pages from b.queued
 		}
 		if b.queued == noPages {
-			c.queue = c.queue[1:]
-			c.memory.update(b)
+			c.queuedBlocks = c.queuedBlocks[1:]
+			c.memory.listOrForget(b)
 		}
 	}
 	return next
@@ -100,7 +100,7 @@ func (c *Cache) choosePages(b *block) pageSet {
 		}
 		pages = planRequest(essentialPages, noPages)
 	}
-	if c.closed || !c.memory.canTake(pages.len()) {
+	if c.closed || !c.memory.canTakeFrames(pages.len()) {
 		return noPages
 	}
 	return pages
@@ -144,7 +144,7 @@ func (c *Cache) readBatch(batch *batch) {
 	}
 
 	c.mu.Lock()
-	defer c.leave() // ends the use that startQueuedReads registered
+	defer c.leaveAndUnlock() // ends the use that startQueuedReads registered
 	c.batchesInFlight--
 	frames := batch.frames
 	for _, r := range batch.requests {
@@ -157,14 +157,14 @@ func (c *Cache) readBatch(batch *batch) {
 		}
 		r.block.loading &^= r.absentPages
 		r.block.loaded.Broadcast()
-		c.memory.update(r.block)
+		c.memory.listOrForget(r.block)
 	}
-	c.submit()
+	c.startQueuedReads()
 }
 
 // await waits until no page of e is queued or being read, and then appends the bytes of e to
 // buffer. ok is false if a page could not be loaded. The caller holds mu, and has called
-// memory.want for e.
+// memory.markWanted for e.
 func (c *Cache) await(buffer []byte, e extent) (_ []byte, ok bool) {
 	for b, pages := range c.memory.blocksOf(e) {
 		for pages&(b.queued|b.loading) != noPages {

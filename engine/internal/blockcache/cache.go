@@ -14,8 +14,8 @@ const (
 	aheadBytes = 2 << 20
 	// idleTime is how long an unused cache keeps its memory, at least.
 	idleTime = 15 * time.Second
-	// singleReads is the most single reads in flight. They do not queue behind the batches.
-	singleReads = 16
+	// maxSingleReads is the most single reads in flight. They do not queue behind the batches.
+	maxSingleReads = 16
 )
 
 // A Cache reads old records of one log. All readers share it, and it is safe for concurrent use.
@@ -23,7 +23,7 @@ type Cache struct {
 	findFile    func(offset int64) *segment.File // immutable
 	putsWaiting func() bool                      // immutable
 	now         func() time.Time                 // immutable
-	size        int64                            // immutable; bytes
+	maxBytes    int64                            // immutable; bytes
 	singleSlots chan struct{}
 
 	loadedBytes, singleBytes atomic.Int64
@@ -31,15 +31,15 @@ type Cache struct {
 	mu              sync.Mutex // guards the following fields
 	memory          memory
 	streams         streams
-	tally           tally
+	readCosts       tally
 	batchesInFlight int
-	queue           []*block // those with queued pages, oldest first
+	queuedBlocks    []*block // those with queued pages, oldest first
 
-	users     int         // calls and batches in progress
-	noUsers   sync.Cond   // signals that users has become 0
-	used      bool        // since idleTimer was set
-	idleTimer *time.Timer // nil while the cache is empty
-	closed    bool
+	users        int         // calls and batches in progress
+	noUsers      sync.Cond   // signals that users has become 0
+	recentlyUsed bool        // since idleTimer was set
+	idleTimer    *time.Timer // nil while the cache is empty
+	closed       bool
 }
 
 // New returns a cache that uses at most maxBytes of memory, and frees that memory when idle.
@@ -50,10 +50,10 @@ func New(maxBytes int64, findFile func(offset int64) *segment.File, putsWaiting 
 		findFile:    findFile,
 		putsWaiting: putsWaiting,
 		now:         time.Now,
-		size:        maxBytes,
-		singleSlots: make(chan struct{}, singleReads),
+		maxBytes:    maxBytes,
+		singleSlots: make(chan struct{}, maxSingleReads),
 	}
-	c.memory = memory{mu: &c.mu, capacity: int(maxBytes / pageBytes)}
+	c.memory = memory{mu: &c.mu, maxFrames: int(maxBytes / pageBytes)}
 	c.noUsers.L = &c.mu
 	c.reset()
 	return c
@@ -63,14 +63,14 @@ func New(maxBytes int64, findFile func(offset int64) *segment.File, putsWaiting 
 func (c *Cache) reset() {
 	c.memory.reset()
 	c.streams = streams{memory: &c.memory, byQueue: make(map[any][]*stream)}
-	c.tally = tally{}
+	c.readCosts = tally{}
 	c.idleTimer = nil
 }
 
-// enter locks mu and registers the caller as a user, which prevents a reset until leaveAndUnlock.
+// lockAndEnter locks mu and registers the caller as a user, which prevents a reset until leaveAndUnlock.
 // It starts the idle timer if necessary. If the cache is closed, it returns false with mu
 // unlocked.
-func (c *Cache) enter() bool {
+func (c *Cache) lockAndEnter() bool {
 	c.mu.Lock()
 	if c.closed {
 		c.mu.Unlock()
@@ -83,9 +83,9 @@ func (c *Cache) enter() bool {
 	return true
 }
 
-// leave unregisters a user of the cache and unlocks mu. The last user wakes a waiting Close.
-func (c *Cache) leave() {
-	c.used = true
+// leaveAndUnlock unregisters a user of the cache and unlocks mu. The last user wakes a waiting Close.
+func (c *Cache) leaveAndUnlock() {
+	c.recentlyUsed = true
 	c.users--
 	if c.users == 0 {
 		c.noUsers.Broadcast()
@@ -100,8 +100,8 @@ func (c *Cache) resetIfIdle() {
 	defer c.mu.Unlock()
 	switch {
 	case c.closed: // Close resets the cache
-	case c.used || c.users > 0:
-		c.used = false
+	case c.recentlyUsed || c.users > 0:
+		c.recentlyUsed = false
 		c.streams.closeIfIdle(c.now())
 		c.idleTimer.Reset(idleTime)
 	default:
@@ -133,20 +133,20 @@ func (c *Cache) extentOf(offset, size int64) (_ extent, cacheable bool) {
 	if f == nil || f.Destroying() {
 		return extent{}, false
 	}
-	if size <= 0 || size > c.largestExtent() {
+	if size <= 0 || size > c.maxExtentBytes() {
 		return extent{}, false
 	}
 	pos := offset - f.Base()
-	stable := pos+size <= f.Settled() // no append will change these pages
+	stable := pos+size <= f.StablePosition() // no append will change these pages
 	return extent{f, pos, size}, stable
 }
 
-// largestExtent returns the size of the largest range that is loaded for one read.
-func (c *Cache) largestExtent() int64 { return c.size / 8 }
+// maxExtentBytes returns the size of the largest range that is loaded for one read.
+func (c *Cache) maxExtentBytes() int64 { return c.maxBytes / 8 }
 
-// misses reports whether e needs a new disk read. That is so unless each of its pages is in memory,
+// needsDiskRead reports whether e needs a new disk read. That is so unless each of its pages is in memory,
 // being read or queued for reading. The caller holds mu.
-func (c *Cache) misses(e extent) bool {
+func (c *Cache) needsDiskRead(e extent) bool {
 	if e.size > 0 && c.memory.blocks[e.blockOffset()] == nil {
 		return true // a shortcut, because blocksOf would allocate the missing block
 	}
@@ -165,16 +165,16 @@ const (
 	cacheHit  = false
 )
 
-// charge detects blocks that get so many small reads that loading them whole is cheaper. It adds
+// queueHotBlocks detects blocks that get so many small reads that loading them whole is cheaper. It adds
 // the cost of reading e to the running total of each block that e covers, and queues the blocks
 // that are now worth loading. miss says whether the read goes to the disk. The caller holds mu.
 //
 // sequential is true if a queued block directly follows another that was worth loading, which
 // suggests a scan.
-func (c *Cache) charge(e extent, miss bool) (sequential bool) {
+func (c *Cache) queueHotBlocks(e extent, miss bool) (sequential bool) {
 	for b, pages := range c.memory.blocksOf(e) {
 		roomBytes := int64(c.memory.availableFrames()) * pageBytes
-		worthLoading := c.tally.charge(b.offset(), pages, miss, roomBytes)
+		worthLoading := c.readCosts.addRead(b.offset(), pages, miss, roomBytes)
 		if !worthLoading {
 			continue
 		}
@@ -183,7 +183,7 @@ func (c *Cache) charge(e extent, miss bool) (sequential bool) {
 		// cache grow by that many pages before it evicts any.
 		c.memory.speculativePages += unqueuedPages.len()
 		c.queuePages(b, allPages)
-		if previousBlock := c.tally.accounts[b.offset()-BlockBytes]; previousBlock.wasWorthLoading {
+		if previousBlock := c.readCosts.accounts[b.offset()-BlockBytes]; previousBlock.wasWorthLoading {
 			sequential = true
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 // Consumers that take turns need little longer than the better of one pass over the log and one
 // request for each record. They lose more on disks whose requests cost much less or more than
-// requestBytes.
+// requestCostBytes.
 func TestGather_ApproachesTheLimitOfTheDisk(t *testing.T) {
 	if testing.Short() {
 		t.Skip("reads several large logs, which is too slow for -short")
@@ -73,8 +73,8 @@ func TestGather_ForgetsAbandonedStreams(t *testing.T) {
 	catchUp(t, c, m, next)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for place := c.streams.byUse.Front(); place != nil; place = place.Next() {
-		if s := place.Value.(*stream); s.records[0].offset() > l.logBytes*9/20 {
+	for place := c.streams.lru.Front(); place != nil; place = place.Next() {
+		if s := place.Value.(*stream); s.upcoming[0].offset() > l.logBytes*9/20 {
 			t.Fatalf("the abandoned stream of queue %d is still open", s.queue)
 		}
 	}
@@ -114,7 +114,7 @@ func TestCache_ForgetsAbandonedStreamsWhileOnlyLookupsContinue(t *testing.T) {
 	c := newCache(t, m, 4<<20, l.logBytes)
 	l.consumers()[0].get(t, c, m)
 	for _, wantKept := range []bool{true, false} {
-		c.Cached(0, func([]byte) int64 { return l.recordBytes })
+		c.ReadCached(0, func([]byte) int64 { return l.recordBytes })
 		c.resetIfIdle()
 		c.mu.Lock()
 		kept := c.memory.wantedPages > 0

@@ -29,10 +29,10 @@ func (c *Cache) Gather(queue any, consumer Consumer, items []Item, maxFromDisk i
 	if len(items) == 0 {
 		return copies, 0
 	}
-	if open := c.enter(); !open {
+	if open := c.lockAndEnter(); !open {
 		return copies, len(items)
 	}
-	defer c.leave()
+	defer c.leaveAndUnlock()
 	const usualItems = 32 // this many extents need no allocation
 	extents := c.appendExtents(make([]extent, 0, usualItems), items)
 	cachedItems := c.countLeadingHits(extents)
@@ -40,7 +40,7 @@ func (c *Cache) Gather(queue any, consumer Consumer, items []Item, maxFromDisk i
 	if cachedItems < len(extents) && c.inPageCache(extents[cachedItems]) {
 		return copies, len(items)
 	}
-	n = itemsToServe(cachedItems, maxFromDisk, c.memory.reservedFrames, c.memory.capacity)
+	n = itemsToServe(cachedItems, maxFromDisk, c.memory.reservedFrames, c.memory.maxFrames)
 	items, extents = items[:n], extents[:n]
 
 	s := c.streams.take(queue, items[0].Offset) // this consumer's state from its previous call
@@ -50,11 +50,11 @@ func (c *Cache) Gather(queue any, consumer Consumer, items []Item, maxFromDisk i
 	// copyItems has already released and emptied the extents.
 	defer func() {
 		for _, e := range extents {
-			c.memory.release(e)
+			c.memory.unmarkWanted(e)
 		}
 		c.streams.put(s, c.now())
 	}()
-	c.announce(s, consumer, lastOffset, readBytes)
+	c.refillUpcoming(s, consumer, lastOffset, readBytes)
 
 	copies = slices.Grow(copies, int(readBytes)) // growing page by page would leave five times as much garbage
 	return c.copyItems(copies, items, extents), n
@@ -64,7 +64,7 @@ func (c *Cache) Gather(queue any, consumer Consumer, items []Item, maxFromDisk i
 // caller holds mu.
 func (c *Cache) countLeadingHits(extents []extent) int {
 	for i, e := range extents {
-		if c.misses(e) {
+		if c.needsDiskRead(e) {
 			return i
 		}
 	}
@@ -90,18 +90,18 @@ func (c *Cache) appendExtents(extents []extent, items []Item) []extent {
 func (c *Cache) startReads(s *stream, extents []extent, lastOffset int64) (totalBytes int64) {
 	continuesEarlierRead := s.windowBytes > 0 // a new stream has no window yet
 	for _, e := range extents {
-		if !continuesEarlierRead && c.misses(e) {
-			c.charge(e, cacheMiss) // a block with many unexpected reads is loaded whole
+		if !continuesEarlierRead && c.needsDiskRead(e) {
+			c.queueHotBlocks(e, cacheMiss) // a block with many unexpected reads is loaded whole
 		}
-		c.memory.want(e)
+		c.memory.markWanted(e)
 		c.queueExtent(e)
 		totalBytes += e.size
 	}
-	c.streams.advance(s, lastOffset)
+	c.streams.dropThrough(s, lastOffset)
 	if continuesEarlierRead {
 		c.readAhead(s, lastOffset)
 	}
-	c.submit()
+	c.startQueuedReads()
 	return totalBytes
 }
 
@@ -116,7 +116,7 @@ func (c *Cache) copyItems(copies []byte, items []Item, extents []extent) []byte 
 		if ok && e.size > 0 { // an empty extent stands for an item that the cache cannot hold
 			items[i].Bytes = copies[start:]
 		}
-		c.memory.release(e)
+		c.memory.unmarkWanted(e)
 		extents[i] = extent{} // so that Gather does not release it again
 	}
 	return copies
@@ -131,22 +131,22 @@ func (c *Cache) inPageCache(e extent) bool {
 	return resident
 }
 
-// announce asks the consumer which records it will read next, and adds them to s. The consumer's
+// refillUpcoming asks the consumer which records it will read next, and adds them to s. The consumer's
 // current read has readBytes bytes, and its last record starts at lastOffset. The caller holds mu,
 // which is released during the call to the consumer.
-func (c *Cache) announce(s *stream, consumer Consumer, lastOffset, readBytes int64) {
+func (c *Cache) refillUpcoming(s *stream, consumer Consumer, lastOffset, readBytes int64) {
 	announceBytes := c.streams.resizeWindow(s, readBytes)
 	if announceBytes == 0 { // it is not yet time to announce more
 		return
 	}
-	if len(s.records) == 0 {
+	if len(s.upcoming) == 0 {
 		announceBytes += readBytes // Upcoming will start with the records of the current read
 	}
-	records := c.upcoming(s, consumer, announceBytes)
+	records := c.askConsumer(s, consumer, announceBytes)
 	if len(records) == 0 {
 		// The consumer probably has no more old records. Ask again only after it has read half of
 		// the records that are already in s.
-		s.pauseRecords = len(s.records) / 2
+		s.recordsUntilRefill = len(s.upcoming) / 2
 	}
 	c.trackRecords(s, records, lastOffset)
 }
@@ -155,24 +155,24 @@ func (c *Cache) announce(s *stream, consumer Consumer, lastOffset, readBytes int
 // keeps s in log order, by skipping records that a corrupt queue entry has put out of order. The
 // caller holds mu.
 func (c *Cache) trackRecords(s *stream, records []Item, afterOffset int64) {
-	if n := len(s.records); n > 0 {
-		afterOffset = s.records[n-1].offset()
+	if n := len(s.upcoming); n > 0 {
+		afterOffset = s.upcoming[n-1].offset()
 	}
 	for _, record := range records {
 		e, cacheable := c.extentOf(record.Offset, record.Size)
 		if cacheable && record.Offset > afterOffset {
-			c.streams.announce(s, e)
+			c.streams.addUpcoming(s, e)
 			afterOffset = record.Offset
 		}
 	}
 }
 
-// upcoming asks the consumer for about the given number of bytes of the records that it will read
+// askConsumer asks the consumer for about the given number of bytes of the records that it will read
 // next. The caller holds mu, which is released during the call.
-func (c *Cache) upcoming(s *stream, consumer Consumer, bytes int64) (records []Item) {
+func (c *Cache) askConsumer(s *stream, consumer Consumer, bytes int64) (records []Item) {
 	c.mu.Unlock()
 	defer c.mu.Lock()
-	records, s.next = consumer.Upcoming(s.next, bytes)
+	records, s.nextQueueOffset = consumer.Upcoming(s.nextQueueOffset, bytes)
 	return records
 }
 
@@ -180,11 +180,11 @@ func (c *Cache) upcoming(s *stream, consumer Consumer, bytes int64) (records []I
 // lastOffset, while memory allows. It continues after the s.readAheadCount records that earlier
 // calls have queued.
 //
-// It leaves out the second half of s.records. That gives other consumers time to report nearby
+// It leaves out the second half of s.upcoming. That gives other consumers time to report nearby
 // records, which the same disk requests can then cover.
 func (c *Cache) readAhead(s *stream, lastOffset int64) {
-	for ; s.readAheadCount < len(s.records)/2; s.readAheadCount++ {
-		record := s.records[s.readAheadCount]
+	for ; s.readAheadCount < len(s.upcoming)/2; s.readAheadCount++ {
+		record := s.upcoming[s.readAheadCount]
 		if record.offset() >= lastOffset+aheadBytes || !c.memory.canReadAhead(blockPages) {
 			return
 		}

@@ -106,7 +106,7 @@ func newCache(t *testing.T, m *model, cacheBytes, logBytes int64) *Cache {
 	if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Truncate(path, logBytes)); err != nil {
 		t.Fatal(err)
 	}
-	options := &segment.Options{FileBytes: logBytes, Mapper: m, Optional: new(segment.OptionalCalls)}
+	options := &segment.Options{FileBytes: logBytes, Mapper: m, OptionalCalls: new(segment.OptionalCalls)}
 	files, err := segment.LoadQueue(filepath.Dir(path), options, slog.Default())
 	if err != nil {
 		t.Fatal(err)
@@ -129,24 +129,24 @@ func audit(t *testing.T, c *Cache) {
 	for c.users > 0 {
 		c.noUsers.Wait()
 	}
-	for c.streams.byUse.Len() > 0 {
-		c.streams.close(c.streams.byUse.Front().Value.(*stream))
+	for c.streams.lru.Len() > 0 {
+		c.streams.close(c.streams.lru.Front().Value.(*stream))
 	}
 	if n := len(c.streams.byQueue); n > 0 {
 		t.Errorf("%d queues are remembered without a stream", n)
 	}
 	m, present := &c.memory, 0
 	for _, b := range m.blocks {
-		if present += b.present.len(); !b.replaceable || b.wanted|b.queued|b.loading != 0 {
+		if present += b.present.len(); !b.inEvictionList || b.wanted|b.queued|b.loading != 0 {
 			t.Fatalf("the block at %d is still in use: %+v", b.pos, b)
 		}
 	}
 	stillWanted := m.wantedPages != 0 || m.wantedBlocks != 0 || m.reservedFrames != 0
-	stillAnnounced := c.streams.records != 0 || c.streams.bytes != 0
-	framesMiscounted := present+len(m.freeFrames) != m.touchedFrames || m.touchedFrames > m.capacity
+	stillAnnounced := c.streams.upcomingCount != 0 || c.streams.upcomingBytes != 0
+	framesMiscounted := present+len(m.freeFrames) != m.everUsedFrames || m.everUsedFrames > m.maxFrames
 	if stillWanted || stillAnnounced || framesMiscounted {
 		t.Errorf("%d pages are wanted, %d reserved, %d present and %d free, of %d used and %d allowed; %d bytes are announced",
-			m.wantedPages, m.reservedFrames, present, len(m.freeFrames), m.touchedFrames, m.capacity, c.streams.bytes)
+			m.wantedPages, m.reservedFrames, present, len(m.freeFrames), m.everUsedFrames, m.maxFrames, c.streams.upcomingBytes)
 	}
 }
 

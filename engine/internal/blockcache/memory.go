@@ -8,9 +8,9 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// leastSpare is the number of evictable pages that the memory keeps before it reuses their frames.
+// minEvictablePages is the number of evictable pages that the memory keeps before it reuses their frames.
 // They serve readers that announce a page shortly after it was read.
-const leastSpare = 8 << 20 / pageBytes
+const minEvictablePages = 8 << 20 / pageBytes
 
 // An extent is a range of a file.
 type extent struct {
@@ -35,13 +35,13 @@ type block struct {
 	file *segment.File
 	pos  int64
 
-	wanted, present pageSet            // referenced by a reader (see memory.want), and in memory
+	wanted, present pageSet            // referenced by a reader (see memory.markWanted), and in memory
 	queued, loading pageSet            // waiting for a request, and being read by one
 	wantCounts      [blockPages]uint32 // number of extents that want each page
 	frames          [blockPages]int32  // where each present page is
 
-	replaceable bool      // the block is in memory.replaceable
-	loaded      sync.Cond // signals that pages have left queued or loading
+	inEvictionList bool      // the block is in memory.inEvictionList
+	loaded         sync.Cond // signals that pages have left queued or loading
 }
 
 func (b *block) offset() int64 { return b.file.Base() + b.pos }
@@ -49,8 +49,8 @@ func (b *block) offset() int64 { return b.file.Base() + b.pos }
 // pagePos returns the file position of one of the block's pages.
 func (b *block) pagePos(page int) int64 { return b.pos + int64(page)*pageBytes }
 
-// spare returns the pages that are in memory but not wanted.
-func (b *block) spare() pageSet { return b.present &^ b.wanted }
+// evictable returns the pages that are in memory but not wanted.
+func (b *block) evictable() pageSet { return b.present &^ b.wanted }
 
 // absent returns the subset of pages that is neither in memory nor being read.
 func (b *block) absent(pages pageSet) pageSet { return pages &^ (b.present | b.loading) }
@@ -58,14 +58,14 @@ func (b *block) absent(pages pageSet) pageSet { return pages &^ (b.present | b.l
 // A memory holds the pages of blocks in frames. A frame is free, holds an evictable page, or is
 // reserved because it holds a wanted page or is being read into.
 type memory struct {
-	mu       *sync.Mutex // guards the memory and its blocks
-	capacity int
-	region   mmap.Region // nil until a frame is needed
+	mu        *sync.Mutex // guards the memory and its blocks
+	maxFrames int
+	region    mmap.Region // nil until a frame is needed
 
 	blocks           map[int64]*block // by log offset
-	replaceable      []*block         // includes all blocks with evictable pages, oldest first
+	evictionList     []*block         // includes all blocks with evictable pages, oldest first
 	freeFrames       []int32
-	touchedFrames    int
+	everUsedFrames   int
 	reservedFrames   int
 	wantedPages      int // pages, present or not
 	wantedBlocks     int // blocks with such pages
@@ -73,11 +73,11 @@ type memory struct {
 }
 
 // availableFrames returns the number of frames that can be taken.
-func (m *memory) availableFrames() int { return m.capacity - m.reservedFrames }
+func (m *memory) availableFrames() int { return m.maxFrames - m.reservedFrames }
 
 // canReadAhead reports whether n frames may be taken for pages that no reader is waiting for. An
 // eighth of all frames must remain available afterwards.
-func (m *memory) canReadAhead(n int) bool { return m.availableFrames()-n >= m.capacity/8 }
+func (m *memory) canReadAhead(n int) bool { return m.availableFrames()-n >= m.maxFrames/8 }
 
 // blocksOf yields each block that e overlaps, with the pages of that block that e covers. A missing
 // block is created first. It is forgotten again if the loop body leaves it unused.
@@ -90,7 +90,7 @@ func (m *memory) blocksOf(e extent) iter.Seq2[*block, pageSet] {
 				m.blocks[b.offset()] = b
 			}
 			more := yield(b, pagesCovering(e.overlap(pos, BlockBytes)))
-			m.update(b)
+			m.listOrForget(b)
 			if !more {
 				return
 			}
@@ -98,22 +98,22 @@ func (m *memory) blocksOf(e extent) iter.Seq2[*block, pageSet] {
 	}
 }
 
-// update adds b to the eviction list if it has evictable pages, or forgets b if it is unused. It
+// listOrForget adds b to the eviction list if it has evictable pages, or forgets b if it is unused. It
 // must be called after each change to the page sets of b.
-func (m *memory) update(b *block) {
+func (m *memory) listOrForget(b *block) {
 	switch {
-	case b.replaceable: // freeOldestSpare will check b again
-	case b.spare() != noPages:
-		b.replaceable = true
-		m.replaceable = append(m.replaceable, b)
+	case b.inEvictionList: // evictOldest will check b again
+	case b.evictable() != noPages:
+		b.inEvictionList = true
+		m.evictionList = append(m.evictionList, b)
 	case b.wanted|b.queued|b.loading == noPages:
 		delete(m.blocks, b.offset())
 	}
 }
 
-// want adds a reference to each page of e, which protects the page from eviction until
+// markWanted adds a reference to each page of e, which protects the page from eviction until
 // unmarkWanted is called. It does not load the pages.
-func (m *memory) want(e extent) {
+func (m *memory) markWanted(e extent) {
 	for b, pages := range m.blocksOf(e) {
 		if b.wanted == noPages {
 			m.wantedBlocks++
@@ -128,9 +128,9 @@ func (m *memory) want(e extent) {
 	}
 }
 
-// release drops the references that markWanted added to the pages of e. A page without references
+// unmarkWanted drops the references that markWanted added to the pages of e. A page without references
 // may be evicted.
-func (m *memory) release(e extent) {
+func (m *memory) unmarkWanted(e extent) {
 	for b, pages := range m.blocksOf(e) {
 		var unwantedPages pageSet
 		for page := range pages.all {
@@ -170,11 +170,11 @@ func (m *memory) frame(i int32) []byte {
 	return m.region.Bytes()[start : start+pageBytes]
 }
 
-// canTake reports whether takeFrame can supply n frames (page-sized buffers). It maps the cache's
+// canTakeFrames reports whether takeFrame can supply n frames (page-sized buffers). It maps the cache's
 // memory on first use.
-func (m *memory) canTake(n int) bool {
+func (m *memory) canTakeFrames(n int) bool {
 	if m.region == nil {
-		size := int64(m.capacity) * pageBytes
+		size := int64(m.maxFrames) * pageBytes
 		region, err := mmap.Anonymous(size)
 		if err != nil {
 			return false // readers then bypass the cache
@@ -186,21 +186,21 @@ func (m *memory) canTake(n int) bool {
 }
 
 // takeFrame reserves a frame, the buffer for one page, and returns its index. The caller must have
-// checked canTake.
+// checked canTakeFrames.
 //
 // If no frame is free, takeFrame either grows the cache or evicts pages that
 // no reader currently wants. It prefers to grow while there are few evictable pages, because they
 // may serve later readers.
 func (m *memory) takeFrame() int32 {
 	for len(m.freeFrames) == 0 {
-		evictableFrames := m.touchedFrames - m.reservedFrames
-		evictableTarget := leastSpare + m.speculativePages
-		canGrow := m.touchedFrames < m.capacity
+		evictableFrames := m.everUsedFrames - m.reservedFrames
+		evictableTarget := minEvictablePages + m.speculativePages
+		canGrow := m.everUsedFrames < m.maxFrames
 		if canGrow && evictableFrames < evictableTarget {
-			m.freeFrames = append(m.freeFrames, int32(m.touchedFrames))
-			m.touchedFrames++
+			m.freeFrames = append(m.freeFrames, int32(m.everUsedFrames))
+			m.everUsedFrames++
 		} else {
-			m.freeOldestSpare() // may free nothing, if the block's pages are wanted again
+			m.evictOldest() // may free nothing, if the block's pages are wanted again
 		}
 	}
 	frame := m.freeFrames[len(m.freeFrames)-1]
@@ -209,17 +209,17 @@ func (m *memory) takeFrame() int32 {
 	return frame
 }
 
-// freeOldestSpare takes the oldest block off the eviction list, which must not be empty. It evicts
+// evictOldest takes the oldest block off the eviction list, which must not be empty. It evicts
 // the block's pages that no reader wants, and adds their frames to the free list.
-func (m *memory) freeOldestSpare() {
-	b := m.replaceable[0]
-	m.replaceable = m.replaceable[1:]
-	for page := range b.spare().all {
+func (m *memory) evictOldest() {
+	b := m.evictionList[0]
+	m.evictionList = m.evictionList[1:]
+	for page := range b.evictable().all {
 		m.freeFrames = append(m.freeFrames, b.frames[page])
 	}
-	b.present &^= b.spare()
-	b.replaceable = false
-	m.update(b)
+	b.present &^= b.evictable()
+	b.inEvictionList = false
+	m.listOrForget(b)
 }
 
 // finishRead records the result of reading one page of b into a frame (a buffer from takeFrame). If
@@ -243,5 +243,5 @@ func (m *memory) reset() {
 	if m.region != nil {
 		_ = m.region.Unmap() // cannot fail for a whole anonymous mapping
 	}
-	*m = memory{mu: m.mu, capacity: m.capacity, blocks: make(map[int64]*block)}
+	*m = memory{mu: m.mu, maxFrames: m.maxFrames, blocks: make(map[int64]*block)}
 }

@@ -11,9 +11,9 @@ const (
 	blockPages = 64
 	// BlockBytes is the size and alignment, within a file, of the ranges that no request crosses.
 	BlockBytes = blockPages * pageBytes
-	// requestBytes is how many bytes are worth reading to save one request: a disk's rate of bytes,
+	// requestCostBytes is how many bytes are worth reading to save one request: a disk's rate of bytes,
 	// divided by its rate of requests. That is 16 to 128 KiB for most SSDs and cloud volumes.
-	requestBytes = 64 << 10
+	requestCostBytes = 64 << 10
 )
 
 // A pageSet has one bit for each page of a block.
@@ -65,7 +65,7 @@ func (s pageSet) all(yield func(int) bool) {
 // sets, until reading a gap would cost more than a separate request. For example, needed {5} and
 // wanted {2, 9, 40} give the pages 2 to 9.
 func planRequest(needed, wanted pageSet) pageSet {
-	const maxGapPages = requestBytes / pageBytes
+	const maxGapPages = requestCostBytes / pageBytes
 	wanted |= needed
 	from, to := needed.first(), needed.first()+1
 	laterPages := wanted &^ pageRange(0, to)
@@ -112,13 +112,13 @@ type account struct {
 	wasWorthLoading bool
 }
 
-// charge adds the cost of reading pages to a block's running total, and reports whether that total
+// addRead adds the cost of reading pages to a block's running total, and reports whether that total
 // now exceeds the cost of loading the whole block. Costs are in bytes. For example, one page costs
 // 64+4 KiB and a block 64+256 KiB, so the fifth one-page read returns true.
 //
 // miss says whether the read goes to the disk. Cache hits count too, so that a scan keeps reading
 // ahead. roomBytes is the available cache memory.
-func (t *tally) charge(blockOffset int64, pages pageSet, miss bool, roomBytes int64) bool {
+func (t *tally) addRead(blockOffset int64, pages pageSet, miss bool, roomBytes int64) bool {
 	// An account holds the running total of one block. Cache hits add accounts without raising
 	// t.missCost, so the number of accounts needs its own limit.
 	tooManyAccounts := int64(len(t.accounts)) > roomBytes/pageBytes
@@ -128,13 +128,13 @@ func (t *tally) charge(blockOffset int64, pages pageSet, miss bool, roomBytes in
 		// load more blocks than fit in the cache.
 		*t = tally{accounts: make(map[int64]account)}
 	}
-	cost := requestBytes + int64(pages.len())*pageBytes // a fixed cost per request, plus the bytes
+	cost := requestCostBytes + int64(pages.len())*pageBytes // a fixed cost per request, plus the bytes
 	if miss {
 		t.missCost += cost
 	}
 	blockAccount := t.accounts[blockOffset]
 	blockAccount.cost += cost
-	const wholeBlockCost = requestBytes + BlockBytes
+	const wholeBlockCost = requestCostBytes + BlockBytes
 	worthLoading := blockAccount.cost > wholeBlockCost
 	if worthLoading {
 		blockAccount = account{wasWorthLoading: true} // the cost starts again from 0

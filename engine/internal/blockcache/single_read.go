@@ -14,18 +14,18 @@ const headBytes = 8
 // invalid or fewer than 8.
 type SizeFunc func(head []byte) int64
 
-// Cached returns a copy of the record at a log offset if its start is in the cache or being loaded,
+// ReadCached returns a copy of the record at a log offset if its start is in the cache or being loaded,
 // and otherwise nil.
-func (c *Cache) Cached(offset int64, sizeOf SizeFunc) []byte {
+func (c *Cache) ReadCached(offset int64, sizeOf SizeFunc) []byte {
 	headExtent, ok := c.extentOf(offset, headBytes)
 	if !ok {
 		return nil
 	}
-	if !c.enter() { // the cache is closed
+	if !c.lockAndEnter() { // the cache is closed
 		return nil
 	}
-	defer c.leave()
-	if c.misses(headExtent) {
+	defer c.leaveAndUnlock()
+	if c.needsDiskRead(headExtent) {
 		return nil
 	}
 	// An unreadable or invalid head gives size 0, and extentOf rejects that size.
@@ -35,52 +35,52 @@ func (c *Cache) Cached(offset int64, sizeOf SizeFunc) []byte {
 		return nil
 	}
 	// Count the read even though it is a hit, so that the cache keeps reading ahead of a scan.
-	c.chargeSingle(recordExtent, cacheHit)
+	c.loadHotBlocks(recordExtent, cacheHit)
 	return c.fetch(recordExtent)
 }
 
 // fetch loads the absent pages of e, waits for them, and returns a copy of the bytes of e. It
 // returns nil if a page cannot be loaded. The caller holds mu.
 func (c *Cache) fetch(e extent) []byte {
-	c.memory.want(e)
-	defer c.memory.release(e)
+	c.memory.markWanted(e)
+	defer c.memory.unmarkWanted(e)
 	c.queueExtent(e)
-	c.submit()
+	c.startQueuedReads()
 	if data, ok := c.await(make([]byte, 0, e.size), e); ok {
 		return data
 	}
 	return nil
 }
 
-// chargeSingle counts the read of one record, e, and starts loading any of its blocks that has had
+// loadHotBlocks counts the read of one record, e, and starts loading any of its blocks that has had
 // enough reads to be worth caching whole. If the reads look like a scan, it also loads the
 // following blocks. miss says whether the read goes to the disk. The caller holds mu.
-func (c *Cache) chargeSingle(e extent, miss bool) {
-	sequential := c.charge(e, miss)
+func (c *Cache) loadHotBlocks(e extent, miss bool) {
+	sequential := c.queueHotBlocks(e, miss)
 	if sequential {
 		nextBlockPos := e.blockPos() + BlockBytes
-		readAheadBytes := min(aheadBytes, c.largestExtent(), e.file.Size()-nextBlockPos)
+		readAheadBytes := min(aheadBytes, c.maxExtentBytes(), e.file.Size()-nextBlockPos)
 		c.queueExtent(extent{e.file, nextBlockPos, readAheadBytes})
 	}
-	c.submit()
+	c.startQueuedReads()
 }
 
 // These limit the size of the first read of a record. The least covers any record of up to one
 // page. A longer record than expected needs a second read.
-const leastSingleBytes, mostSingleBytes = 2 * pageBytes, 16 * pageBytes
+const minFirstReadBytes, maxFirstReadBytes = 2 * pageBytes, 16 * pageBytes
 
-var scratch = sync.Pool{New: func() any { return new(mmap.Aligned(mostSingleBytes)) }}
+var scratch = sync.Pool{New: func() any { return new(mmap.Aligned(maxFirstReadBytes)) }}
 
-// Copy reads the record at byte pos of f directly from the disk, bypassing the cache. It returns at
+// ReadUncached reads the record at byte pos of f directly from the disk, bypassing the cache. It returns at
 // most readableBytes. sizeHint is the expected size; a longer record takes a second read. If no
 // record starts at pos, it returns the bytes of the first read. The errors are those of
 // segment.File.ReadDirect.
-func (c *Cache) Copy(f *segment.File, pos, sizeHint, readableBytes int64, sizeOf SizeFunc) ([]byte, error) {
-	if isOpen := c.enter(); isOpen {
+func (c *Cache) ReadUncached(f *segment.File, pos, sizeHint, readableBytes int64, sizeOf SizeFunc) ([]byte, error) {
+	if isOpen := c.lockAndEnter(); isOpen {
 		// Count the read as a miss, so that a block with many misses is loaded into the cache.
 		firstByte := extent{file: f, pos: pos, size: 1} // the record's size is not known yet
-		c.chargeSingle(firstByte, cacheMiss)
-		c.leave()
+		c.loadHotBlocks(firstByte, cacheMiss)
+		c.leaveAndUnlock()
 	}
 	c.singleSlots <- struct{}{} // limits the number of concurrent reads
 	defer func() { <-c.singleSlots }()
@@ -124,15 +124,15 @@ func (c *Cache) readRecord(
 }
 
 // firstReadBytes returns the size of the first read for the record at pos: enough whole pages for
-// sizeHint bytes, and at least leastSingleBytes. It ignores the hint if the read would exceed
-// mostSingleBytes, or pass the completely written pages of f.
+// sizeHint bytes, and at least minFirstReadBytes. It ignores the hint if the read would exceed
+// maxFirstReadBytes, or pass the completely written pages of f.
 func firstReadBytes(f *segment.File, pos, sizeHint int64) int64 {
 	posInPage := pos % pageBytes
-	largestHint := min(mostSingleBytes-posInPage, f.Settled()-pos)
+	largestHint := min(maxFirstReadBytes-posInPage, f.StablePosition()-pos)
 	if sizeHint > largestHint {
-		return leastSingleBytes
+		return minFirstReadBytes
 	}
-	return max(leastSingleBytes, roundUpToPage(posInPage+sizeHint))
+	return max(minFirstReadBytes, roundUpToPage(posInPage+sizeHint))
 }
 
 // readSingle fills an aligned buffer with one direct read, starting at the page that contains pos.

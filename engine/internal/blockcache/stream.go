@@ -7,38 +7,38 @@ import (
 )
 
 const (
-	// A new stream announces firstWindow times as much as it has read, so that a reader that does
+	// A new stream announces firstWindowFactor times as much as it has read, so that a reader that does
 	// not continue leaves little behind. The window doubles with each further read.
-	firstWindow = 4
+	firstWindowFactor = 4
 	// For each frame of the memory, the streams together announce this much. A page is loaded only
 	// a while after its announcement. The other two limits bound the bookkeeping.
 	pagesPerFrame   = 3
 	recordsPerFrame = 8
 	blocksPerFrame  = 0.5
-	// mostUsage is the multiple of those limits at which all announcements stop. It is needed
+	// maxUsage is the multiple of those limits at which all announcements stop. It is needed
 	// because the windows adapt to new streams with a delay.
-	mostUsage = 1.5
-	// queueStreams is the most streams of one queue. Random reads would leave any number.
-	queueStreams = 8
-	// A stream counts as abandoned once the others have been used idleTurns times each without it,
+	maxUsage = 1.5
+	// maxStreamsPerQueue is the most streams of one queue. Random reads would leave any number.
+	maxStreamsPerQueue = 8
+	// A stream counts as abandoned once the others have been used maxMissedReads times each without it,
 	// and either memory is short or idleTime has passed.
-	idleTurns = 4
+	maxMissedReads = 4
 )
 
 // A stream is one consumer's progress through one queue. Consumers have no identity, so a read
 // belongs to the stream that has announced its first record.
 type stream struct {
-	queue          any
-	records        []announcement // announced and not yet read, in log order; never empty between calls
-	bytes          int64          // their total size
-	readAheadCount int            // how many of the records have been read ahead
-	next           int64          // queue offset at which to continue announcing
-	pauseRecords   int            // number of records to read before announcing again
-	windowBytes    int64          // bytes to keep announced; 0 for a new stream
+	queue              any
+	upcoming           []announcement // announced and not yet read, in log order; never empty between calls
+	upcomingBytes      int64          // their total size
+	readAheadCount     int            // how many of the records have been read ahead
+	nextQueueOffset    int64          // queue offset at which to continue announcing
+	recordsUntilRefill int            // number of records to read before announcing again
+	windowBytes        int64          // bytes to keep announced; 0 for a new stream
 
-	lruElement *list.Element // in streams.byUse, while the stream is open
-	turn       int64         // streams.turn at the last use
-	usedAt     time.Time
+	lruElement     *list.Element // in streams.lru, while the stream is open
+	readCountAtUse int64         // streams.readCountAtUse at the last use
+	usedAt         time.Time
 }
 
 // An announcement is the extent of a record that a consumer will read. A large cache holds up to a
@@ -60,12 +60,12 @@ func (a announcement) extent(m *memory) extent {
 
 // streams holds the open streams, whose records are wanted in memory.
 type streams struct {
-	memory  *memory
-	byQueue map[any][]*stream
-	byUse   list.List // least recently used first
-	records int       // announced by all
-	bytes   int64     // their total size
-	turn    int64     // number of uses
+	memory        *memory
+	byQueue       map[any][]*stream
+	lru           list.List // least recently used first
+	upcomingCount int       // announced by all
+	upcomingBytes int64     // their total size
+	readCount     int64     // number of uses
 }
 
 // take finds the stream (the read-ahead state) of the consumer that is reading a queue at a log
@@ -77,11 +77,11 @@ type streams struct {
 func (set *streams) take(queue any, offset int64) *stream {
 	var closest *stream
 	for _, s := range set.byQueue[queue] {
-		firstOffset, lastOffset := s.records[0].offset(), s.records[len(s.records)-1].offset()
+		firstOffset, lastOffset := s.upcoming[0].offset(), s.upcoming[len(s.upcoming)-1].offset()
 		if offset < firstOffset || offset > lastOffset {
 			continue
 		}
-		if closest == nil || firstOffset > closest.records[0].offset() {
+		if closest == nil || firstOffset > closest.upcoming[0].offset() {
 			closest = s
 		}
 	}
@@ -94,7 +94,7 @@ func (set *streams) take(queue any, offset int64) *stream {
 
 // remove takes an open stream out of the set, without releasing its records.
 func (set *streams) remove(s *stream) {
-	set.byUse.Remove(s.lruElement)
+	set.lru.Remove(s.lruElement)
 	set.byQueue[s.queue] = slices.DeleteFunc(set.byQueue[s.queue], func(other *stream) bool { return other == s })
 	if len(set.byQueue[s.queue]) == 0 { // the key would keep a deleted queue in memory
 		delete(set.byQueue, s.queue)
@@ -105,34 +105,34 @@ func (set *streams) remove(s *stream) {
 // upcoming records to read ahead is dropped instead. put also closes abandoned streams, and the
 // queue's oldest stream if the queue has too many.
 func (set *streams) put(s *stream, now time.Time) {
-	set.turn++
-	if len(s.records) > 0 {
-		if sameQueue := set.byQueue[s.queue]; len(sameQueue) == queueStreams {
+	set.readCount++
+	if len(s.upcoming) > 0 {
+		if sameQueue := set.byQueue[s.queue]; len(sameQueue) == maxStreamsPerQueue {
 			set.close(sameQueue[0])
 		}
-		s.lruElement = set.byUse.PushBack(s)
-		s.turn = set.turn
+		s.lruElement = set.lru.PushBack(s)
+		s.readCountAtUse = set.readCount
 		s.usedAt = now
 		set.byQueue[s.queue] = append(set.byQueue[s.queue], s)
 	}
-	for set.byUse.Len() > 0 && set.abandoned(set.leastRecentlyUsed(), now) {
+	for set.lru.Len() > 0 && set.abandoned(set.leastRecentlyUsed(), now) {
 		set.close(set.leastRecentlyUsed())
 	}
 }
 
 // leastRecentlyUsed and mostRecentlyUsed require at least one open stream.
-func (set *streams) leastRecentlyUsed() *stream { return set.byUse.Front().Value.(*stream) }
-func (set *streams) mostRecentlyUsed() *stream  { return set.byUse.Back().Value.(*stream) }
+func (set *streams) leastRecentlyUsed() *stream { return set.lru.Front().Value.(*stream) }
+func (set *streams) mostRecentlyUsed() *stream  { return set.lru.Back().Value.(*stream) }
 
 // abandoned reports whether the consumer of s has probably stopped reading. Two conditions must
 // hold:
 //
 //   - Other consumers have kept reading: since the last use of s, there have been more than
-//     idleTurns reads per open stream.
+//     maxMissedReads reads per open stream.
 //   - Memory is short, or s has been unused for idleTime.
 func (set *streams) abandoned(s *stream, now time.Time) bool {
-	readsSinceUse := set.turn - s.turn
-	if readsSinceUse <= idleTurns*int64(set.byUse.Len()) {
+	readsSinceUse := set.readCount - s.readCountAtUse
+	if readsSinceUse <= maxMissedReads*int64(set.lru.Len()) {
 		return false
 	}
 	memoryShort := !set.memory.canReadAhead(blockPages)
@@ -143,7 +143,7 @@ func (set *streams) abandoned(s *stream, now time.Time) bool {
 // is needed because put, which normally closes abandoned streams, no longer runs once all consumers
 // have stopped.
 func (set *streams) closeIfIdle(now time.Time) {
-	for set.byUse.Len() > 0 && now.Sub(set.mostRecentlyUsed().usedAt) >= idleTime {
+	for set.lru.Len() > 0 && now.Sub(set.mostRecentlyUsed().usedAt) >= idleTime {
 		set.close(set.leastRecentlyUsed())
 	}
 }
@@ -151,38 +151,38 @@ func (set *streams) closeIfIdle(now time.Time) {
 // close removes an open stream and releases all its records.
 func (set *streams) close(s *stream) {
 	set.remove(s)
-	lastRecord := s.records[len(s.records)-1]
-	set.advance(s, lastRecord.offset())
+	lastRecord := s.upcoming[len(s.upcoming)-1]
+	set.dropThrough(s, lastRecord.offset())
 }
 
-// advance moves s past the record at a log offset. It removes the upcoming records up to and
+// dropThrough moves s past the record at a log offset. It removes the upcoming records up to and
 // including that one, and releases their pages for eviction.
-func (set *streams) advance(s *stream, offset int64) {
-	for len(s.records) > 0 && s.records[0].offset() <= offset {
-		e := s.records[0].extent(set.memory)
-		set.memory.release(e)
-		s.records = s.records[1:]
-		s.bytes -= e.size
+func (set *streams) dropThrough(s *stream, offset int64) {
+	for len(s.upcoming) > 0 && s.upcoming[0].offset() <= offset {
+		e := s.upcoming[0].extent(set.memory)
+		set.memory.unmarkWanted(e)
+		s.upcoming = s.upcoming[1:]
+		s.upcomingBytes -= e.size
 		// These two count from the front of s.records, which has just moved.
 		s.readAheadCount = max(s.readAheadCount-1, 0)
-		s.pauseRecords = max(s.pauseRecords-1, 0)
-		set.records--
-		set.bytes -= e.size
+		s.recordsUntilRefill = max(s.recordsUntilRefill-1, 0)
+		set.upcomingCount--
+		set.upcomingBytes -= e.size
 	}
 }
 
-// announce notes that the consumer of s will read the record e after those already in s. It does
+// addUpcoming notes that the consumer of s will read the record e after those already in s. It does
 // not load the record's pages, but protects them from eviction once they are loaded.
-func (set *streams) announce(s *stream, e extent) {
-	set.memory.want(e)
-	s.records = append(s.records, announcement{
+func (set *streams) addUpcoming(s *stream, e extent) {
+	set.memory.markWanted(e)
+	s.upcoming = append(s.upcoming, announcement{
 		blockOffset: e.blockOffset(),
 		posInBlock:  int32(e.pos - e.blockPos()),
 		size:        int32(e.size),
 	})
-	s.bytes += e.size
-	set.records++
-	set.bytes += e.size
+	s.upcomingBytes += e.size
+	set.upcomingCount++
+	set.upcomingBytes += e.size
 }
 
 // resizeWindow updates the window of s, which is how many bytes of upcoming records the cache
@@ -191,17 +191,17 @@ func (set *streams) announce(s *stream, e extent) {
 //
 // The result is how many more bytes of records to request from the consumer, or 0 for none yet.
 func (set *streams) resizeWindow(s *stream, readBytes int64) int64 {
-	memoryBytes := int64(set.memory.capacity) * pageBytes
-	grownWindow := max(2*s.windowBytes, firstWindow*readBytes)
+	memoryBytes := int64(set.memory.maxFrames) * pageBytes
+	grownWindow := max(2*s.windowBytes, firstWindowFactor*readBytes)
 	s.windowBytes = min(grownWindow, memoryBytes)
 	usage := set.usage() // 1 means that the streams together are at the limit
-	if set.bytes > 0 {
+	if set.upcomingBytes > 0 {
 		s.windowBytes = min(s.windowBytes, set.fairShareBytes(usage))
 	}
-	missingBytes := s.windowBytes - s.bytes
+	missingBytes := s.windowBytes - s.upcomingBytes
 	nearlyFull := missingBytes < s.windowBytes/4 // wait until a larger batch can be requested
-	paused := s.pauseRecords > 0                 // the consumer recently had no more records
-	if paused || usage > mostUsage || nearlyFull {
+	paused := s.recordsUntilRefill > 0           // the consumer recently had no more records
+	if paused || usage > maxUsage || nearlyFull {
 		return 0
 	}
 	return missingBytes
@@ -210,8 +210,8 @@ func (set *streams) resizeWindow(s *stream, readBytes int64) int64 {
 // fairShareBytes returns the largest window for the stream that is being read. For example, at a
 // usage of 0.5 it may have twice the current average of all streams.
 func (set *streams) fairShareBytes(usage float64) int64 {
-	streamCount := set.byUse.Len() + 1 // take has removed the stream that is being read
-	averageBytes := float64(set.bytes) / float64(streamCount)
+	streamCount := set.lru.Len() + 1 // take has removed the stream that is being read
+	averageBytes := float64(set.upcomingBytes) / float64(streamCount)
 	return int64(averageBytes/usage) + 1 // a window of 0 would mark a new stream
 }
 
@@ -221,8 +221,8 @@ func (set *streams) fairShareBytes(usage float64) int64 {
 func (set *streams) usage() float64 {
 	framesNeeded := max(
 		float64(set.memory.wantedPages)/pagesPerFrame,
-		float64(set.records)/recordsPerFrame,
+		float64(set.upcomingCount)/recordsPerFrame,
 		float64(set.memory.wantedBlocks)/blocksPerFrame,
 	)
-	return framesNeeded / float64(set.memory.capacity)
+	return framesNeeded / float64(set.memory.maxFrames)
 }

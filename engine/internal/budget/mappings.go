@@ -26,11 +26,11 @@ type StoreFiles struct {
 
 // A MappingNeed is an estimate of how many memory mappings a process needs for a store.
 type MappingNeed struct {
-	Log     int // commit log files
-	Queues  int // files of mapped consume queues
-	Index   int // index files
-	Ahead   int // new files that may be created before old ones are deleted
-	Program int // mappings of the rest of the program, including its other stores
+	Log           int // commit log files
+	Queues        int // files of mapped consume queues
+	Index         int // index files
+	NewFiles      int // new files that may be created before old ones are deleted
+	RestOfProcess int // mappings of the rest of the program, including its other stores
 }
 
 // EstimateMappings estimates how many memory mappings the store needs. It counts the files of the
@@ -38,20 +38,20 @@ type MappingNeed struct {
 // and for new files that are created before old ones are deleted. A directory that cannot be listed
 // counts as empty.
 func EstimateMappings(store StoreFiles) MappingNeed {
-	need := MappingNeed{Program: programMappings + int(openStores.mappings.Load())}
-	need.Log = countFiles(store.Dir.CommitLog())
+	need := MappingNeed{RestOfProcess: programMappings + int(openStores.mappings.Load())}
+	need.Log = countFiles(store.Dir.CommitLogDir())
 	if store.MaxLogBytes > 0 {
 		filesAtLimit := (store.MaxLogBytes + store.LogFileBytes - 1) / store.LogFileBytes // rounded up
 		need.Log = max(need.Log, int(filesAtLimit))
 	}
-	need.Ahead = 2 // the next log file, and one that is being deleted
+	need.NewFiles = 2 // the next log file, and one that is being deleted
 	if store.Queues != nil {
 		var queueCount int
 		need.Queues, queueCount = store.Queues.Files()
-		need.Ahead += queueCount // one new file for each queue
+		need.NewFiles += queueCount // one new file for each queue
 		if store.Indexed {
-			need.Index = countFiles(store.Dir.Index())
-			need.Ahead++ // the next index file
+			need.Index = countFiles(store.Dir.IndexDir())
+			need.NewFiles++ // the next index file
 		}
 	}
 	return need
@@ -69,7 +69,7 @@ func countFiles(dir string) (files int) {
 }
 
 // Total returns the total number of mappings.
-func (n MappingNeed) Total() int { return n.Log + n.Queues + n.Index + n.Ahead + n.Program }
+func (n MappingNeed) Total() int { return n.Log + n.Queues + n.Index + n.NewFiles + n.RestOfProcess }
 
 // WarnIfNear logs a warning if the need of the store in dir is near the system's limit.
 func (n MappingNeed) WarnIfNear(limit int, dir storedir.Layout, logger *slog.Logger) {
@@ -78,5 +78,5 @@ func (n MappingNeed) WarnIfNear(limit int, dir storedir.Layout, logger *slog.Log
 	}
 	logger.Warn("the store needs nearly as many memory mappings as the system allows, and at the limit it cannot open or create files; raise vm.max_map_count or use larger files",
 		"store", string(dir), "need", n.Total(), "limit", limit,
-		"log", n.Log, "queues", n.Queues, "index", n.Index, "ahead", n.Ahead, "program", n.Program)
+		"log", n.Log, "queues", n.Queues, "index", n.Index, "ahead", n.NewFiles, "program", n.RestOfProcess)
 }

@@ -6,8 +6,8 @@ const fixedMemoryBytes = 96 << 20
 
 // The limits of the shares in a Memory.
 const (
-	leastCacheBytes     = 4 << 20
-	mostBlockCacheBytes = 512 << 20
+	minCacheBytes      = 4 << 20
+	maxBlockCacheBytes = 512 << 20
 )
 
 // CachedLogBytes returns how much of the log fits in the page cache, given the bytes of memory and
@@ -32,11 +32,11 @@ func CachedLogBytes(memory int64, directReads bool) int64 {
 // The block cache is empty unless old records are being read, so the log's share includes it. The
 // log gives up to half of its share back while free memory is short; see commitlog.PageCache.
 type Memory struct {
-	Log       int64 // the newest records, in the page cache
-	Blocks    int64 // old records, in the block cache
-	Index     int64 // the newest items, in the page cache
-	IndexLoan int64 // the part of the log's share that a larger index may take
-	QueuedLog int64 // the length of log whose queue entries stay in the page cache
+	Log           int64 // the newest records, in the page cache
+	BlockCache    int64 // old records, in the block cache
+	Index         int64 // the newest items, in the page cache
+	MaxIndexExtra int64 // the part of the log's share that a larger index may take
+	QueuedLog     int64 // the length of log whose queue entries stay in the page cache
 }
 
 // DivideMemory returns the size of each cache, given that logBytes of the log stay in the page
@@ -46,10 +46,10 @@ func DivideMemory(logBytes int64, directReads bool) Memory {
 		return Memory{Log: logBytes}
 	}
 	return Memory{
-		Log:       logBytes,
-		Blocks:    min(max(logBytes/2, leastCacheBytes), mostBlockCacheBytes),
-		Index:     max(logBytes/8, leastCacheBytes),
-		IndexLoan: logBytes / 8 * 3, // with its own eighth, the index can reach half of logBytes
-		QueuedLog: 2 * logBytes,
+		Log:           logBytes,
+		BlockCache:    min(max(logBytes/2, minCacheBytes), maxBlockCacheBytes),
+		Index:         max(logBytes/8, minCacheBytes),
+		MaxIndexExtra: logBytes / 8 * 3, // with its own eighth, the index can reach half of logBytes
+		QueuedLog:     2 * logBytes,
 	}
 }

@@ -26,7 +26,7 @@ func NewShare() *Share {
 // most once.
 func (s *Share) ExpectMappings(need MappingNeed) {
 	// need is an estimate for the whole process. Subtract the mappings of the rest of the program.
-	s.mappings = int64(need.Total() - need.Program)
+	s.mappings = int64(need.Total() - need.RestOfProcess)
 	openStores.mappings.Add(s.mappings)
 }
 
@@ -36,10 +36,10 @@ func (s *Share) Release() {
 	openStores.mappings.Add(-s.mappings)
 }
 
-// UnflushedFiles returns a function that reports how many log files one store may leave unflushed.
+// UnflushedFileLimit returns a function that reports how many log files one store may leave unflushed.
 // Each such file holds a descriptor. The open stores share a sixteenth of the process's descriptor
 // limit equally.
-func UnflushedFiles() func() int64 {
+func UnflushedFileLimit() func() int64 {
 	processLimit := int64(fsutil.DescriptorLimit()) / 16
 	return func() int64 {
 		stores := max(openStores.count.Load(), 1)
@@ -47,9 +47,9 @@ func UnflushedFiles() func() int64 {
 	}
 }
 
-// MostMappedQueues returns how many queues the process may map. Each queue needs a descriptor and
+// MaxMappedQueues returns how many queues the process may map. Each queue needs a descriptor and
 // at least one mapping, so the result is a quarter of the lower of these two system limits.
-func MostMappedQueues() int {
+func MaxMappedQueues() int {
 	limit := fsutil.DescriptorLimit()
 	if mappings, err := fsutil.MapCountLimit(); err == nil { // an unknown limit is ignored
 		limit = min(limit, mappings)

@@ -14,7 +14,7 @@ func TestShare_CountsForOtherStoresUntilRelease(t *testing.T) {
 	}
 	share := NewShare()
 	share.ExpectMappings(alone)
-	if got := EstimateMappings(files).Program; got != alone.Total() {
+	if got := EstimateMappings(files).RestOfProcess; got != alone.Total() {
 		t.Errorf("a second store expects %d other mappings, want %d", got, alone.Total())
 	}
 	share.Release()

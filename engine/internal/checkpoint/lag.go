@@ -10,25 +10,25 @@ const MaxLagDistances = 3
 // for a slow sync of the queues or of the checkpoint. A sync that fails advances the offsets too,
 // because waiting would not help. It is safe for concurrent use.
 type Lag struct {
-	distance atomic.Int64 // bytes of log between two syncs of all queues; written by the QueueSyncer
-	synced   atomic.Int64 // log offset of the last such sync that has ended; likewise
-	saved    atomic.Int64 // value of syncedOffset before the last checkpoint; written by the Writer
+	bytesPerSync       atomic.Int64 // bytes of log between two syncs of all queues; written by the QueueSyncer
+	syncedOffset       atomic.Int64 // log offset of the last such sync that has ended; likewise
+	checkpointedOffset atomic.Int64 // value of syncedOffset before the last checkpoint; written by the Writer
 }
 
 // Start initializes the Lag with the end of the log after recovery.
 func (l *Lag) Start(end int64) {
-	l.synced.Store(end)
-	l.saved.Store(end)
+	l.syncedOffset.Store(end)
+	l.checkpointedOffset.Store(end)
 }
 
-// Limit returns the log offset from which puts must wait for a new checkpoint. maxBacklog is the
+// MaxLogEnd returns the log offset from which puts must wait for a new checkpoint. maxBacklog is the
 // number of bytes by which dispatch may lag behind the log.
 //
 // The checkpoint advances with each sync of all queues, and may lag by MaxLagDistances (3) such
 // syncs. For example, with a sync every 200 MiB of log, the limit is 600 MiB past the checkpoint.
-func (l *Lag) Limit(maxBacklog int64) int64 {
-	checkpointed := l.saved.Load()
+func (l *Lag) MaxLogEnd(maxBacklog int64) int64 {
+	checkpointed := l.checkpointedOffset.Load()
 	// The checkpoint also lags by the dispatch backlog, so allow at least that much.
-	bytesPerSync := max(l.distance.Load(), maxBacklog)
+	bytesPerSync := max(l.bytesPerSync.Load(), maxBacklog)
 	return checkpointed + MaxLagDistances*bytesPerSync
 }

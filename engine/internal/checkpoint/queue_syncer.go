@@ -30,7 +30,7 @@ type QueueSyncer struct {
 	cfg          SyncerConfig
 	nextRun      time.Time // time of the next periodic run
 	syncedOffset int64     // log offset of the last sync of all queues, even if it failed
-	distance     int64     // bytes of log between two syncs of all queues
+	bytesPerSync int64     // bytes of log between two syncs of all queues
 }
 
 // NewQueueSyncer returns a QueueSyncer. The Writer must not be running yet.
@@ -65,25 +65,25 @@ func (q *QueueSyncer) Step(now time.Time) (int, error) {
 	return q.cfg.Flusher.Step(now)
 }
 
-// syncAllIfGrown syncs all queues if q.distance bytes of the log have been dispatched since the
+// syncAllIfGrown syncs all queues if q.bytesPerSync bytes of the log have been dispatched since the
 // last such sync.
 func (q *QueueSyncer) syncAllIfGrown() error {
 	// Find the log offset of the last sync, which may have been one of the flusher's periodic ones.
 	if durable := q.cfg.Flusher.Durable(); durable != nil {
 		q.syncedOffset = max(q.syncedOffset, durable.Offset)
 	}
-	dispatched := q.cfg.Dispatch.Offset()
+	dispatched := q.cfg.Dispatch.CompleteBelow()
 	q.syncedOffset = min(q.syncedOffset, dispatched) // dispatched can fall during a queue repair
 	unsyncedBytes := dispatched - q.syncedOffset
-	if unsyncedBytes < q.distance {
+	if unsyncedBytes < q.bytesPerSync {
 		return nil
 	}
 
 	// The distance depends on the number of queues and is costly to compute, so the check above
 	// used the value of an earlier call. Update it and check again.
-	q.distance = max(commitlog.MostFlushBytes, q.cfg.Queues.SyncDistance())
-	q.cfg.Writer.Lag.distance.Store(q.distance)
-	if unsyncedBytes < q.distance {
+	q.bytesPerSync = max(commitlog.MaxFlushBytes, q.cfg.Queues.LogBytesPerSync())
+	q.cfg.Writer.Lag.bytesPerSync.Store(q.bytesPerSync)
+	if unsyncedBytes < q.bytesPerSync {
 		return nil
 	}
 	q.syncedOffset = dispatched // even if the sync fails, so that puts do not wait for it
@@ -93,7 +93,7 @@ func (q *QueueSyncer) syncAllIfGrown() error {
 // publishSyncedOffset passes syncedOffset to the checkpoint writer and wakes it, if the offset has
 // advanced.
 func (q *QueueSyncer) publishSyncedOffset() {
-	synced := &q.cfg.Writer.Lag.synced
+	synced := &q.cfg.Writer.Lag.syncedOffset
 	if q.syncedOffset > synced.Load() {
 		synced.Store(q.syncedOffset)
 		q.cfg.WriterWaker.Wake()

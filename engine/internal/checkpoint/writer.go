@@ -32,12 +32,12 @@ type Writer struct {
 	replicated bool                     // also save the confirmed offset
 	file       *storedir.CheckpointFile // nil until Open
 	saved      storedir.Checkpoint      // the file's contents, apart from NoteLogDurable
-	// unsavedSkipped holds the corrupt log ranges that recovery skipped but could not save because
+	// unsavedSkippedRanges holds the corrupt log ranges that recovery skipped but could not save because
 	// the disk was full. Until they are saved, the next recovery detects the corruption again.
-	unsavedSkipped commitlog.Ranges
-	// indexSynced is a log offset below which the index items are known to be durable. It is just
+	unsavedSkippedRanges commitlog.Ranges
+	// indexSyncedOffset is a log offset below which the index items are known to be durable. It is just
 	// past the start of a record with keys, or 0.
-	indexSynced int64
+	indexSyncedOffset int64
 }
 
 // NewWriter returns a Writer that continues from the saved checkpoint. It touches no file yet.
@@ -61,9 +61,9 @@ func (w *Writer) NoteLogDurable(offset int64) error { return w.file.NoteLogDurab
 // the last sync of the queues, which lets waiting puts continue. Lag is updated even if the save
 // fails, because further waiting would not help the puts.
 func (w *Writer) Step(time.Time) (int, error) {
-	queuesSyncedOffset := w.Lag.synced.Load() // read first, so that the checkpoint covers this sync
+	queuesSyncedOffset := w.Lag.syncedOffset.Load() // read first, so that the checkpoint covers this sync
 	err := w.Update()
-	w.Lag.saved.Store(queuesSyncedOffset)
+	w.Lag.checkpointedOffset.Store(queuesSyncedOffset)
 	return 0, err
 }
 
@@ -71,8 +71,8 @@ func (w *Writer) Step(time.Time) (int, error) {
 // corrupt log ranges to skip, and the clock jumps (log offsets at which the store time decreases).
 // It also syncs the index if that is due.
 func (w *Writer) Update() error {
-	if len(w.unsavedSkipped) > 0 {
-		if err := w.SaveSkipped(w.unsavedSkipped); err != nil {
+	if len(w.unsavedSkippedRanges) > 0 {
+		if err := w.SaveSkipped(w.unsavedSkippedRanges); err != nil {
 			return err
 		}
 	}
@@ -127,7 +127,7 @@ func (w *Writer) Current() storedir.Checkpoint {
 	}
 	if w.Delivery != nil {
 		if covered := w.Delivery.Covered(); covered != nil {
-			positions.DelaysSaved, positions.DelaysSum = covered.LogOffset, covered.Sum
+			positions.DelaysSaved, positions.DelaysSum = covered.LogOffset, covered.QueueOffsetSum
 		}
 	}
 	return next
@@ -158,13 +158,13 @@ func (w *Writer) Save(next storedir.Checkpoint) error {
 func (w *Writer) SaveSkipped(skipped commitlog.Ranges) error {
 	err := w.dir.SaveSkipped(skipped)
 	if fsutil.IsDiskFull(err) {
-		w.unsavedSkipped = skipped
+		w.unsavedSkippedRanges = skipped
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	w.unsavedSkipped = nil
+	w.unsavedSkippedRanges = nil
 	return nil
 }
 
@@ -176,8 +176,8 @@ const indexSyncBytes = 128 << 20
 // the log has reached indexSyncBytes and has new keys.
 func (w *Writer) syncIndexIfDue(p storedir.Positions) {
 	lastKeyedRecord := p.IndexEnd // log offset of the last indexed record that has keys, or -1
-	hasNewItems := w.Index != nil && lastKeyedRecord >= w.indexSynced
-	unsyncedBytes := p.Indexed - w.indexSynced
+	hasNewItems := w.Index != nil && lastKeyedRecord >= w.indexSyncedOffset
+	unsyncedBytes := p.Indexed - w.indexSyncedOffset
 	if !hasNewItems || unsyncedBytes < indexSyncBytes {
 		return
 	}
@@ -186,7 +186,7 @@ func (w *Writer) syncIndexIfDue(p storedir.Positions) {
 		// index reports that itself.
 		return
 	}
-	w.indexSynced = lastKeyedRecord + 1 // only later records count as new in the next call
+	w.indexSyncedOffset = lastKeyedRecord + 1 // only later records count as new in the next call
 }
 
 // Close closes the checkpoint file if it is open. It saves nothing.

@@ -64,7 +64,7 @@ func (l *Log) lockForAppend(d *segment.Deadline) error {
 			return fmt.Errorf("%w: another append has been stalled for more than %v",
 				ErrOverloaded, l.opt.AppendStallTimeout)
 		}
-		if !l.lock.lockBy(d) {
+		if !l.lock.lockBefore(d) {
 			return d.Err(waits.Lock)
 		}
 	}
@@ -90,11 +90,11 @@ func (l *Log) append(m *message.Message, plan *message.Plan, d *segment.Deadline
 		return Position{}, err
 	}
 	pos = Position{
-		PhysicalOffset: tail.Base() + tail.Wrote(),
+		PhysicalOffset: tail.Base() + tail.WritePosition(),
 		StoreTimestamp: time.Now().UnixMilli(),
 		Size:           int32(size),
 	}
-	nextQueueOffset := l.offsets.Of(m.Topic, m.QueueID)
+	nextQueueOffset := l.nextQueueOffsets.GetOrAdd(m.Topic, m.QueueID)
 	queued := message.TransactionOf(m.SysFlag).Queued() // false for prepared and rolled-back messages
 	if queued {
 		pos.QueueOffset = *nextQueueOffset
@@ -110,7 +110,7 @@ func (l *Log) append(m *message.Message, plan *message.Plan, d *segment.Deadline
 		*nextQueueOffset++
 	}
 	const recordCount = 1
-	l.noteAppended(tail, recordCount, size, pos.StoreTimestamp)
+	l.finishAppend(tail, recordCount, size, pos.StoreTimestamp)
 	return pos, nil
 }
 
@@ -121,7 +121,7 @@ func (l *Log) appendLight(m *message.Message, plan message.Plan, d *segment.Dead
 	topics := m.LightQueues()
 	offsets := make([]int64, len(topics))
 	for i, topic := range topics {
-		offsets[i] = *l.offsets.Of(topic, queueID)
+		offsets[i] = *l.nextQueueOffsets.GetOrAdd(topic, queueID)
 	}
 	m, err := m.WithLightOffsets(offsets, &plan)
 	if err != nil {
@@ -132,7 +132,7 @@ func (l *Log) appendLight(m *message.Message, plan message.Plan, d *segment.Dead
 		return Position{}, err
 	}
 	for i, topic := range topics {
-		*l.offsets.Of(topic, queueID) = offsets[i] + 1
+		*l.nextQueueOffsets.GetOrAdd(topic, queueID) = offsets[i] + 1
 	}
 	return pos, nil
 }
@@ -144,36 +144,36 @@ func (l *Log) appendLight(m *message.Message, plan message.Plan, d *segment.Dead
 // for little data. bypassMapping is then true, and dst is a scratch buffer that the caller must
 // pass to writeRecords.
 func (l *Log) reserve(tail *segment.File, size int64, d *segment.Deadline) (dst []byte, bypassMapping bool, err error) {
-	for !tail.Allocated(size) { // allocate may have just waited for an earlier allocation
+	for !tail.HasBlocksFor(size) { // allocate may have just waited for an earlier allocation
 		if err := l.allocate(tail, size, d); err != nil {
 			return nil, false, err
 		}
 	}
-	dst, err = tail.ReserveBy(size, d)
+	dst, err = tail.ReserveUntil(size, d)
 	if err != nil {
 		return nil, false, err
 	}
-	if l.window == nil {
+	if l.prefaulter == nil {
 		return dst, false, nil
 	}
-	bypassMapping = l.window.Bypass(tail.Base()+tail.Wrote(), size)
-	if !bypassMapping || l.pool != nil { // transient buffers are written with pwrite anyway
+	bypassMapping = l.prefaulter.ShouldBypassMapping(tail.Base()+tail.WritePosition(), size)
+	if !bypassMapping || l.transientPool != nil { // transient buffers are written with pwrite anyway
 		return dst, false, nil
 	}
-	l.buffer = slices.Grow(l.buffer[:0], len(dst)+pageBytes) // writeRecords pads to a whole page
-	return l.buffer[:size], true, nil
+	l.pwriteBuffer = slices.Grow(l.pwriteBuffer[:0], len(dst)+pageBytes) // writeRecords pads to a whole page
+	return l.pwriteBuffer[:size], true, nil
 }
 
 // allocate allocates disk blocks for the next size bytes of tail. The caller holds the append lock.
 //
 // The system call runs on another goroutine, so that the wait can end at the deadline. The
 // allocation then keeps running, and l.allocationDone stays set. The next call only waits for that
-// old allocation. After a nil result, the caller must therefore check tail.Allocated again.
+// old allocation. After a nil result, the caller must therefore check tail.HasBlocksFor again.
 func (l *Log) allocate(tail *segment.File, size int64, d *segment.Deadline) error {
-	defer d.Waited(waits.DiskBlocks, time.Now())
+	defer d.RecordWait(waits.DiskBlocks, time.Now())
 	startedHere := l.allocationDone == nil
 	if startedHere {
-		pos := tail.Wrote()
+		pos := tail.WritePosition()
 		done := make(chan error, 1)
 		l.allocationDone = done
 		go func() { done <- tail.Allocate(pos, pos+size) }()
@@ -197,7 +197,7 @@ func (l *Log) allocate(tail *segment.File, size int64, d *segment.Deadline) erro
 // kernel read an evicted page first. records must have spare capacity for the padding.
 func writeRecords(tail *segment.File, records []byte) error {
 	const headerBytes = message.BlankBytes // the size and the magic number
-	pos := tail.Wrote()
+	pos := tail.WritePosition()
 	recordBytes := int64(len(records))
 	paddedEndPos := (pos + recordBytes + pageBytes - 1) &^ (pageBytes - 1) // rounded up to a page
 	paddedEndPos = min(paddedEndPos, tail.Size())
@@ -222,23 +222,23 @@ func (l *Log) explainFault(err error, size int64) error {
 		return err
 	}
 	touchedBytes := max(size, message.BlankBytes) // the append may have been writing a blank record
-	return errors.Join(err, l.queue.Last().DiagnoseFault(touchedBytes))
+	return errors.Join(err, l.files.Last().DiagnoseFault(touchedBytes))
 }
 
-// noteAppended updates the counters and the last store time after an append of size bytes in total.
+// finishAppend updates the counters and the last store time after an append of size bytes in total.
 // It wakes the dispatcher if that can read the records at once.
-func (l *Log) noteAppended(tail *segment.File, recordCount, size, storeMs int64) {
-	firstInFile := tail.Wrote() == size
+func (l *Log) finishAppend(tail *segment.File, recordCount, size, storeMs int64) {
+	firstInFile := tail.WritePosition() == size
 	if firstInFile { // retention needs the first store time of each file
 		l.retired.firstMs.Store(tail.Base(), storeMs)
 	}
 	l.counts.appends.Add(recordCount)
 	l.counts.bytes.Add(size)
-	if l.storedMs.Load() != storeMs { // an atomic load is cheaper than a store
-		l.storedMs.Store(storeMs)
+	if l.lastStoreMs.Load() != storeMs { // an atomic load is cheaper than a store
+		l.lastStoreMs.Store(storeMs)
 	}
-	readableNow := l.pool == nil && !l.opt.SyncFlush // no commit or flush has to come first
+	readableNow := l.transientPool == nil && !l.opt.SyncFlush // no commit or flush has to come first
 	if readableNow {
-		l.opt.Reader.WakeIfIdle()
+		l.opt.DispatchWaker.WakeIfIdle()
 	}
 }

@@ -78,7 +78,7 @@ func TestAppend_FillsAFileExactly(t *testing.T) {
 	if p := mustAppend(t, l, 0); p.PhysicalOffset != testFileBytes {
 		t.Errorf("next record at %d, want the start of the next file", p.PhysicalOffset)
 	}
-	view, _, err := l.Readable(p.End(), testFileBytes)
+	view, _, err := l.ViewRange(p.End(), testFileBytes)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -127,7 +127,7 @@ func TestRoll_DeletesTheNextFileIfSealingFails(t *testing.T) {
 	if _, err := tryAppend(t, l, record-empty.Size); !errors.Is(err, errInjected) {
 		t.Fatalf("got %v", err)
 	}
-	if files, err := os.ReadDir(l.queue.Dir()); err != nil || len(files) != 1 {
+	if files, err := os.ReadDir(l.files.Dir()); err != nil || len(files) != 1 {
 		t.Errorf("directory holds %v, %v, want the first file alone", files, err)
 	}
 	if p := mustAppend(t, l, record-empty.Size); p.PhysicalOffset != testFileBytes || p.QueueOffset != 3 {
@@ -195,13 +195,13 @@ func TestPulse_SleepsBetweenAppends(t *testing.T) {
 	l, _ := newLog(t, nil)
 	p := &pulse{log: l}
 	mustAppend(t, l, 1)
-	if p.Step(start); p.idle() != 0 {
+	if p.Step(start); p.idleDuration() != 0 {
 		t.Error("idle just after an append")
 	}
-	if p.Step(start); p.idle() == 0 {
+	if p.Step(start); p.idleDuration() == 0 {
 		t.Error("not idle after an interval without an append")
 	}
-	if mustAppend(t, l, 1); p.idle() != 0 {
+	if mustAppend(t, l, 1); p.idleDuration() != 0 {
 		t.Error("idle after it was woken")
 	}
 }
@@ -213,7 +213,7 @@ func TestAppend_BypassesHugePagesWhenSlow(t *testing.T) {
 		o.Files.WriteAdvice, o.Files.PopulateWindowBytes = segment.AdviseHugePage, segment.StrideBytes
 	})
 	end := mustAppend(t, l, 10).End()
-	if _, err := l.window.Step(start); err != nil { // as after a restart
+	if _, err := l.prefaulter.Step(start); err != nil { // as after a restart
 		t.Fatal(err)
 	}
 	heap.Fail(errInjected, 1, mmaptest.OpWrite)
@@ -221,7 +221,7 @@ func TestAppend_BypassesHugePagesWhenSlow(t *testing.T) {
 		t.Fatalf("failed write: %v; the log ends at %d, want %d", err, l.Appended(), end)
 	}
 	positions := []Position{mustAppend(t, l, 100), {}, {}}
-	headWrite := mmaptest.Event{Op: mmaptest.OpWrite, Path: l.queue.Last().Path(), Off: end, N: 8}
+	headWrite := mmaptest.Event{Op: mmaptest.OpWrite, Path: l.files.Last().Path(), Off: end, N: 8}
 	if trace := heap.Trace(); trace[len(trace)-1] != headWrite {
 		t.Errorf("the last call was %v", trace[len(trace)-1])
 	}
@@ -236,7 +236,7 @@ func TestAppend_BypassesHugePagesWhenSlow(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, p := range positions {
-		view, err := l.queue.Last().View(p.PhysicalOffset, int64(p.Size))
+		view, err := l.files.Last().View(p.PhysicalOffset, int64(p.Size))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -22,7 +22,7 @@ func (l *Log) AppendBatch(batch []message.Message, plans []message.Plan, out []P
 	for i := range plans {
 		totalBytes += int64(plans[i].Size)
 	}
-	if l.pool != nil && totalBytes > l.opt.TransientBufferBytes {
+	if l.transientPool != nil && totalBytes > l.opt.TransientBufferBytes {
 		return fmt.Errorf("%w: the batch has %d bytes, but a transient buffer has %d",
 			ErrRecordTooLarge, totalBytes, l.opt.TransientBufferBytes)
 	}
@@ -46,14 +46,14 @@ func (l *Log) appendBatch(
 	if err != nil {
 		return err
 	}
-	// Without transient buffers, a failure below leaves records in the file. unfinishedBytes then
+	// Without transient buffers, a failure below leaves records in the file. unfinishedBatchBytes then
 	// stays set, so that the next append erases them.
-	if l.pool == nil {
-		l.unfinishedBytes = totalBytes
+	if l.transientPool == nil {
+		l.unfinishedBatchBytes = totalBytes
 	}
-	offset := tail.Base() + tail.Wrote()
+	offset := tail.Base() + tail.WritePosition()
 	nowMs := time.Now().UnixMilli()
-	nextQueueOffset := l.offsets.Of(batch[0].Topic, batch[0].QueueID)
+	nextQueueOffset := l.nextQueueOffsets.GetOrAdd(batch[0].Topic, batch[0].QueueID)
 	for i := range batch {
 		size := int32(plans[i].Size)
 		queueOffset := *nextQueueOffset + int64(i)
@@ -67,9 +67,9 @@ func (l *Log) appendBatch(
 		}
 	}
 	tail.PublishBatch(totalBytes)
-	l.unfinishedBytes = 0
+	l.unfinishedBatchBytes = 0
 	*nextQueueOffset += int64(len(batch))
-	l.noteAppended(tail, int64(len(batch)), totalBytes, nowMs)
+	l.finishAppend(tail, int64(len(batch)), totalBytes, nowMs)
 	return nil
 }
 
@@ -87,21 +87,21 @@ func encodeBatch(dst []byte, batch []message.Message, plans []message.Plan, posi
 	encode(0)
 }
 
-// eraseUnfinished durably erases what a failed batch has left after the end of the log. Recovery
+// eraseUnfinishedBatch durably erases what a failed batch has left after the end of the log. Recovery
 // would accept those records if a later append ended where one of them begins. The caller holds the
 // append lock.
-func (l *Log) eraseUnfinished() error {
-	tail := l.queue.Last()
-	if err := tail.EraseUnpublished(l.unfinishedBytes); err != nil {
+func (l *Log) eraseUnfinishedBatch() error {
+	tail := l.files.Last()
+	if err := tail.EraseUnpublished(l.unfinishedBatchBytes); err != nil {
 		return fmt.Errorf("erase the records of a failed batch: %w", err)
 	}
 	// The kernel reports a lost write only once. If this sync gets that report, a concurrent flush
 	// would wrongly succeed, so keep flushes out.
 	l.syncMu.Lock()
 	defer l.syncMu.Unlock()
-	if err := tail.SyncTo(tail.Wrote() + l.unfinishedBytes); err != nil {
-		return l.syncFailed(err)
+	if err := tail.SyncTo(tail.WritePosition() + l.unfinishedBatchBytes); err != nil {
+		return l.handleSyncError(err)
 	}
-	l.unfinishedBytes = 0
+	l.unfinishedBatchBytes = 0
 	return nil
 }

@@ -21,11 +21,11 @@ const (
 // goroutine may instead overtake the waiting ones for a while. After a stall, such as a wait for
 // the next file or for a buffer, all those that have waited through it are served first.
 type appendLock struct {
-	held    atomic.Bool
-	starved atomic.Bool // the first waiter may no longer be overtaken
-	asleep  atomic.Bool // the first waiter needs a wake-up
-	line    *waits.Line
-	wake    chan struct{}
+	held           atomic.Bool
+	firstIsStarved atomic.Bool // the first waiter may no longer be overtaken
+	firstIsAsleep  atomic.Bool // the first waiter needs a wake-up
+	line           *waits.Line
+	wake           chan struct{}
 }
 
 func newAppendLock() appendLock {
@@ -38,15 +38,15 @@ func (m *appendLock) acquireIfFree() bool { return !m.held.Load() && !m.held.Swa
 
 // TryLock acquires the lock if it is free and no waiting goroutine has priority.
 func (m *appendLock) TryLock() bool {
-	return !m.starved.Load() && !m.line.Reserved() && m.acquireIfFree()
+	return !m.firstIsStarved.Load() && !m.line.Reserved() && m.acquireIfFree()
 }
 
 // Lock acquires the lock, however long that takes.
-func (m *appendLock) Lock() { m.lockBy(nil) }
+func (m *appendLock) Lock() { m.lockBefore(nil) }
 
-// lockBy acquires the lock, or returns false if the deadline passes first. It spins briefly, and
+// lockBefore acquires the lock, or returns false if the deadline passes first. It spins briefly, and
 // then joins the line of waiting goroutines.
-func (m *appendLock) lockBy(d *segment.Deadline) bool {
+func (m *appendLock) lockBefore(d *segment.Deadline) bool {
 	// Spinning is useless while the lock is reserved for the goroutines in the line.
 	for i := 0; i < lockSpins && !m.line.Reserved(); i++ {
 		if m.TryLock() {
@@ -54,7 +54,7 @@ func (m *appendLock) lockBy(d *segment.Deadline) bool {
 		}
 	}
 	began := time.Now()
-	defer d.Waited(waits.Lock, began)
+	defer d.RecordWait(waits.Lock, began)
 	if !m.line.Join(d.Done()) {
 		return false
 	}
@@ -72,15 +72,15 @@ func (m *appendLock) lockBy(d *segment.Deadline) bool {
 //   - When it has waited for starvedAfter at the front, no new arrival may overtake any goroutine
 //     that is in the line at that time.
 func (m *appendLock) lockAsFirst(waitStart time.Time, d *segment.Deadline) bool {
-	defer m.starved.Store(false)
-	defer m.asleep.Store(false)
+	defer m.firstIsStarved.Store(false)
+	defer m.firstIsAsleep.Store(false)
 	becameFirstAt := time.Now()
 	for expired := false; !expired; {
-		m.asleep.Store(true) // before the attempt, so that no Unlock is missed
+		m.firstIsAsleep.Store(true) // before the attempt, so that no Unlock is missed
 		if m.acquireIfFree() {
 			return true
 		}
-		m.starved.Store(time.Since(waitStart) > starvedAfter)
+		m.firstIsStarved.Store(time.Since(waitStart) > starvedAfter)
 		select {
 		case <-m.wake:
 		case <-d.Done():
@@ -107,4 +107,4 @@ func (m *appendLock) Unlock() {
 
 // claimWakeUp clears the asleep flag and reports whether it was set. If so, the caller must wake
 // the first waiter.
-func (m *appendLock) claimWakeUp() bool { return m.asleep.Load() && m.asleep.Swap(false) }
+func (m *appendLock) claimWakeUp() bool { return m.firstIsAsleep.Load() && m.firstIsAsleep.Swap(false) }

@@ -24,8 +24,8 @@ type pulse struct {
 	log          *Log
 	stallTimeout time.Duration
 
-	grewTo int64 // appended offset at grewAt
-	grewAt time.Time
+	announcedOffset int64 // appended offset at announcedAt
+	announcedAt     time.Time
 
 	lastOffset    int64     // appended offset at the last Step
 	lockHeldSince time.Time // when the append lock was first seen held at that offset
@@ -76,9 +76,9 @@ func (p *pulse) checkForStall(now time.Time) (end int64, grew bool) {
 	return end, grew
 }
 
-// idle implements service.Options.Idle. While there are no appends, the pulse sleeps until it is
+// idleDuration implements service.Options.Idle. While there are no appends, the pulse sleeps until it is
 // woken.
-func (p *pulse) idle() time.Duration {
+func (p *pulse) idleDuration() time.Duration {
 	if !p.log.pulseAwake.Load() {
 		return service.Forever
 	}
@@ -91,15 +91,15 @@ func (p *pulse) idle() time.Duration {
 func (p *pulse) announceGrowth(logEnd int64, now time.Time) {
 	l := p.log
 	stride := min(segment.StrideBytes, l.opt.Files.FileBytes)
-	sameStride := logEnd/stride == p.grewTo/stride
+	sameStride := logEnd/stride == p.announcedOffset/stride
 	if sameStride {
-		l.growing.Store(now.Sub(p.grewAt) < growingFor)
+		l.growing.Store(now.Sub(p.announcedAt) < growingFor)
 		return
 	}
-	p.grewTo = logEnd
-	p.grewAt = now
+	p.announcedOffset = logEnd
+	p.announcedAt = now
 	l.growing.Store(true)
-	for _, waker := range l.opt.Growth {
+	for _, waker := range l.opt.GrowthWakers {
 		waker.WakeIfIdle()
 	}
 	l.services.Prealloc.Waker.Wake()

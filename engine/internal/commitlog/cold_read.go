@@ -23,11 +23,11 @@ func firstReadBytes(pos, readableBytes int64) int64 {
 
 // IsOld reports whether the record at a log offset has probably left the page cache.
 func (l *Log) IsOld(offset int64) bool {
-	return l.Committed()-offset > l.opt.ColdAfterBytes || offset < l.dropped.Load()
+	return l.Committed()-offset > l.opt.ColdAfterBytes || offset < l.droppedOffset.Load()
 }
 
-// Gathers reports whether the record at a log offset and those after it should be read with Gather.
-func (l *Log) Gathers(offset int64) bool {
+// ShouldGather reports whether the record at a log offset and those after it should be read with Gather.
+func (l *Log) ShouldGather(offset int64) bool {
 	return l.readsDirectly.Load() && l.IsOld(offset)
 }
 
@@ -72,15 +72,15 @@ func (l *Log) coldView(
 // It tries the block cache, then pages that are already in the page cache, and then a direct read.
 // If the direct read fails, it loads the record through the mapping.
 func (l *Log) directView(f *segment.File, pos, sizeHint, readableBytes int64) (segment.View, error) {
-	if record := l.blockCache.Cached(f.Base()+pos, recordSize); record != nil {
+	if record := l.blockCache.ReadCached(f.Base()+pos, recordSize); record != nil {
 		return segment.HeapView(record), nil
 	}
-	f.EndReadAhead() // a page fault must not bring the following pages into the page cache
+	f.DisableReadAhead() // a page fault must not bring the following pages into the page cache
 	// If Resident returns an error, the page counts as uncached.
 	if resident, _ := f.Resident(pos, min(pageBytes, readableBytes)); resident {
 		return f.View(pos, readableBytes)
 	}
-	record, err := l.blockCache.Copy(f, pos, sizeHint, readableBytes, recordSize)
+	record, err := l.blockCache.ReadUncached(f, pos, sizeHint, readableBytes, recordSize)
 	switch {
 	case err == nil:
 		return segment.HeapView(record), nil
@@ -93,7 +93,7 @@ func (l *Log) directView(f *segment.File, pos, sizeHint, readableBytes int64) (s
 	}
 	// Fall back to the mapping, which works even if the process is out of descriptors. This hides
 	// no disk error, because reading the mapping then fails too.
-	l.opt.Files.Optional.Record("direct read", err, "old records are read through the page cache")
+	l.opt.Files.OptionalCalls.Record("direct read", err, "old records are read through the page cache")
 	return l.populatedView(f, pos, readableBytes)
 }
 
@@ -134,7 +134,7 @@ func (l *Log) populatedView(f *segment.File, pos, readableBytes int64) (segment.
 // loadPages reads [pos, pos+n) of f into the page cache, and reports whether it succeeded.
 func (l *Log) loadPages(f *segment.File, pos, n int64) bool {
 	err := f.LoadPages(pos, n)
-	return l.opt.Files.Optional.Record("populate cold record", err, "readers take page faults")
+	return l.opt.Files.OptionalCalls.Record("populate cold record", err, "readers take page faults")
 }
 
 // statedSize returns the size field of the record at the start of view, or 0 if it exceeds limit.

@@ -19,12 +19,12 @@ func TestCommit_WritesZerosAheadOfSmallGroupsOnce(t *testing.T) {
 	} {
 		l, heap := newLog(t, func(o *Options) {
 			o.SyncFlush, o.SyncPath = c.sync, segment.SyncPwrite
-			o.Files.FileBytes, o.TransientBufferBytes = 4*zeroAheadBytes, zeroAheadBytes
+			o.Files.FileBytes, o.TransientBufferBytes = 4*maxZeroAheadBytes, maxZeroAheadBytes
 		})
 		var records []Position
 		var reached int64 // the highest offset written
 		extending := 0    // syncs that included a block which had never been written
-		for l.Appended() < 2*zeroAheadBytes {
+		for l.Appended() < 2*maxZeroAheadBytes {
 			before := reached
 			records = append(records, mustAppend(t, l, c.bodyBytes))
 			if err := l.Flush(); err != nil {
@@ -44,7 +44,7 @@ func TestCommit_WritesZerosAheadOfSmallGroupsOnce(t *testing.T) {
 				name, extending, len(records), reached, l.Appended())
 		}
 		for _, p := range records {
-			view, err := l.queue.Last().View(p.End()-int64(c.bodyBytes), 1)
+			view, err := l.files.Last().View(p.End()-int64(c.bodyBytes), 1)
 			if err != nil || view.Bytes()[0] != 'b' {
 				t.Fatalf("%s: the record at %d was overwritten, or %v", name, p.PhysicalOffset, err)
 			}

@@ -31,7 +31,7 @@ func newLog(t *testing.T, change func(o *Options)) (*Log, *mmaptest.Heap) {
 		Files: segment.Options{
 			FileBytes: testFileBytes,
 			Allocate:  segment.Fallocate, Populate: segment.PopulateNone, Advise: segment.AdviseNormal,
-			Mapper: heap, Disk: heap, Optional: segment.NewOptionalCalls(nil),
+			Mapper: heap, Disk: heap, OptionalCalls: segment.NewOptionalCalls(nil),
 		},
 		TransientBuffers: 2, TransientBufferBytes: testFileBytes,
 		SyncPath:              segment.SyncMsync,
@@ -39,8 +39,8 @@ func newLog(t *testing.T, change func(o *Options)) (*Log, *mmaptest.Heap) {
 		FlushLeastPages:       4,
 		FlushThoroughInterval: 10 * time.Second,
 		AppendStallTimeout:    time.Second, ColdRead: segment.ColdFault, ColdAfterBytes: 1 << 30,
-		UnflushedFiles: func() int64 { return 1000 },
-		Reader:         service.NewWaker(), Logger: slog.New(slog.NewTextHandler(io.Discard, nil)),
+		MaxUnflushedFiles: func() int64 { return 1000 },
+		DispatchWaker:     service.NewWaker(), Logger: slog.New(slog.NewTextHandler(io.Discard, nil)),
 	}
 	if change != nil {
 		change(&o)

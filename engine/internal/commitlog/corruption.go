@@ -34,7 +34,7 @@ func Corruption(file string, position int64, reason error) *CorruptionError {
 // Corruption returns the error of a read that found corrupt bytes at a log offset. If their file
 // has been deleted meanwhile, which can make it read as zeros, the error is ErrNotFound instead.
 func (l *Log) Corruption(offset int64, reason error) error {
-	f := l.queue.Find(offset)
+	f := l.files.Find(offset)
 	if f == nil || f.Destroying() {
 		return l.outOfRangeError(offset)
 	}
@@ -57,7 +57,7 @@ func (e *CorruptionError) Unwrap() error { return e.Reason }
 // file. When ReadRecord fails at such an offset, the offset is wrong and the log is not corrupt.
 // IsInterior searches backward for the nearest record, and returns false if the search fails.
 func (l *Log) IsInterior(offset int64) (interior bool) {
-	f := l.queue.Find(offset)
+	f := l.files.Find(offset)
 	if f == nil {
 		return false
 	}
@@ -98,7 +98,7 @@ func isPadding(b []byte, bytesToFileEnd int64) bool {
 // It searches up to limit or the end of the file, whichever comes first, and returns that bound if
 // it finds no record. It does not verify checksums.
 func (l *Log) NextValid(offset, limit int64) (next int64, err error) {
-	f := l.queue.Find(offset)
+	f := l.files.Find(offset)
 	if f == nil {
 		return 0, l.outOfRangeError(offset)
 	}
@@ -108,8 +108,8 @@ func (l *Log) NextValid(offset, limit int64) (next int64, err error) {
 	}
 	defer view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	// Reuse recovery's scanner. It stops at History.Durable, so that field carries the limit.
-	options := &ScanOptions{History: History{Durable: limit}, Unchecked: true}
+	// Reuse recovery's scanner. It stops at History.DurableOffset, so that field carries the limit.
+	options := &ScanOptions{History: History{DurableOffset: limit}, SkipChecksums: true}
 	s := scanner{log: l, opt: options, file: f, data: view.Bytes()}
 	pos, found, err := s.nextValidRecord(offset - f.Base())
 	searchEnd := min(f.End(), limit)

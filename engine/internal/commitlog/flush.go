@@ -14,9 +14,9 @@ import (
 // syncCounts holds the sync counters since the log was opened. The two group commit
 // counters are written by the flush service, and the other under Log.syncMu.
 type syncCounts struct {
-	syncs   waits.Counter
-	groups  atomic.Int64
-	grouped atomic.Int64 // appends completed by a group sync
+	durations      waits.Counter
+	groups         atomic.Int64
+	groupedAppends atomic.Int64 // appends completed by a group sync
 }
 
 // Flush makes all records appended before the call durable, and records the new durable offset in
@@ -28,16 +28,16 @@ func (l *Log) Flush() error { return l.flushTo(endOfLog) }
 func (l *Log) flushTo(limit flushPoint) error {
 	l.syncMu.Lock()
 	defer l.syncMu.Unlock()
-	if err := l.Failure(); err != nil {
-		if l.pool != nil {
-			l.pool.Fail(err)
+	if err := l.SyncFailure(); err != nil {
+		if l.transientPool != nil {
+			l.transientPool.FailWaiters(err)
 		}
 		return err
 	}
 	// Choose a time durableMs such that all older records will be durable after this flush. A
 	// record qualifies if it is completely written before the commit below, and precedes the limit.
-	writtenBeforeMs := l.publishedMs()
-	limitMs := max(limit.ms, l.DurableMs()) // another flush may already have passed the limit
+	writtenBeforeMs := l.writtenBeforeMs()
+	limitMs := max(limit.storedBeforeMs, l.DurableMs()) // another flush may already have passed the limit
 	durableMs := min(writtenBeforeMs, limitMs)
 	if _, err := l.commit(); err != nil {
 		return err
@@ -49,12 +49,12 @@ func (l *Log) flushTo(limit flushPoint) error {
 // store time before which all records are durable. It records any progress in the checkpoint, even
 // after a failure, because some files may have been synced. The caller holds syncMu.
 func (l *Log) syncAndCheckpoint(limit, durableMs int64) error {
-	flushedBefore := l.flushed.Load()
+	flushedBefore := l.flushedOffset.Load()
 	syncErr := l.syncFiles(limit)
 	if syncErr == nil {
 		l.durableMs.Store(durableMs)
 	}
-	flushedAfter := l.flushed.Load()
+	flushedAfter := l.flushedOffset.Load()
 	if flushedAfter == flushedBefore || l.opt.Checkpoint == nil {
 		return syncErr
 	}
@@ -65,37 +65,37 @@ func (l *Log) syncAndCheckpoint(limit, durableMs int64) error {
 // after each file. The caller holds syncMu.
 func (l *Log) syncFiles(limit int64) error {
 	end := min(l.Committed(), limit) // read once, or a fast writer could keep the loop going forever
-	for l.flushed.Load() < end {
-		f := l.queue.Find(l.flushed.Load())
+	for l.flushedOffset.Load() < end {
+		f := l.files.Find(l.flushedOffset.Load())
 		if f == nil {
 			break
 		}
 		began := time.Now()
 		syncedBytes, err := f.SyncBefore(limit-f.Base(), l.opt.SyncPath)
 		if err != nil {
-			return l.syncFailed(err)
+			return l.handleSyncError(err)
 		}
 		if syncedBytes > 0 {
-			l.syncs.syncs.AddSince(began)
+			l.syncs.durations.AddSince(began)
 		}
 		// The sync may have covered the data of a commit that is still running. Wait for that
-		// commit, so that Flushed never exceeds Committed.
+		// commit, so that FlushedPosition never exceeds Committed.
 		l.commitMu.Lock()
-		l.flushed.Store(f.Base() + f.Flushed())
+		l.flushedOffset.Store(f.Base() + f.FlushedPosition())
 		l.commitMu.Unlock()
 		if l.opt.SyncFlush {
-			l.opt.Reader.Wake() // the dispatcher sees only flushed records, and does not poll
+			l.opt.DispatchWaker.Wake() // the dispatcher sees only flushed records, and does not poll
 		}
-		if f.Flushed() < f.Size() { // the data to sync ends in this file
+		if f.FlushedPosition() < f.Size() { // the data to sync ends in this file
 			break
 		}
 	}
 	return nil
 }
 
-// syncFailed returns the error to report for a failed sync. If data may be lost, it makes all later
+// handleSyncError returns the error to report for a failed sync. If data may be lost, it makes all later
 // appends and flushes fail. The caller holds syncMu.
-func (l *Log) syncFailed(err error) error {
+func (l *Log) handleSyncError(err error) error {
 	dataMayBeLost := segment.WritesLost(err) || errors.Is(err, segment.ErrTruncated)
 	if !dataMayBeLost {
 		return err
@@ -106,15 +106,15 @@ func (l *Log) syncFailed(err error) error {
 	return failure
 }
 
-// publishedMs returns a Unix time in milliseconds such that all records stored before that time are
+// writtenBeforeMs returns a Unix time in milliseconds such that all records stored before that time are
 // completely written. This is normally the current time. While an append is in progress, it is the
 // store time of the last completed record, because that append may have read the clock long ago.
-func (l *Log) publishedMs() int64 {
+func (l *Log) writtenBeforeMs() int64 {
 	if l.lock.TryLock() {
 		defer l.lock.Unlock()
 		return time.Now().UnixMilli()
 	}
-	return l.storedMs.Load()
+	return l.lastStoreMs.Load()
 }
 
 // flusher is the one background service that syncs the commit log. It applies the flushPolicy.
@@ -127,13 +127,13 @@ type flusher struct {
 // Name implements service.Service.
 func (f *flusher) Name() string { return "flush" }
 
-// idle implements service.Options.Idle.
-func (f *flusher) idle() time.Duration { return time.Until(f.nextFlushAt) }
+// idleDuration implements service.Options.Idle.
+func (f *flusher) idleDuration() time.Duration { return time.Until(f.nextFlushAt) }
 
 // flushState returns the log's offsets and file limit as input for the flush policy. The fields
 // about time and waiting appends are left zero.
 func (l *Log) flushState() flushState {
-	return flushState{flushed: l.Flushed(), appended: l.Appended(), maxUnflushedFiles: l.opt.UnflushedFiles()}
+	return flushState{flushed: l.Flushed(), appended: l.Appended(), maxUnflushedFiles: l.opt.MaxUnflushedFiles()}
 }
 
 // Step flushes the log if a flush is due. If appends were waiting for the flush, it returns their
@@ -142,11 +142,11 @@ func (f *flusher) Step(now time.Time) (int, error) {
 	l := f.log
 	// Let more writers join the next group commit. Without transient buffers, yield the CPU once.
 	// With them, wait until the writers of the previous group commit have resumed.
-	if l.pool == nil {
+	if l.transientPool == nil {
 		l.group.yieldToWriters()
 	}
-	outOfBuffers := l.pool != nil && l.pool.Starved()
-	if !l.groupReady() && !outOfBuffers {
+	outOfBuffers := l.transientPool != nil && l.transientPool.HasWaiters()
+	if !l.canStartGroupCommit() && !outOfBuffers {
 		return 0, nil // the last member of the previous group commit will wake the flusher
 	}
 
@@ -154,7 +154,7 @@ func (f *flusher) Step(now time.Time) (int, error) {
 	if !l.policy.due(state) {
 		return 0, nil
 	}
-	if l.Failure() != nil && !state.awaited {
+	if l.SyncFailure() != nil && !state.hasWaiters {
 		return 0, nil // the failure has already been reported, and no append waits for it
 	}
 	return f.flush(state, now)
@@ -166,12 +166,12 @@ func (f *flusher) pollState(now time.Time, outOfBuffers bool) flushState {
 	l := f.log
 	state := l.flushState()
 	if l.opt.SyncFlush {
-		state.awaited = outOfBuffers || l.group.waiting() > 0
+		state.hasWaiters = outOfBuffers || l.group.waiterCount() > 0
 	}
 	state.sinceThorough = now.Sub(f.lastThoroughAt)
 	if intervalEnded := !now.Before(f.nextFlushAt); intervalEnded {
 		f.nextFlushAt = service.NextMultiple(now, l.opt.FlushInterval)
-		state.periodic = state.appended > state.flushed || l.durableMsIsStale()
+		state.periodicDue = state.appended > state.flushed || l.durableMsIsStale()
 	}
 	return state
 }
@@ -179,7 +179,7 @@ func (f *flusher) pollState(now time.Time, outOfBuffers bool) flushState {
 // durableMsIsStale reports whether a flush is needed to advance DurableMs past the store time of
 // the last record. That can be so even if all records are durable: a flush in the same millisecond
 // as the last append leaves the two times equal.
-func (l *Log) durableMsIsStale() bool { return l.DurableMs() <= l.storedMs.Load() }
+func (l *Log) durableMsIsStale() bool { return l.DurableMs() <= l.lastStoreMs.Load() }
 
 // flush performs a group commit if appends are waiting, and returns their number. Otherwise it
 // performs a background flush, and returns the number of bytes flushed.
@@ -188,7 +188,7 @@ func (f *flusher) flush(state flushState, now time.Time) (int, error) {
 	servedAppends, err := l.group.sync(l.Flush)
 	if servedAppends > 0 { // otherwise nothing was flushed, and err is nil
 		l.syncs.groups.Add(1)
-		l.syncs.grouped.Add(int64(servedAppends))
+		l.syncs.groupedAppends.Add(int64(servedAppends))
 		f.nextFlushAt = now.Add(l.opt.FlushInterval)
 		return servedAppends, err
 	}
@@ -206,12 +206,12 @@ func (f *flusher) flush(state flushState, now time.Time) (int, error) {
 // an I/O error if buffered data cannot be written. All callers must use the same timeout. Use it
 // only in synchronous flush mode.
 func (l *Log) WaitDurable(end int64, d segment.Deadline) (err error) {
-	if l.flushed.Load() >= end {
+	if l.flushedOffset.Load() >= end {
 		return nil
 	}
-	defer d.Waited(waits.Flush, time.Now())
+	defer d.RecordWait(waits.Flush, time.Now())
 	groupCommit := l.group.join(d.Timeout)
-	if l.groupReady() {
+	if l.canStartGroupCommit() {
 		l.services.Flush.Waker.Wake()
 	}
 	if d.Context != nil {
@@ -222,12 +222,14 @@ func (l *Log) WaitDurable(end int64, d segment.Deadline) (err error) {
 	// Leave even after an error, or the next group commit could not begin.
 	lastToLeave := groupCommit.leave()
 	// With transient buffers, the flusher delays the next group commit until all writers have left.
-	if lastToLeave && l.pool != nil {
+	if lastToLeave && l.transientPool != nil {
 		l.services.Flush.Waker.Wake()
 	}
 	return err
 }
 
-// groupReady reports whether the next group commit may begin. With transient buffers, it is delayed
+// canStartGroupCommit reports whether the next group commit may begin. With transient buffers, it is delayed
 // until all writers of the previous one have resumed, so that their next appends can join it.
-func (l *Log) groupReady() bool { return l.pool == nil || l.group.previousMembersLeft() }
+func (l *Log) canStartGroupCommit() bool {
+	return l.transientPool == nil || l.group.previousMembersLeft()
+}

@@ -7,15 +7,15 @@ import (
 
 // A flushPoint is the end of a record at which a flush stops.
 type flushPoint struct {
-	offset int64
-	ms     int64 // all records with an earlier store time lie before the offset
+	offset         int64
+	storedBeforeMs int64 // all records with an earlier store time lie before the offset
 }
 
 // endOfLog lets a flush cover all records.
 var endOfLog = flushPoint{math.MaxInt64, math.MaxInt64}
 
-// mostPageWait limits awaitEndOfHugePage if the flush interval is long.
-const mostPageWait = 100 * time.Millisecond
+// maxHugePageWait limits awaitEndOfHugePage if the flush interval is long.
+const maxHugePageWait = 100 * time.Millisecond
 
 // awaitEndOfHugePage chooses where a background flush should stop. It waits until the writer has
 // moved on to its next huge page, and returns the last point that it saw in the finished page. It
@@ -24,7 +24,7 @@ const mostPageWait = 100 * time.Millisecond
 // Flushing the writer's current page would write that page twice. It would also cause a page fault
 // in the next append, which can wait for the file system's journal.
 func (l *Log) awaitEndOfHugePage() flushPoint {
-	mapsHugePages := l.window != nil && l.window.HugePages() && l.pool == nil
+	mapsHugePages := l.prefaulter != nil && l.prefaulter.UsesHugePages() && l.transientPool == nil
 	diskLags := l.Committed()-l.Flushed() >= l.policy.thresholdBytes+strideBytes
 	urgent := l.opt.SyncFlush || diskLags
 	if !mapsHugePages || urgent {
@@ -32,7 +32,7 @@ func (l *Log) awaitEndOfHugePage() flushPoint {
 	}
 	// A writer that is fast enough to be given huge pages fills one within this time.
 	timePerPage := l.opt.FlushInterval / 8
-	deadline := time.Now().Add(min(timePerPage, mostPageWait))
+	deadline := time.Now().Add(min(timePerPage, maxHugePageWait))
 	lastInPage := l.currentPoint()
 	for time.Now().Before(deadline) {
 		time.Sleep(PulseInterval)
@@ -49,7 +49,7 @@ func (l *Log) awaitEndOfHugePage() flushPoint {
 
 // currentPoint returns the flush point at the end of the committed records.
 func (l *Log) currentPoint() flushPoint {
-	ms := l.publishedMs() // read first, so that all older records lie before the offset
+	ms := l.writtenBeforeMs() // read first, so that all older records lie before the offset
 	return flushPoint{l.Committed(), ms}
 }
 

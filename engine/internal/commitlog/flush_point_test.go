@@ -20,9 +20,9 @@ func TestFlush_LeavesOutTheHugePageOfAFastWriter(t *testing.T) {
 			}
 		}
 		mustAppend(t, l, 10)
-		l.window.Step(time.Now())
+		l.prefaulter.Step(time.Now())
 		mustAppend(t, l, strideBytes/2)
-		l.window.Step(time.Now())
+		l.prefaulter.Step(time.Now())
 
 		go flush()
 		synctest.Wait()

@@ -5,30 +5,30 @@ import "time"
 // The log is flushed when a quarter of what it keeps in the page cache is unflushed, because only
 // flushed data can be dropped. These limits apply to that amount.
 const (
-	leastFlushBytes = 16 << 20 // less would waste syncs
-	MostFlushBytes  = 32 << 20 // recovery has to verify what was not flushed
+	minFlushBytes = 16 << 20 // less would waste syncs
+	MaxFlushBytes = 32 << 20 // recovery has to verify what was not flushed
 )
 
 // A flushPolicy decides when the log is flushed. It performs no I/O and reads no clock.
 type flushPolicy struct {
 	thresholdBytes   int64 // flush at once when this much is unflushed
 	fileBytes        int64
-	leastPages       int64 // the periodic flush needs this many, unless it is a thorough one
+	minPages         int64 // the periodic flush needs this many, unless it is a thorough one
 	thoroughInterval time.Duration
 }
 
 // newFlushPolicy derives the policy from the options. Only flushed data can leave the page cache,
 // so the flush threshold is a quarter of the cached log (ColdAfterBytes), within fixed limits.
 func newFlushPolicy(o *Options) flushPolicy {
-	thresholdBytes := max(o.ColdAfterBytes/4, leastFlushBytes)
+	thresholdBytes := max(o.ColdAfterBytes/4, minFlushBytes)
 	p := flushPolicy{
-		thresholdBytes:   min(thresholdBytes, MostFlushBytes),
+		thresholdBytes:   min(thresholdBytes, MaxFlushBytes),
 		fileBytes:        o.Files.FileBytes,
 		thoroughInterval: o.FlushThoroughInterval,
 	}
 	// With SyncFlush, readers see only flushed records, so a flush must not wait for more pages.
 	if !o.SyncFlush {
-		p.leastPages = int64(o.FlushLeastPages)
+		p.minPages = int64(o.FlushLeastPages)
 	}
 	return p
 }
@@ -37,29 +37,29 @@ func newFlushPolicy(o *Options) flushPolicy {
 type flushState struct {
 	appended, flushed int64 // log offsets
 	maxUnflushedFiles int64 // each unflushed file holds a descriptor
-	awaited           bool  // an append waits for the flush, or for the buffer that it frees
-	periodic          bool  // the flush interval has ended, and Log.DurableMs is not up to date
+	hasWaiters        bool  // an append waits for the flush, or for the buffer that it frees
+	periodicDue       bool  // the flush interval has ended, and Log.DurableMs is not up to date
 	sinceThorough     time.Duration
 }
 
 // due reports whether the log must be flushed now. A waiting append or too much unflushed data
-// causes a flush at once. A periodic flush normally needs leastPages unflushed pages. Once per
+// causes a flush at once. A periodic flush normally needs minPages unflushed pages. Once per
 // thoroughInterval, it runs without that minimum.
 func (p flushPolicy) due(s flushState) bool {
 	maxUnflushedBytes := min(p.thresholdBytes, s.maxUnflushedFiles*p.fileBytes)
-	if s.awaited || s.appended-s.flushed >= maxUnflushedBytes {
+	if s.hasWaiters || s.appended-s.flushed >= maxUnflushedBytes {
 		return true
 	}
-	if !s.periodic {
+	if !s.periodicDue {
 		return false
 	}
-	return s.sinceThorough >= p.thoroughInterval || pagesBetween(s.flushed, s.appended) >= p.leastPages
+	return s.sinceThorough >= p.thoroughInterval || pagesBetween(s.flushed, s.appended) >= p.minPages
 }
 
-// MaxBacklog returns the number of unflushed bytes above which puts should wait. Unflushed data
+// MaxUnflushedBytes returns the number of unflushed bytes above which puts should wait. Unflushed data
 // cannot leave memory, so it should fit in the log's share of the page cache. The result is half
 // of that share, clamped to between two and four times the amount that triggers a flush.
-func (l *Log) MaxBacklog() int64 {
+func (l *Log) MaxUnflushedBytes() int64 {
 	cachedBytes := l.opt.ColdAfterBytes / 2 // what a PageCache keeps when memory is short
 	minBytes := 2 * l.policy.thresholdBytes // one flush in progress, and the next
 	maxBytes := 4 * l.policy.thresholdBytes
@@ -67,11 +67,11 @@ func (l *Log) MaxBacklog() int64 {
 }
 
 // FlushRoom returns how many bytes may be appended after the log offset end before puts should wait
-// for a flush. The bound is MaxBacklog, or less if the files are so small that the unflushed ones
+// for a flush. The bound is MaxUnflushedBytes, or less if the files are so small that the unflushed ones
 // would hold too many descriptors.
 func (l *Log) FlushRoom(end int64) int64 {
-	maxFiles := 2 * l.opt.UnflushedFiles() // one flush in progress, and the next
-	bound := min(l.MaxBacklog(), maxFiles*l.policy.fileBytes)
+	maxFiles := 2 * l.opt.MaxUnflushedFiles() // one flush in progress, and the next
+	bound := min(l.MaxUnflushedBytes(), maxFiles*l.policy.fileBytes)
 	unflushed := end - l.Flushed()
 	return bound - unflushed
 }
@@ -81,5 +81,5 @@ func (l *Log) FlushRoom(end int64) int64 {
 func (l *Log) putsWaitForDisk() bool {
 	unflushedBytes := l.Appended() - l.Flushed()
 	waitForSync := l.opt.SyncFlush && unflushedBytes > 0
-	return waitForSync || unflushedBytes >= l.MaxBacklog()
+	return waitForSync || unflushedBytes >= l.MaxUnflushedBytes()
 }

@@ -68,7 +68,7 @@ func TestCommit_WaitsForPagesOrTime(t *testing.T) {
 	if n, err := c.Step(start.Add(199 * time.Millisecond)); n != 0 || err != nil || l.Committed() != 0 {
 		t.Errorf("too early: %d, %v, committed %d", n, err, l.Committed())
 	}
-	if _, err := l.Record(&message.Record{}, 0, 0); !errors.Is(err, ErrNotFound) {
+	if _, err := l.ReadRecord(&message.Record{}, 0, 0); !errors.Is(err, ErrNotFound) {
 		t.Errorf("record in a buffer: got %v, want ErrNotFound", err)
 	}
 	n, err := c.Step(start.Add(200 * time.Millisecond))
@@ -193,7 +193,7 @@ func TestFlush_FailsOnAClosedFile(t *testing.T) {
 		}
 		durable := l.DurableMs()
 		mustAppend(t, l, 100)
-		l.queue.Last().Shutdown()
+		l.files.Last().Shutdown()
 		if err := l.Flush(); !errors.Is(err, segment.ErrClosed) {
 			t.Errorf("%s: got %v, want that the file is closed", path, err)
 		}
@@ -282,9 +282,9 @@ func TestFlush_DoesNotFollowAFastWriter(t *testing.T) {
 	for range 2 {
 		mustAppend(t, l, testFileBytes*3/4)
 	}
-	end := l.End()
+	end := l.LastFileEnd()
 	heap.SetRule(func(op mmaptest.Op, _ string) error {
-		if op == mmaptest.OpSync && l.End() < 10*end {
+		if op == mmaptest.OpSync && l.LastFileEnd() < 10*end {
 			mustAppend(t, l, testFileBytes*3/4)
 		}
 		return nil

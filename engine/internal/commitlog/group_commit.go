@@ -13,7 +13,7 @@ import (
 // joins only after it has written its record, so one sync covers all that joined before it began.
 type group struct {
 	mu         sync.Mutex
-	next       *round // guarded by mu; nil while nobody waits
+	nextRound  *round // guarded by mu; nil while nobody waits
 	finalRound *round // guarded by mu; set by close, and returned to all later callers
 
 	lastStarted atomic.Pointer[round] // the round whose sync began last
@@ -25,13 +25,13 @@ type round struct {
 	done         chan struct{} // closed when err is final
 	err          error
 	stillWaiting atomic.Int64 // members that have not called leave
-	// woken is closed when the sync finishes or the first waiter's timeout expires. Waiting appends
+	// doneOrTimedOut is closed when the sync finishes or the first waiter's timeout expires. Waiting appends
 	// block on this one channel, so they need not each create a timer.
-	woken chan struct{}
-	timer *time.Timer // closes doneOrTimedOut; nil if the round has no members
+	doneOrTimedOut chan struct{}
+	timer          *time.Timer // closes doneOrTimedOut; nil if the round has no members
 }
 
-func newRound() *round { return &round{done: make(chan struct{}), woken: make(chan struct{})} }
+func newRound() *round { return &round{done: make(chan struct{}), doneOrTimedOut: make(chan struct{})} }
 
 // join registers the caller as waiting for the next sync and returns that pending group commit. The
 // caller must already have appended its record. All callers must use the same timeout.
@@ -41,14 +41,14 @@ func (g *group) join(timeout time.Duration) *round {
 	if g.finalRound != nil { // the log has had its final flush
 		return g.finalRound
 	}
-	if g.next == nil { // the first member starts the round and its shared timeout
+	if g.nextRound == nil { // the first member starts the round and its shared timeout
 		r := newRound()
-		r.timer = time.AfterFunc(timeout, func() { close(r.woken) })
-		g.next = r
+		r.timer = time.AfterFunc(timeout, func() { close(r.doneOrTimedOut) })
+		g.nextRound = r
 	}
-	g.next.members++
-	g.next.stillWaiting.Add(1)
-	return g.next
+	g.nextRound.members++
+	g.nextRound.stillWaiting.Add(1)
+	return g.nextRound
 }
 
 // leave records that a member has stopped waiting, and reports whether it was the last one.
@@ -65,14 +65,14 @@ func (g *group) previousMembersLeft() bool {
 	return r == nil || r.stillWaiting.Load() == 0
 }
 
-// waiting returns the number of appends that are waiting for the next sync.
-func (g *group) waiting() int {
+// waiterCount returns the number of appends that are waiting for the next sync.
+func (g *group) waiterCount() int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.next == nil {
+	if g.nextRound == nil {
 		return 0
 	}
-	return g.next.members
+	return g.nextRound.members
 }
 
 // wait blocks until the sync of this group commit ends and returns its result. It returns
@@ -82,7 +82,7 @@ func (g *group) waiting() int {
 // only if that shared timer fires.
 func (r *round) wait(timeout time.Duration) error {
 	start := time.Now()
-	<-r.woken
+	<-r.doneOrTimedOut
 	select {
 	case <-r.done:
 		return r.err
@@ -116,14 +116,14 @@ func (r *round) end(err error) {
 	// The timer also closes doneOrTimedOut when it fires, and a second close would panic.
 	closedByTimer := r.timer != nil && !r.timer.Stop()
 	if !closedByTimer {
-		close(r.woken)
+		close(r.doneOrTimedOut)
 	}
 }
 
 // yieldToWriters yields the CPU once if a group commit is pending, so that more writers can join
 // it. As in RocketMQ, there is no timed wait: sleeping here increased put latency.
 func (g *group) yieldToWriters() {
-	if g.waiting() > 0 {
+	if g.waiterCount() > 0 {
 		runtime.Gosched()
 	}
 }
@@ -132,8 +132,8 @@ func (g *group) yieldToWriters() {
 // waiting appends. It returns the number of those appends, and does nothing if there are none.
 func (g *group) sync(flush func() error) (members int, err error) {
 	g.mu.Lock()
-	r := g.next
-	g.next = nil
+	r := g.nextRound
+	g.nextRound = nil
 	g.mu.Unlock()
 	if r == nil {
 		return 0, nil
@@ -148,8 +148,8 @@ func (g *group) sync(flush func() error) (members int, err error) {
 func (g *group) close(err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.finalRound = g.next
-	g.next = nil
+	g.finalRound = g.nextRound
+	g.nextRound = nil
 	if g.finalRound == nil { // nobody is waiting, but later callers need the result
 		g.finalRound = newRound()
 	}

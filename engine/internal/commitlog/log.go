@@ -41,32 +41,32 @@ var (
 type Log struct {
 	opt            Options
 	policy         flushPolicy
-	queue          *segment.Queue
+	files          *segment.Queue
 	prealloc       *segment.Prealloc
-	window         *segment.Window   // nil unless pages are prepared ahead of the writer
-	pool           *segment.Pool     // nil unless appends go to transient buffers
+	prefaulter     *segment.Window   // nil unless pages are prepared ahead of the writer
+	transientPool  *segment.Pool     // nil unless appends go to transient buffers
 	blockCache     *blockcache.Cache // nil unless old records are read with direct I/O
 	maxAppendBytes int64             // immutable; for a record or a batch
-	skipped        Ranges            // immutable after ApplyRecovery
+	skippedRanges  Ranges            // immutable after ApplyRecovery
 	appendStalled  atomic.Bool       // an append has held the lock for too long; written by the pulse
 	growing        atomic.Bool       // see Growing; written by the pulse
 	pulseAwake     atomic.Bool       // written under lock
 
 	lock appendLock
 	// The append lock guards the following four fields.
-	offsets         QueueMap[int64] // next queue offset of each consume queue
-	buffer          []byte          // see reserve
-	allocationDone  chan error      // see allocate; nil if no allocation is in progress
-	unfinishedBytes int64           // size of a batch that was begun but not published; see eraseUnfinished
+	nextQueueOffsets     QueueMap[int64] // next queue offset of each consume queue
+	pwriteBuffer         []byte          // see reserve
+	allocationDone       chan error      // see allocate; nil if no allocation is in progress
+	unfinishedBatchBytes int64           // size of a batch that was begun but not published; see eraseUnfinishedBatch
 
-	counts   appendCounts // written under lock
-	storedMs atomic.Int64 // store time of the last published append; written under lock
+	counts      appendCounts // written under lock
+	lastStoreMs atomic.Int64 // store time of the last published append; written under lock
 
 	failedReads atomic.Int64
-	// writtenFrom is the offset from which the log was written since it was opened or evicted.
+	// assumeCachedFrom is the offset from which the log was written since it was opened or evicted.
 	// Recent records after it are assumed to be in the page cache.
-	writtenFrom atomic.Int64
-	dropped     atomic.Int64 // offset before which the PageCache has dropped the log
+	assumeCachedFrom atomic.Int64
+	droppedOffset    atomic.Int64 // offset before which the PageCache has dropped the log
 	// readsDirectly is true from Start, because recovery may change data that the block cache would
 	// keep, until the file system rejects a direct read.
 	readsDirectly atomic.Bool
@@ -75,13 +75,13 @@ type Log struct {
 
 	rejectErr atomic.Pointer[error] // why appends are rejected; nil while they are accepted
 
-	syncMu    sync.Mutex   // serializes syncs; its holder never waits for the append lock
-	commitMu  sync.Mutex   // serializes commits, which continue during a sync; acquired after syncMu
-	committed atomic.Int64 // written under commitMu
-	flushed   atomic.Int64 // written under syncMu
-	durableMs atomic.Int64 // written under syncMu; see DurableMs
-	syncs     syncCounts
-	group     group
+	syncMu          sync.Mutex   // serializes syncs; its holder never waits for the append lock
+	commitMu        sync.Mutex   // serializes commits, which continue during a sync; acquired after syncMu
+	committedOffset atomic.Int64 // written under commitMu
+	flushedOffset   atomic.Int64 // written under syncMu
+	durableMs       atomic.Int64 // written under syncMu; see DurableMs
+	syncs           syncCounts
+	group           group
 
 	services Services
 }
@@ -103,18 +103,18 @@ func (l *Log) Services() Services { return l.services }
 // Open loads the commit log files in dir without modifying them. The caller must then set the end
 // of the log with ApplyRecovery, which also creates dir if necessary, and call Start.
 func Open(dir string, o Options) (*Log, error) {
-	l := &Log{opt: o, skipped: o.Skipped, lock: newAppendLock(), policy: newFlushPolicy(&o)}
+	l := &Log{opt: o, skippedRanges: o.Skipped, lock: newAppendLock(), policy: newFlushPolicy(&o)}
 	flushService := &flusher{log: l, nextFlushAt: time.Now().Add(o.FlushInterval)}
 	pulseService := &pulse{log: l, stallTimeout: o.AppendStallTimeout}
 	l.services = Services{
 		Prealloc: Background{Waker: service.NewWaker()},
 		Window:   Background{Waker: service.NewWaker()},
 		Commit:   Background{Waker: service.NewWaker()},
-		Flush:    Background{Service: flushService, Waker: service.NewWaker(), Idle: flushService.idle},
-		Pulse:    Background{Service: pulseService, Waker: service.NewWaker(), Idle: pulseService.idle},
+		Flush:    Background{Service: flushService, Waker: service.NewWaker(), Idle: flushService.idleDuration},
+		Pulse:    Background{Service: pulseService, Waker: service.NewWaker(), Idle: pulseService.idleDuration},
 	}
 	l.opt.Files.DirectReads = new(waits.Counter)
-	l.storedMs.Store(time.Now().UnixMilli())                  // stands in until the first append
+	l.lastStoreMs.Store(time.Now().UnixMilli())               // stands in until the first append
 	l.maxAppendBytes = o.Files.FileBytes - message.BlankBytes // each file ends with a blank record
 	if o.SyncPath == segment.SyncPwrite {
 		if err := l.openPool(); err != nil {
@@ -125,7 +125,7 @@ func Open(dir string, o Options) (*Log, error) {
 	if err != nil {
 		return nil, errors.Join(err, l.closePool())
 	}
-	l.queue = queue
+	l.files = queue
 	if o.ColdRead == segment.ColdDirect {
 		l.blockCache = blockcache.New(o.ColdCacheBytes, queue.Find, l.putsWaitForDisk)
 	}
@@ -133,8 +133,8 @@ func Open(dir string, o Options) (*Log, error) {
 	l.prealloc = segment.NewPrealloc(dir, &l.opt.Files, createOnDemand, l.services.Prealloc.Waker.Wake)
 	l.services.Prealloc.Service = l.prealloc
 	if o.Files.Populate == segment.PopulateWindow || o.Files.WriteAdvice != "" {
-		l.window = segment.NewWindow(queue, l.prealloc, o.FlushInterval)
-		l.services.Window.Service = l.window
+		l.prefaulter = segment.NewWindow(queue, l.prealloc, o.FlushInterval)
+		l.services.Window.Service = l.prefaulter
 	}
 	return l, nil
 }
@@ -151,29 +151,29 @@ func (l *Log) openPool() error {
 	if err != nil {
 		return err
 	}
-	l.pool = pool
-	l.opt.Files.Transient = pool
+	l.transientPool = pool
+	l.opt.Files.TransientPool = pool
 	return nil
 }
 
 // Start prepares a recovered log for appends and requests its next file. The caller then runs the
 // Services.
 func (l *Log) Start() {
-	l.writtenFrom.Store(l.Committed())
+	l.assumeCachedFrom.Store(l.Committed())
 	l.readsDirectly.Store(l.blockCache != nil)
 	// The prefaulter must see the end of the log before the first append.
-	if l.window != nil {
-		_, _ = l.window.Step(time.Now()) // never fails
+	if l.prefaulter != nil {
+		_, _ = l.prefaulter.Step(time.Now()) // never fails
 	}
-	l.prealloc.RequestAfter(l.queue.Last())
+	l.prealloc.RequestAfter(l.files.Last())
 }
 
-// Min returns the lowest offset that is still in the log.
-func (l *Log) Min() int64 { return l.queue.MinOffset() }
+// MinOffset returns the lowest offset that is still in the log.
+func (l *Log) MinOffset() int64 { return l.files.MinOffset() }
 
-// End returns the log offset at which the current file ends, or 0 if the log has no files.
-func (l *Log) End() int64 {
-	if tail := l.queue.Last(); tail != nil {
+// LastFileEnd returns the log offset at which the current file ends, or 0 if the log has no files.
+func (l *Log) LastFileEnd() int64 {
+	if tail := l.files.Last(); tail != nil {
 		return tail.End()
 	}
 	return 0
@@ -181,25 +181,25 @@ func (l *Log) End() int64 {
 
 // Appended returns the log offset just past the last appended record.
 func (l *Log) Appended() int64 {
-	if tail := l.queue.Last(); tail != nil {
-		return tail.Base() + tail.Wrote()
+	if tail := l.files.Last(); tail != nil {
+		return tail.Base() + tail.WritePosition()
 	}
 	return 0
 }
 
 // Committed returns the log offset up to which records can be read.
 func (l *Log) Committed() int64 {
-	if l.pool == nil {
+	if l.transientPool == nil {
 		return l.Appended()
 	}
-	return l.committed.Load()
+	return l.committedOffset.Load()
 }
 
 // Flushed returns the log offset up to which records are durable.
-func (l *Log) Flushed() int64 { return l.flushed.Load() }
+func (l *Log) Flushed() int64 { return l.flushedOffset.Load() }
 
 // Growing reports whether the log has recently grown by megabytes or by a whole file. Services
-// whose work is proportional to that growth can sleep while it is false; see Options.Growth.
+// whose work is proportional to that growth can sleep while it is false; see Options.GrowthWakers.
 func (l *Log) Growing() bool { return l.growing.Load() }
 
 // DurableMs returns a Unix time in milliseconds such that all records with an earlier store time
@@ -210,8 +210,8 @@ func (l *Log) DurableMs() int64 { return l.durableMs.Load() }
 // reject makes all further appends fail with err, unless they are already being rejected.
 func (l *Log) reject(err error) { l.rejectErr.CompareAndSwap(nil, &err) }
 
-// Failure returns the error of a failed sync, after which the log rejects all appends, or nil.
-func (l *Log) Failure() error {
+// SyncFailure returns the error of a failed sync, after which the log rejects all appends, or nil.
+func (l *Log) SyncFailure() error {
 	if rejection := l.rejectErr.Load(); rejection != nil && errors.Is(*rejection, ErrSyncFailed) {
 		return *rejection
 	}
@@ -244,8 +244,8 @@ func (l *Log) Finish() error {
 	}
 	l.lock.Lock()
 	defer l.lock.Unlock()
-	if l.unfinishedBytes > 0 { // recovery after a clean shutdown might not erase a failed batch
-		return l.eraseUnfinished()
+	if l.unfinishedBatchBytes > 0 { // recovery after a clean shutdown might not erase a failed batch
+		return l.eraseUnfinishedBatch()
 	}
 	return nil
 }
@@ -256,13 +256,13 @@ func (l *Log) Close() error {
 	if l.blockCache != nil {
 		l.blockCache.Close()
 	}
-	l.queue.Close()
+	l.files.Close()
 	return l.closePool()
 }
 
 func (l *Log) closePool() error {
-	if l.pool == nil {
+	if l.transientPool == nil {
 		return nil
 	}
-	return l.pool.Close()
+	return l.transientPool.Close()
 }

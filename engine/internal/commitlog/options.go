@@ -38,13 +38,13 @@ type Options struct {
 	ColdAfterBytes        int64
 	ColdCacheBytes        int64 // size of the blockcache.Cache
 
-	// UnflushedFiles returns the number of files that may be unflushed. It must be fast.
-	UnflushedFiles func() int64
-	// Reader is woken when Flushed advances. Without SyncFlush, it is woken when Committed does, if
+	// MaxUnflushedFiles returns the number of files that may be unflushed. It must be fast.
+	MaxUnflushedFiles func() int64
+	// DispatchWaker is woken when Flushed advances. Without SyncFlush, it is woken when Committed does, if
 	// it is idle.
-	Reader *service.Waker
-	// Growth lists the services that are woken, if they are idle, while the log is Growing.
-	Growth []*service.Waker
+	DispatchWaker *service.Waker
+	// GrowthWakers lists the services that are woken, if they are idle, while the log is Growing.
+	GrowthWakers []*service.Waker
 	// Checkpoint, if not nil, is updated with the durable offset after each sync.
 	Checkpoint Checkpoint
 	// Skipped lists the corrupt ranges that an earlier recovery skipped. ApplyRecovery replaces it.

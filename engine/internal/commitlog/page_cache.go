@@ -13,14 +13,14 @@ const (
 	// strideBytes is the size and alignment of the ranges that are written back and dropped. It
 	// is one huge page, which the kernel can only write or drop as a whole.
 	strideBytes = segment.StrideBytes
-	// leastFree is the smallest amount of free memory that a PageCache tries to maintain. It covers
+	// minFreeBytes is the smallest amount of free memory that a PageCache tries to maintain. It covers
 	// the pages that a new file takes at once.
-	leastFree = 32 << 20
-	// neededBytes is how much stays cached from the dispatcher's position on, however old it is. It
+	minFreeBytes = 32 << 20
+	// dispatcherKeepBytes is how much stays cached from the dispatcher's position on, however old it is. It
 	// covers the read-ahead and what the dispatcher reads during one Step.
-	neededBytes = 16 << 20
-	// advanceBytes is the most that one system call writes back or drops.
-	advanceBytes = 8 * strideBytes
+	dispatcherKeepBytes = 16 << 20
+	// maxChunkBytes is the most that one system call writes back or drops.
+	maxChunkBytes = 8 * strideBytes
 )
 
 // roundDownToStride rounds a file position down to the start of its stride.
@@ -52,13 +52,13 @@ var startWriteback = rangeCall{
 type PageCache struct {
 	log *Log
 	// neededFrom returns the log offset from which a reader in the store still needs the mapping.
-	neededFrom           func() int64
-	freeBytes            func() int64 // see mmap.FreeMemory
-	lentBytes            func() int64 // page cache that the consume queues and the index take
-	writtenBack, dropped int64        // log offsets
-	// droppedAhead is the log offset up to which data that is still needed has been dropped. Its
+	neededFrom                  func() int64
+	freeMemoryBytes             func() int64 // see mmap.FreeMemory
+	queueAndIndexBytes          func() int64 // page cache that the consume queues and the index take
+	writebackCursor, dropCursor int64        // log offsets
+	// undispatchedDropCursor is the log offset up to which data that is still needed has been dropped. Its
 	// reader loads it again, so dropCursor passes over it a second time.
-	droppedAhead int64
+	undispatchedDropCursor int64
 }
 
 // PageCache returns the service that manages the page cache of a recovered log. neededFrom returns
@@ -66,12 +66,12 @@ type PageCache struct {
 // returns the page cache that the consume queues and the index take.
 func (l *Log) PageCache(neededFrom, freeBytes, lentBytes func() int64) *PageCache {
 	return &PageCache{
-		log:         l,
-		neededFrom:  neededFrom,
-		freeBytes:   freeBytes,
-		lentBytes:   lentBytes,
-		writtenBack: l.Committed(),
-		dropped:     l.Committed() - l.opt.ColdAfterBytes,
+		log:                l,
+		neededFrom:         neededFrom,
+		freeMemoryBytes:    freeBytes,
+		queueAndIndexBytes: lentBytes,
+		writebackCursor:    l.Committed(),
+		dropCursor:         l.Committed() - l.opt.ColdAfterBytes,
 	}
 }
 
@@ -85,8 +85,8 @@ func (c *PageCache) Step(time.Time) (int, error) {
 	if l.rejectErr.Load() != nil { // the log is closing, or a sync has failed
 		return 0, nil
 	}
-	c.writtenBack = max(c.writtenBack, l.Flushed()) // flushed data needs no writeback
-	handledBytes := c.advance(&c.writtenBack, l.Committed(), startWriteback)
+	c.writebackCursor = max(c.writebackCursor, l.Flushed()) // flushed data needs no writeback
+	handledBytes := c.processNextChunk(&c.writebackCursor, l.Committed(), startWriteback)
 	if l.readsDirectly.Load() { // otherwise old data can only be read through the page cache
 		handledBytes += c.dropOld()
 	}
@@ -96,22 +96,22 @@ func (c *PageCache) Step(time.Time) (int, error) {
 // dropOld drops some old, flushed data from the page cache, and returns its size in bytes. Each
 // call continues from two cursors:
 //
-//   - c.dropped moves over the data that the dispatcher has already read.
-//   - c.droppedAhead moves over data that a lagging dispatcher has yet to read, but only while
-//     memory is short. It skips the dispatcher's next neededBytes.
+//   - c.dropCursor moves over the data that the dispatcher has already read.
+//   - c.undispatchedDropCursor moves over data that a lagging dispatcher has yet to read, but only while
+//     memory is short. It skips the dispatcher's next dispatcherKeepBytes.
 func (c *PageCache) dropOld() int {
 	l := c.log
 	dropLimit := min(c.keepFrom(), l.Flushed())
 	dispatcherOffset := c.neededFrom()
-	if tail := l.queue.Last(); tail != nil && l.opt.Files.MemoryLock {
+	if tail := l.files.Last(); tail != nil && l.opt.Files.MemoryLock {
 		dropLimit = min(dropLimit, tail.Base()-tail.Size()) // the last two files may be locked
 	}
 	drop := rangeCall{name: "drop old pages", fallback: "the kernel reclaims them when memory is short", do: c.drop}
-	droppedBytes := c.advance(&c.dropped, min(dropLimit, dispatcherOffset), drop)
-	dispatcherLags := dispatcherOffset < dropLimit-neededBytes
+	droppedBytes := c.processNextChunk(&c.dropCursor, min(dropLimit, dispatcherOffset), drop)
+	dispatcherLags := dispatcherOffset < dropLimit-dispatcherKeepBytes
 	if dispatcherLags && c.memoryShortfall() > 0 {
-		c.droppedAhead = max(c.droppedAhead, dispatcherOffset+neededBytes)
-		droppedBytes += c.advance(&c.droppedAhead, dropLimit, drop)
+		c.undispatchedDropCursor = max(c.undispatchedDropCursor, dispatcherOffset+dispatcherKeepBytes)
+		droppedBytes += c.processNextChunk(&c.undispatchedDropCursor, dropLimit, drop)
 	}
 	return droppedBytes
 }
@@ -122,7 +122,7 @@ func (c *PageCache) dropOld() int {
 func (c *PageCache) keepFrom() int64 {
 	logEnd := c.log.Committed()
 	maxKeptBytes := c.log.opt.ColdAfterBytes
-	normalStart := max(c.dropped, c.droppedAhead, c.log.Min(), logEnd-maxKeptBytes)
+	normalStart := max(c.dropCursor, c.undispatchedDropCursor, c.log.MinOffset(), logEnd-maxKeptBytes)
 	latestStart := logEnd - c.minKeptBytes()
 	if normalStart+strideBytes > latestStart { // not even one more huge page can be dropped
 		return normalStart
@@ -134,39 +134,39 @@ func (c *PageCache) keepFrom() int64 {
 // is half of the normal amount, less the page cache of the consume queues and the index.
 func (c *PageCache) minKeptBytes() int64 {
 	halfBytes := c.log.opt.ColdAfterBytes / 2
-	floorBytes := min(halfBytes, neededBytes)
-	return max(halfBytes-c.lentBytes(), floorBytes)
+	floorBytes := min(halfBytes, dispatcherKeepBytes)
+	return max(halfBytes-c.queueAndIndexBytes(), floorBytes)
 }
 
 // memoryShortfall returns the number of bytes by which free memory is short, or 0. The target is
-// an eighth of the log's share of the page cache, and at least leastFree.
+// an eighth of the log's share of the page cache, and at least minFreeBytes.
 func (c *PageCache) memoryShortfall() int64 {
-	wantedFree := max(c.log.opt.ColdAfterBytes/8, leastFree)
-	return max(wantedFree-c.freeBytes(), 0)
+	wantedFree := max(c.log.opt.ColdAfterBytes/8, minFreeBytes)
+	return max(wantedFree-c.freeMemoryBytes(), 0)
 }
 
 // drop removes [pos, pos+n) of f from the page cache.
 func (c *PageCache) drop(f *segment.File, pos, n int64) error {
 	// Mark the range as old first, so that readers do not fault the pages back in.
-	c.log.dropped.Store(max(c.log.dropped.Load(), f.Base()+pos+n))
-	f.EndReadAhead()
-	return f.Drop(pos, n)
+	c.log.droppedOffset.Store(max(c.log.droppedOffset.Load(), f.Base()+pos+n))
+	f.DisableReadAhead()
+	return f.DropPages(pos, n)
 }
 
-// advance applies call (a writeback or a drop) to the next chunk of the log between *cursorOffset
+// processNextChunk applies call (a writeback or a drop) to the next chunk of the log between *cursorOffset
 // and limitOffset. It moves the cursor past the chunk, even if the call fails, and returns the
 // chunk's size.
 //
-// A chunk lies in one file and has at most advanceBytes. The kernel writes or drops a huge page
+// A chunk lies in one file and has at most maxChunkBytes. The kernel writes or drops a huge page
 // only as a whole, so the call covers whole huge pages (strides), except at the end of a file.
-func (c *PageCache) advance(cursorOffset *int64, limitOffset int64, call rangeCall) (chunkBytes int) {
-	*cursorOffset = max(*cursorOffset, c.log.Min()) // skip deleted files
-	f := c.log.queue.Find(*cursorOffset)
+func (c *PageCache) processNextChunk(cursorOffset *int64, limitOffset int64, call rangeCall) (chunkBytes int) {
+	*cursorOffset = max(*cursorOffset, c.log.MinOffset()) // skip deleted files
+	f := c.log.files.Find(*cursorOffset)
 	if f == nil {
 		return 0
 	}
 	startPos := *cursorOffset - f.Base()
-	endPos := min(limitOffset-f.Base(), f.Size(), startPos+advanceBytes)
+	endPos := min(limitOffset-f.Base(), f.Size(), startPos+maxChunkBytes)
 	if endPos < f.Size() {
 		endPos = roundDownToStride(endPos)
 	}
@@ -177,31 +177,31 @@ func (c *PageCache) advance(cursorOffset *int64, limitOffset int64, call rangeCa
 	err := call.do(f, alignedPos, endPos-alignedPos)
 	// The call is optional, so a failure is only recorded. It is expected if f is being deleted.
 	if !f.Destroying() {
-		c.log.opt.Files.Optional.Record(call.name, err, call.fallback)
+		c.log.opt.Files.OptionalCalls.Record(call.name, err, call.fallback)
 	}
 	*cursorOffset = f.Base() + endPos
 	return int(endPos - startPos)
 }
 
-// DropBehind drops the log offsets [from, to) from the page cache after recovery has read them.
+// DropScanned drops the log offsets [from, to) from the page cache after recovery has read them.
 // Recovery would otherwise fill memory, and the kernel would evict the consume queues that are
 // needed next.
 //
 // Within a file, both bounds are rounded down to a stride (one huge page), so a partly read stride
-// is left for the next call. Without direct reads, DropBehind does nothing. It is safe for
+// is left for the next call. Without direct reads, DropScanned does nothing. It is safe for
 // concurrent use.
-func (l *Log) DropBehind(from, to int64) {
+func (l *Log) DropScanned(from, to int64) {
 	if l.blockCache == nil { // direct reads are off
 		return
 	}
-	for f := l.queue.Find(from); f != nil && f.Base() < to; f = l.queue.Find(f.End()) {
+	for f := l.files.Find(from); f != nil && f.Base() < to; f = l.files.Find(f.End()) {
 		startPos := roundDownToStride(max(from-f.Base(), 0))
 		endPos := f.Size()
 		if to < f.End() {
 			endPos = roundDownToStride(to - f.Base())
 		}
 		if startPos < endPos && !f.Missing() {
-			_ = f.Drop(startPos, endPos-startPos) // a failure only costs memory
+			_ = f.DropPages(startPos, endPos-startPos) // a failure only costs memory
 		}
 	}
 }
@@ -212,8 +212,8 @@ func (l *Log) Evict() error {
 	if err := l.Flush(); err != nil {
 		return err
 	}
-	l.writtenFrom.Store(l.Committed())
-	for _, f := range l.queue.Files() {
+	l.assumeCachedFrom.Store(l.Committed())
+	for _, f := range l.files.Files() {
 		if err := f.Evict(); err != nil && !f.Destroying() { // a deleted file needs no eviction
 			return err
 		}

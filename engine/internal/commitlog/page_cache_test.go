@@ -18,7 +18,7 @@ func TestPageCache_DropsOnlyWhatFreeMemoryRequires(t *testing.T) {
 	var free int64 // with nothing dropped
 	cache := l.PageCache(
 		func() int64 { return math.MaxInt64 },
-		func() int64 { return free + l.dropped.Load() },
+		func() int64 { return free + l.droppedOffset.Load() },
 		func() int64 { return 0 },
 	)
 	for l.Committed() < 19*mib {
@@ -27,14 +27,14 @@ func TestPageCache_DropsOnlyWhatFreeMemoryRequires(t *testing.T) {
 	if err := l.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range []struct{ free, dropped int64 }{{1 << 30, 2 * mib}, {leastFree - 6*mib, 6 * mib}, {0, 10 * mib}} {
+	for _, c := range []struct{ free, dropped int64 }{{1 << 30, 2 * mib}, {minFreeBytes - 6*mib, 6 * mib}, {0, 10 * mib}} {
 		free = c.free
 		for range 10 {
 			if _, err := cache.Step(start); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if got := l.dropped.Load(); got != c.dropped || !l.IsOld(got-1) {
+		if got := l.droppedOffset.Load(); got != c.dropped || !l.IsOld(got-1) {
 			t.Errorf("with %d bytes free, the log was dropped up to offset %d, want %d", c.free, got, c.dropped)
 		}
 	}
@@ -67,9 +67,9 @@ func TestPageCache_DropsABacklogWhenMemoryIsShort(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if got := l.dropped.Load(); got != c.dropped || cache.dropped != c.behind {
+		if got := l.droppedOffset.Load(); got != c.dropped || cache.dropCursor != c.behind {
 			t.Errorf("needed from %d with %d bytes free: dropped up to offset %d, and up to %d behind the reader; want %d and %d",
-				c.needed, c.free, got, cache.dropped, c.dropped, c.behind)
+				c.needed, c.free, got, cache.dropCursor, c.dropped, c.behind)
 		}
 	}
 }
@@ -91,7 +91,7 @@ func TestPageCache_LeavesRoomForTheQueuesWhenMemoryIsShort(t *testing.T) {
 	for _, c := range []struct{ free, queues, kept int64 }{
 		{1 << 30, 1 << 30, l.Committed()},
 		{0, 4 * mib, 20 * mib},
-		{0, 1 << 30, neededBytes},
+		{0, 1 << 30, dispatcherKeepBytes},
 	} {
 		free, queues = c.free, c.queues
 		if got := l.Committed() - cache.keepFrom(); got != c.kept {

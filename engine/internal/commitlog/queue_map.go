@@ -39,8 +39,8 @@ func cacheSlot[T ~string | ~[]byte](topic T, id int32) uint32 {
 	return hash % recentQueues
 }
 
-// Of returns a pointer to the value for a queue, and creates a zero value if there is none.
-func (m *QueueMap[V]) Of(topic string, id int32) *V {
+// GetOrAdd returns a pointer to the value for a queue, and creates a zero value if there is none.
+func (m *QueueMap[V]) GetOrAdd(topic string, id int32) *V {
 	slot := &m.recent[cacheSlot(topic, id)]
 	if entry := *slot; entry != nil && entry.ID == id && entry.Topic == topic {
 		return &entry.value
@@ -53,9 +53,9 @@ func (m *QueueMap[V]) Of(topic string, id int32) *V {
 	return &entry.value
 }
 
-// OfBytes returns a pointer to the value for a queue, like the GetOrAdd method, but takes the topic
+// GetOrAddBytes returns a pointer to the value for a queue, like the GetOrAdd method, but takes the topic
 // as a byte slice. It copies the topic only when it adds a new queue.
-func (m *QueueMap[V]) OfBytes(topic []byte, id int32) *V {
+func (m *QueueMap[V]) GetOrAddBytes(topic []byte, id int32) *V {
 	slot := &m.recent[cacheSlot(topic, id)]
 	if entry := *slot; entry != nil && entry.ID == id && entry.Topic == string(topic) {
 		return &entry.value

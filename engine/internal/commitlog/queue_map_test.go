@@ -22,9 +22,9 @@ func TestQueueMap_BehavesLikeAMap(t *testing.T) {
 			m.DropTopic(key.Topic)
 			maps.DeleteFunc(want, func(k QueueKey, _ int) bool { return k.Topic == key.Topic })
 		}
-		value := m.Of(key.Topic, key.ID)
+		value := m.GetOrAdd(key.Topic, key.ID)
 		if random.IntN(2) == 0 {
-			value = m.OfBytes([]byte(key.Topic), key.ID)
+			value = m.GetOrAddBytes([]byte(key.Topic), key.ID)
 		}
 		if *value != want[key] {
 			t.Fatalf("call %d: %v has %d, want %d", n, key, *value, want[key])
@@ -45,7 +45,7 @@ func TestQueueMap_AllocatesOnlyForNewQueues(t *testing.T) {
 	all := func() {
 		for _, topic := range topics {
 			for id := range int32(20) {
-				*m.OfBytes(topic, id)++
+				*m.GetOrAddBytes(topic, id)++
 			}
 		}
 	}
@@ -66,7 +66,7 @@ func BenchmarkQueueMap(b *testing.B) {
 			b.ReportAllocs()
 			for i := 0; b.Loop(); i++ {
 				n := i % queues
-				*m.OfBytes(topics[n/100], int32(n%100))++
+				*m.GetOrAddBytes(topics[n/100], int32(n%100))++
 			}
 		})
 	}

@@ -13,7 +13,7 @@ func (l *Log) QueueOffsets(topic string) (logEnd int64, nextOffsets map[int32]in
 	l.lock.Lock()
 	defer l.lock.Unlock()
 	nextOffsets = make(map[int32]int64)
-	for key, offset := range l.offsets.All() {
+	for key, offset := range l.nextQueueOffsets.All() {
 		if key.Topic == topic && offset > 0 {
 			nextOffsets[key.ID] = offset
 		}
@@ -26,17 +26,17 @@ func (l *Log) QueueOffsets(topic string) (logEnd int64, nextOffsets map[int32]in
 func (l *Log) NextQueueOffset(topic string, id int32) int64 {
 	l.lock.Lock()
 	defer l.lock.Unlock()
-	return l.offsets.Get(topic, id)
+	return l.nextQueueOffsets.Get(topic, id)
 }
 
 // NextQueueOffsetContext is like NextQueueOffset, but waits for a stalled append only until ctx
 // ends. The error is then the cause of ctx.
 func (l *Log) NextQueueOffsetContext(ctx context.Context, topic string, id int32) (int64, error) {
-	if !l.lock.lockBy(&segment.Deadline{Context: ctx}) {
+	if !l.lock.lockBefore(&segment.Deadline{Context: ctx}) {
 		return 0, context.Cause(ctx)
 	}
 	defer l.lock.Unlock()
-	return l.offsets.Get(topic, id), nil
+	return l.nextQueueOffsets.Get(topic, id), nil
 }
 
 // RaiseQueueOffset makes sure that the next message in a queue gets at least the given queue
@@ -45,6 +45,6 @@ func (l *Log) NextQueueOffsetContext(ctx context.Context, topic string, id int32
 func (l *Log) RaiseQueueOffset(topic string, id int32, minOffset int64) {
 	l.lock.Lock()
 	defer l.lock.Unlock()
-	nextOffset := l.offsets.Of(topic, id)
+	nextOffset := l.nextQueueOffsets.GetOrAdd(topic, id)
 	*nextOffset = max(*nextOffset, minOffset)
 }

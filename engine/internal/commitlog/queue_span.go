@@ -6,35 +6,35 @@ import "commitlab/engine/message"
 // queue's offsets restarted at 0 in that part, only the records since the last restart count. The
 // zero Span has no records.
 type Span struct {
-	From, To int64 // log offsets: start of the first record, end of the last
-	Next     int64 // the highest queue offset, plus one
-	FromZero bool  // the first record has queue offset 0
-	// Earlier is nonzero if the queue's offsets restarted at 0. It is the log offset just past the
+	From, To        int64 // log offsets: start of the first record, end of the last
+	NextQueueOffset int64 // the highest queue offset, plus one
+	StartsAtZero    bool  // the first record has queue offset 0
+	// EndBeforeRestart is nonzero if the queue's offsets restarted at 0. It is the log offset just past the
 	// queue's last record before that restart.
-	Earlier int64
+	EndBeforeRestart int64
 }
 
-// Then merges s with a span of the same queue from a later part of the log. For example, the queue
+// MergeLater merges s with a span of the same queue from a later part of the log. For example, the queue
 // offsets 3-5 followed by 6-9 give 3-9. But 3-5 followed by 0-2 give only 0-2, because the queue
 // has restarted at 0.
-func (s Span) Then(later Span) Span {
+func (s Span) MergeLater(later Span) Span {
 	hasRecords := s.To > 0
 	// The same record is merged twice if it lists a light message queue twice. That is not a
 	// restart, and shows as an overlap of the log ranges [From, To).
 	isNewRecord := later.From >= s.To
-	restarts := later.FromZero && hasRecords && isNewRecord
+	restarts := later.StartsAtZero && hasRecords && isNewRecord
 	switch {
-	case later.Earlier > 0: // the offsets restarted within the later span
+	case later.EndBeforeRestart > 0: // the offsets restarted within the later span
 		return later
 	case restarts:
-		later.Earlier = s.To
+		later.EndBeforeRestart = s.To
 		return later
 	case !hasRecords:
 		s.From = later.From
-		s.FromZero = later.FromZero
+		s.StartsAtZero = later.StartsAtZero
 	}
 	s.To = max(s.To, later.To)
-	s.Next = max(s.Next, later.Next)
+	s.NextQueueOffset = max(s.NextQueueOffset, later.NextQueueOffset)
 	return s
 }
 
@@ -42,7 +42,7 @@ func (s Span) Then(later Span) Span {
 // trackLightQueues, it also updates the spans of the record's RocketMQ light message queues (LMQ).
 func (r *Run) Add(rec *message.Record, trackLightQueues bool) {
 	queued := message.TransactionOf(rec.SysFlag).Queued()
-	if r.Records == 0 {
+	if r.RecordCount == 0 {
 		r.First = RecordInfo{
 			Queue:       QueueKey{string(rec.Topic), rec.QueueID},
 			QueueOffset: rec.QueueOffset,
@@ -52,15 +52,15 @@ func (r *Run) Add(rec *message.Record, trackLightQueues bool) {
 		r.LatestMs = rec.StoreTimestamp
 		r.Queues = new(QueueMap[Span])
 	}
-	r.Records++
+	r.RecordCount++
 	r.To = rec.PhysicalOffset + int64(rec.Size)
 	r.LatestMs = max(r.LatestMs, rec.StoreTimestamp)
 	if !queued { // prepared and rolled-back messages belong to no queue
 		return
 	}
-	recordSpan := Span{From: rec.PhysicalOffset, To: r.To, Next: rec.QueueOffset + 1, FromZero: rec.QueueOffset == 0}
-	queueSpan := r.Queues.OfBytes(rec.Topic, rec.QueueID)
-	*queueSpan = queueSpan.Then(recordSpan)
+	recordSpan := Span{From: rec.PhysicalOffset, To: r.To, NextQueueOffset: rec.QueueOffset + 1, StartsAtZero: rec.QueueOffset == 0}
+	queueSpan := r.Queues.GetOrAddBytes(rec.Topic, rec.QueueID)
+	*queueSpan = queueSpan.MergeLater(recordSpan)
 	if trackLightQueues {
 		r.addToLightQueues(rec)
 	}
@@ -70,15 +70,15 @@ func (r *Run) Add(rec *message.Record, trackLightQueues bool) {
 // queue (LMQ) that its properties list.
 func (r *Run) addToLightQueues(rec *message.Record) {
 	for position := range rec.LightPositions() {
-		recordSpan := Span{Next: position.QueueOffset + 1}
+		recordSpan := Span{NextQueueOffset: position.QueueOffset + 1}
 		// Records of some topics, such as retry topics, are not dispatched to light queues, but may
 		// still list offsets from an earlier put. Such a record only marks the offset as used.
 		if message.UsesLightQueues(rec.Topic) {
 			recordSpan.From = rec.PhysicalOffset
 			recordSpan.To = r.To
-			recordSpan.FromZero = position.QueueOffset == 0
+			recordSpan.StartsAtZero = position.QueueOffset == 0
 		}
-		queueSpan := r.Queues.OfBytes(position.Topic, position.QueueID)
-		*queueSpan = queueSpan.Then(recordSpan)
+		queueSpan := r.Queues.GetOrAddBytes(position.Topic, position.QueueID)
+		*queueSpan = queueSpan.MergeLater(recordSpan)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// Record decodes and verifies the record at a log offset. It fills rec, which points into the
+// ReadRecord decodes and verifies the record at a log offset. It fills rec, which points into the
 // returned view and is valid until the view is released. sizeHint is the expected record size in
 // bytes, or 0 if unknown. ChecksumAt selects the checksum to verify.
 //
@@ -26,10 +26,10 @@ import (
 //
 // Old records (see IsOld) are read as the ColdRead option specifies. A successful call does not
 // allocate, except for old records with ColdDirect.
-func (l *Log) Record(rec *message.Record, offset, sizeHint int64) (segment.View, error) {
+func (l *Log) ReadRecord(rec *message.Record, offset, sizeHint int64) (segment.View, error) {
 	maxViewBytes := int64(math.MaxInt64) // no limit so far
-	if len(l.skipped) > 0 {
-		skippedRange, ok := l.skipped.At(offset)
+	if len(l.skippedRanges) > 0 {
+		skippedRange, ok := l.skippedRanges.AtOrAfter(offset)
 		if ok && skippedRange.Contains(offset) {
 			return segment.View{}, fmt.Errorf("%w: offset %d is in the corrupt range [%d, %d), which recovery skipped",
 				ErrNotFound, offset, skippedRange.From, skippedRange.To)
@@ -38,7 +38,7 @@ func (l *Log) Record(rec *message.Record, offset, sizeHint int64) (segment.View,
 			maxViewBytes = skippedRange.From - offset
 		}
 	}
-	f := l.queue.Find(offset)
+	f := l.files.Find(offset)
 	if f == nil {
 		return segment.View{}, l.outOfRangeError(offset)
 	}
@@ -55,7 +55,7 @@ func (l *Log) Record(rec *message.Record, offset, sizeHint int64) (segment.View,
 	var view segment.View
 	var err error
 	isOld := l.IsOld(offset)
-	mayBeUncached := isOld || offset < l.writtenFrom.Load()
+	mayBeUncached := isOld || offset < l.assumeCachedFrom.Load()
 	if mayBeUncached && l.opt.ColdRead != segment.ColdFault {
 		var residentBytes int64
 		view, residentBytes, err = l.coldView(f, pos, sizeHint, readableBytes, isOld)
@@ -67,7 +67,7 @@ func (l *Log) Record(rec *message.Record, offset, sizeHint int64) (segment.View,
 		return segment.View{}, fmt.Errorf("read offset %d: %w", offset, err)
 	}
 	if err != nil {
-		return segment.View{}, l.noteFailedRead(offset, f, err)
+		return segment.View{}, l.countFailedRead(offset, f, err)
 	}
 
 	bytesToFileEnd := f.Size() - pos
@@ -85,7 +85,7 @@ func (l *Log) Record(rec *message.Record, offset, sizeHint int64) (segment.View,
 func (l *Log) decodeFailure(offset int64, f *segment.File, err error) error {
 	var fault *mmap.FaultError
 	if errors.As(err, &fault) {
-		return l.noteFailedRead(offset, f, err)
+		return l.countFailedRead(offset, f, err)
 	}
 	if err == errPadding {
 		return fmt.Errorf("%w: offset %d is %w", ErrNotFound, offset, err)
@@ -97,14 +97,14 @@ var errPadding = errors.New("the padding at the end of a file")
 
 // outOfRangeError returns the error for an offset that is not in the log.
 func (l *Log) outOfRangeError(offset int64) error {
-	return fmt.Errorf("%w: offset %d is outside the log's range [%d, %d)", ErrNotFound, offset, l.Min(), l.Committed())
+	return fmt.Errorf("%w: offset %d is outside the log's range [%d, %d)", ErrNotFound, offset, l.MinOffset(), l.Committed())
 }
 
 // ChecksumAt returns the checksum that a reader must verify for the record at a log offset. There
 // is none for a recent record that was appended since the log was opened, because it is taken to be
 // still in the page cache. Every other record may come from the disk.
 func (l *Log) ChecksumAt(offset int64) message.Checksum {
-	if offset < l.writtenFrom.Load() || l.IsOld(offset) {
+	if offset < l.assumeCachedFrom.Load() || l.IsOld(offset) {
 		return l.opt.checksum()
 	}
 	return message.ChecksumNone
@@ -114,7 +114,7 @@ func (l *Log) ChecksumAt(offset int64) message.Checksum {
 // can do other work before reading it. sizeHint is the expected record size in bytes. Prefetch
 // never blocks.
 func (l *Log) Prefetch(offset, sizeHint int64) {
-	if f := l.queue.Find(offset); f != nil {
+	if f := l.files.Find(offset); f != nil {
 		prefetchRecord(f, offset-f.Base(), sizeHint)
 	}
 }
@@ -135,8 +135,8 @@ func prefetchRecord(f *segment.File, pos, sizeHint int64) {
 	}
 }
 
-// noteFailedRead counts a failed read and wraps err in ErrUnreadable.
-func (l *Log) noteFailedRead(offset int64, f *segment.File, err error) error {
+// countFailedRead counts a failed read and wraps err in ErrUnreadable.
+func (l *Log) countFailedRead(offset int64, f *segment.File, err error) error {
 	l.failedReads.Add(1)
 	return fmt.Errorf("%w: log offset %d (file %s, byte %d): %w", ErrUnreadable, offset, f.Path(), offset-f.Base(), err)
 }
@@ -172,11 +172,11 @@ func decodeGuarded(
 	return err
 }
 
-// Load reads ahead for a reader that scans the log from offset up to limit. It returns the log
+// ReadAhead reads ahead for a reader that scans the log from offset up to limit. It returns the log
 // offset at which the reader should call ReadAhead again. The reader must hold a view that
 // ViewRange returned for offset.
-func (l *Log) Load(ahead *segment.ReadAhead, offset, limit int64) (loadedTo int64) {
-	f := l.queue.Find(offset)
+func (l *Log) ReadAhead(ahead *segment.ReadAhead, offset, limit int64) (loadedTo int64) {
+	f := l.files.Find(offset)
 	if f == nil {
 		return limit // nothing to load, so the reader need not call again
 	}
@@ -184,11 +184,11 @@ func (l *Log) Load(ahead *segment.ReadAhead, offset, limit int64) (loadedTo int6
 	return f.Base() + ahead.Load(f, offset-f.Base(), minBytes, limit-f.Base())
 }
 
-// Readable returns a view of the committed log data in the range [offset, limit), cut off at the
+// ViewRange returns a view of the committed log data in the range [offset, limit), cut off at the
 // end of the file that contains offset. It also returns the log offset at which the next file
 // starts. The caller must release the view, which may be empty.
-func (l *Log) Readable(offset, limit int64) (view segment.View, fileEnd int64, err error) {
-	f := l.queue.Find(offset)
+func (l *Log) ViewRange(offset, limit int64) (view segment.View, fileEnd int64, err error) {
+	f := l.files.Find(offset)
 	if f == nil {
 		return segment.View{}, 0, l.outOfRangeError(offset)
 	}

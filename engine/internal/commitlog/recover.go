@@ -23,7 +23,7 @@ type Head struct {
 // Heads returns the offset range and the first store time of each commit log file, oldest first. It
 // does not verify checksums.
 func (l *Log) Heads() ([]Head, error) {
-	files := l.queue.Files()
+	files := l.files.Files()
 	heads := make([]Head, len(files))
 	for i, f := range files {
 		heads[i] = Head{Base: f.Base(), End: f.End(), Missing: f.Missing()}
@@ -49,8 +49,8 @@ func readFirstStoreMs(f *segment.File) (ms int64, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	// Prefetch only the header and then the record. A page fault would read ahead by several MiB.
 	const headerBytes = message.BlankBytes // a blank record is only a header
-	f.Request(0, headerBytes)
-	f.Request(0, min(recordSize(view.Bytes()), f.Size()))
+	f.StartLoading(0, headerBytes)
+	f.StartLoading(0, min(recordSize(view.Bytes()), f.Size()))
 	rec, decodeErr := message.Decode(view.Bytes())
 	if decodeErr != nil || rec.PhysicalOffset != f.Base() {
 		return 0, nil // invalid or stale bytes count as no record
@@ -64,12 +64,12 @@ type RecoveryPlan struct {
 	End int64
 	// Skipped lists the corrupt ranges before End that readers must skip.
 	Skipped Ranges
-	// Durable is the offset up to which the log is known to be on disk. Later data must be synced,
+	// DurableOffset is the offset up to which the log is known to be on disk. Later data must be synced,
 	// because a killed process may have left it only in the page cache.
-	Durable int64
-	// Erase searches the whole rest of the last file for stale data to erase, instead of only the
+	DurableOffset int64
+	// CheckWholeTail searches the whole rest of the last file for stale data to erase, instead of only the
 	// bytes just after End.
-	Erase bool
+	CheckWholeTail bool
 	// ReadOnly applies the plan in memory only. The log must then not be appended to.
 	ReadOnly bool
 }
@@ -78,43 +78,43 @@ type RecoveryPlan struct {
 // concurrent use of the log, and be followed by SyncRecovered. Unless the plan is read-only, it
 // deletes the files after the new end and erases the rest of the last file.
 func (l *Log) ApplyRecovery(plan RecoveryPlan) error {
-	filesBefore := l.queue.Files()
-	l.skipped = plan.Skipped
-	l.committed.Store(plan.End)
-	l.flushed.Store(min(plan.Durable, plan.End))
+	filesBefore := l.files.Files()
+	l.skippedRanges = plan.Skipped
+	l.committedOffset.Store(plan.End)
+	l.flushedOffset.Store(min(plan.DurableOffset, plan.End))
 	if plan.ReadOnly {
-		l.queue.Limit(plan.End)
+		l.files.TruncateInMemory(plan.End)
 		return nil
 	}
-	if err := l.queue.Truncate(plan.End); err != nil {
+	if err := l.files.Truncate(plan.End); err != nil {
 		return fmt.Errorf("truncate the commit log at offset %d: %w", plan.End, err)
 	}
 	if len(filesBefore) == 0 { // a new log, whose directory may not exist
-		return l.queue.MakeDir()
+		return l.files.MakeDir()
 	}
-	if removedFiles := len(filesBefore) - len(l.queue.Files()); removedFiles > 0 {
+	if removedFiles := len(filesBefore) - len(l.files.Files()); removedFiles > 0 {
 		l.opt.Logger.Info("removed commit log files past the end of the log", "files", removedFiles, "end", plan.End)
 	}
-	if tail := l.queue.Last(); tail != nil {
-		return tail.Erase(plan.End-tail.Base(), plan.Erase, &l.opt.Files)
+	if tail := l.files.Last(); tail != nil {
+		return tail.Erase(plan.End-tail.Base(), plan.CheckWholeTail, &l.opt.Files)
 	}
 	return nil
 }
 
 // SyncRecovered syncs the log up to the end that ApplyRecovery set. Reads may run concurrently.
 func (l *Log) SyncRecovered() error {
-	end := l.committed.Load()
-	if err := l.SyncRange(l.flushed.Load(), end); err != nil {
+	end := l.committedOffset.Load()
+	if err := l.SyncRange(l.flushedOffset.Load(), end); err != nil {
 		return err
 	}
-	l.flushed.Store(end)
+	l.flushedOffset.Store(end)
 	return nil
 }
 
 // SyncRange syncs the files that hold the log offsets [from, to), even if they are believed to be
 // durable. It is for recovery, and may be called before ApplyRecovery.
 func (l *Log) SyncRange(from, to int64) error {
-	for _, f := range l.queue.Files() {
+	for _, f := range l.files.Files() {
 		end := min(f.End(), to) // the zeros after the end need no sync
 		start := max(f.Base(), from)
 		if end <= start || f.Destroying() || f.Missing() {
@@ -127,6 +127,6 @@ func (l *Log) SyncRange(from, to int64) error {
 	return nil
 }
 
-// Skipped returns the corrupt ranges of the log that recovery has skipped. They do not change after
+// SkippedRanges returns the corrupt ranges of the log that recovery has skipped. They do not change after
 // ApplyRecovery.
-func (l *Log) Skipped() Ranges { return l.skipped }
+func (l *Log) SkippedRanges() Ranges { return l.skippedRanges }

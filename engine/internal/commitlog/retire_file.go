@@ -34,7 +34,7 @@ type retired struct {
 	// not read the disk.
 	firstMs sync.Map
 
-	files atomic.Int64 // number of files retired so far
+	deletedCount atomic.Int64 // number of files retired so far
 }
 
 // FileStates returns the state of the oldest commit log files, in order, and at most limit of them.
@@ -42,7 +42,7 @@ type retired struct {
 func (l *Log) FileStates(limit int) []FileState {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
-	files := l.queue.Files()
+	files := l.files.Files()
 	files = files[:min(len(files), limit)]
 	states := make([]FileState, len(files))
 	for i, f := range files {
@@ -69,67 +69,67 @@ func (l *Log) cachedFirstMs(f *segment.File) int64 {
 	return ms
 }
 
-// Withdraw rejects new readers of the oldest commit log file, so the log then begins at the next
+// CloseOldestToReaders rejects new readers of the oldest commit log file, so the log then begins at the next
 // file. The caller must later call DeleteOldest to delete the file. It returns true while existing
 // readers still hold the file, until the grace period expires. That period starts at the first
 // call.
-func (l *Log) Withdraw(now time.Time, grace time.Duration) (held bool) {
+func (l *Log) CloseOldestToReaders(now time.Time, grace time.Duration) (held bool) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
-	return l.queue.Files()[0].Withdraw(now, grace)
+	return l.files.Files()[0].RejectReaders(now, grace)
 }
 
-// Retire deletes the oldest commit log file, so that the log begins at the next one. The file must
+// DeleteOldest deletes the oldest commit log file, so that the log begins at the next one. The file must
 // start at the given base offset, must be durable and dispatched, and must not be the only file.
 // Existing readers keep it mapped; see ContinueDeletions.
 //
 // The first result reports whether the file was removed from the log. If true, any error comes from
 // unmapping or closing the file, and there is nothing to retry. A file that cannot be unlinked
 // stays in the log, unreadable, until a later call succeeds.
-func (l *Log) Retire(base int64, now time.Time) (retired bool, err error) {
+func (l *Log) DeleteOldest(base int64, now time.Time) (retired bool, err error) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
-	files := l.queue.Files()
+	files := l.files.Files()
 	if len(files) < 2 || files[0].Base() != base {
 		return false, fmt.Errorf("delete the commit log file at offset %d: %w: the log's range is [%d, %d)",
-			base, ErrNotFound, l.Min(), l.Appended())
+			base, ErrNotFound, l.MinOffset(), l.Appended())
 	}
 	f := files[0]
 	// Destroy unlinks the file. freed means that it has also been unmapped and closed.
-	freed, err := f.Destroy(now, segment.Never)
+	freed, err := f.Destroy(now, segment.UnlimitedGrace)
 	if err != nil {
 		err = fmt.Errorf("delete commit log file %s: %w", f.Path(), err)
 		if !freed { // the unlink or its sync failed, so the file stays in the log
 			return false, err
 		}
 	}
-	l.queue.RemoveFirst(f)
+	l.files.RemoveFirst(f)
 	l.retired.firstMs.Delete(base)
-	l.retired.files.Add(1)
+	l.retired.deletedCount.Add(1)
 	if !freed { // ContinueDeletions tracks the file until it is unmapped and closed
 		l.retired.pendingFiles = append(l.retired.pendingFiles, f)
 	}
 	return true, err
 }
 
-// Waiting returns the number of deleted files that have no more readers but are not yet unmapped
+// FilesAwaitingReaper returns the number of deleted files that have no more readers but are not yet unmapped
 // and closed.
-func (l *Log) Waiting() (files int) {
+func (l *Log) FilesAwaitingReaper() (files int) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
 	for _, f := range l.retired.pendingFiles {
-		if f.Waiting() {
+		if f.AwaitsReaper() {
 			files++
 		}
 	}
 	return files
 }
 
-// Reap continues the deletion of the files that DeleteOldest has unlinked but that are still
+// ContinueDeletions continues the deletion of the files that DeleteOldest has unlinked but that are still
 // mapped. If readers have held such a file for longer than the grace period, ContinueDeletions
 // frees its disk space by replacing their pages with zeros. It returns the number of files that
 // readers still hold.
-func (l *Log) Reap(now time.Time, grace time.Duration) (heldFiles int, err error) {
+func (l *Log) ContinueDeletions(now time.Time, grace time.Duration) (heldFiles int, err error) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
 	var errs []error

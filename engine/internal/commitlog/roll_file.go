@@ -21,13 +21,13 @@ func (l *Log) fileWithRoom(size int64, d *segment.Deadline) (*segment.File, erro
 		return nil, fmt.Errorf("%w: %d bytes; the file size allows at most %d",
 			ErrRecordTooLarge, size, l.maxAppendBytes)
 	}
-	if l.unfinishedBytes > 0 {
-		if err := l.eraseUnfinished(); err != nil {
+	if l.unfinishedBatchBytes > 0 {
+		if err := l.eraseUnfinishedBatch(); err != nil {
 			return nil, err
 		}
 	}
-	tail := l.queue.Last()
-	if tail != nil && tail.Wrote()+size+message.BlankBytes <= tail.Size() {
+	tail := l.files.Last()
+	if tail != nil && tail.WritePosition()+size+message.BlankBytes <= tail.Size() {
 		return tail, nil
 	}
 	return l.roll(tail, d)
@@ -62,9 +62,9 @@ func (l *Log) roll(tail *segment.File, d *segment.Deadline) (*segment.File, erro
 			return nil, errors.Join(err, destroyErr)
 		}
 	}
-	l.queue.Add(next)
+	l.files.Add(next)
 	if tail != nil {
-		l.prealloc.Rolled(tail)
+		l.prealloc.UnlockFullFile(tail)
 	}
 	l.prealloc.RequestAfter(next)
 	l.counts.rolls.Add(1)
@@ -79,7 +79,7 @@ func seal(tail *segment.File) (err error) {
 	if err != nil {
 		return err
 	}
-	bytesToFileEnd := tail.Size() - tail.Wrote()
+	bytesToFileEnd := tail.Size() - tail.WritePosition()
 	message.PutBlank(blank, int(bytesToFileEnd))
 	tail.Publish(message.BlankBytes)
 	tail.Seal()

@@ -19,10 +19,10 @@ import (
 type History struct {
 	// Dir is the directory of the log.
 	Dir string
-	// Clean is true after a clean shutdown, in which case the whole log is durable.
-	Clean bool
-	// Durable is the offset up to which the log is known to be synced, or -1 if that is unknown.
-	Durable int64
+	// CleanShutdown is true after a clean shutdown, in which case the whole log is durable.
+	CleanShutdown bool
+	// DurableOffset is the offset up to which the log is known to be synced, or -1 if that is unknown.
+	DurableOffset int64
 	// DurableMs is a Unix time in milliseconds before which all stored records are durable. It is
 	// used only if DurableOffset is unknown.
 	DurableMs int64
@@ -32,41 +32,41 @@ type History struct {
 }
 
 // knowsDurableOffset reports whether the DurableOffset field holds an offset.
-func (h History) knowsDurableOffset() bool { return h.Durable >= 0 }
+func (h History) knowsDurableOffset() bool { return h.DurableOffset >= 0 }
 
 // isDurable reports whether a record with the given end offset and store time is known to be
 // durable.
 func (h History) isDurable(end, storeMs int64) bool {
 	if h.knowsDurableOffset() {
-		return end <= h.Durable
+		return end <= h.DurableOffset
 	}
-	return h.Clean || storeMs < h.DurableMs
+	return h.CleanShutdown || storeMs < h.DurableMs
 }
 
 // A FileScan is the result of scanning one commit log file.
 type FileScan struct {
 	Path      string
 	Base, End int64 // range of log offsets that the file covers
-	// Omitted is the number of bytes at the beginning of the file that were not scanned; see
+	// OmittedBytes is the number of bytes at the beginning of the file that were not scanned; see
 	// ScanOptions.Offset.
-	Omitted int64
-	// Runs lists the sequences of consecutive valid records in the file, in ascending order. The
+	OmittedBytes int64
+	// ValidRuns lists the sequences of consecutive valid records in the file, in ascending order. The
 	// first sequence always starts where the scan did, and is empty if no valid record is there.
-	Runs []Run
+	ValidRuns []Run
 }
 
 // A Run is a contiguous sequence of valid records in a commit log file.
 type Run struct {
-	From, To int64 // log offsets
-	Records  int64
-	First    RecordInfo
-	LatestMs int64 // highest store time in the run
-	// Sealed is true if this sequence of valid records reaches the end of the file, or the blank
+	From, To    int64 // log offsets
+	RecordCount int64
+	First       RecordInfo
+	LatestMs    int64 // highest store time in the run
+	// ReachesFileEnd is true if this sequence of valid records reaches the end of the file, or the blank
 	// record that marks the file as full.
-	Sealed bool
-	// Reason explains why the bytes after this sequence of valid records are not a valid record. It
+	ReachesFileEnd bool
+	// StopReason explains why the bytes after this sequence of valid records are not a valid record. It
 	// is nil if the sequence reaches the end of a full file.
-	Reason error
+	StopReason error
 	// Queues summarizes these records by consume queue. It is nil if there are no records.
 	Queues *QueueMap[Span]
 }
@@ -81,34 +81,34 @@ type RecordInfo struct {
 
 // ScanOptions configure a call to Scan.
 type ScanOptions struct {
-	From    int // index of the first file to scan
-	Workers int // number of files to scan concurrently
-	// Offset is a log offset before which nothing needs to be verified. The scan starts at a
+	FirstFileIndex int // index of the first file to scan
+	Workers        int // number of files to scan concurrently
+	// VerifyFrom is a log offset before which nothing needs to be verified. The scan starts at a
 	// record near it if that saves much work, and otherwise at the beginning of the file. After a
 	// crash, VerifyFrom should be the start or end of a record.
-	Offset int64
+	VerifyFrom int64
 	// DropFrom, if positive, is the log offset from which durable data leaves the page cache once
 	// it is verified.
 	DropFrom int64
 	History  History
-	// Light makes the scan also collect the offsets of RocketMQ light message queues (LMQ), which
+	// TrackLightQueues makes the scan also collect the offsets of RocketMQ light message queues (LMQ), which
 	// are stored in each record's properties.
-	Light bool
-	// Unchecked skips checksum verification.
-	Unchecked bool
+	TrackLightQueues bool
+	// SkipChecksums skips checksum verification.
+	SkipChecksums bool
 	// Visit, if not nil, is called for every valid record, concurrently and in no particular order.
 	// It must not retain the record.
 	Visit func(rec *message.Record)
-	// Read, if not nil, is called with the number of bytes read since its previous call, possibly
+	// OnProgress, if not nil, is called with the number of bytes read since its previous call, possibly
 	// concurrently.
-	Read func(bytes int64)
+	OnProgress func(bytes int64)
 }
 
 // Scan validates the lengths, checksum and physical offset of every record, starting at the file
-// with index o.From. It does not modify the log. After invalid data, it searches for the next valid
+// with index o.FirstFileIndex. It does not modify the log. After invalid data, it searches for the next valid
 // record in the same file, up to the durable offset if that is known.
 func (l *Log) Scan(o ScanOptions) ([]FileScan, error) {
-	files := l.queue.Files()[o.From:]
+	files := l.files.Files()[o.FirstFileIndex:]
 	scans := make([]FileScan, len(files))
 	errs := make([]error, len(files))
 	var startedFiles atomic.Int64
@@ -119,7 +119,7 @@ func (l *Log) Scan(o ScanOptions) ([]FileScan, error) {
 				return
 			}
 			s := scanner{log: l, opt: &o, file: files[i]}
-			scans[i], errs[i] = s.run()
+			scans[i], errs[i] = s.scanFile()
 			if errs[i] != nil {
 				errs[i] = fmt.Errorf("recover %s: %w", files[i].Path(), errs[i])
 				startedFiles.Store(int64(len(files))) // stop all workers
@@ -146,16 +146,16 @@ type scanner struct {
 	file *segment.File
 	data []byte
 
-	ahead       segment.ReadAhead
+	readAhead   segment.ReadAhead
 	reportedPos int64          // position up to which progress has been reported
 	rec         message.Record // the current record
 }
 
-// run scans the file. After invalid data, it continues at the next valid record.
-func (s *scanner) run() (scan FileScan, err error) {
+// scanFile scans the file. After invalid data, it continues at the next valid record.
+func (s *scanner) scanFile() (scan FileScan, err error) {
 	scan = FileScan{Path: s.file.Path(), Base: s.file.Base(), End: s.file.End()}
 	if s.file.Missing() {
-		scan.Runs = []Run{{From: scan.Base, To: scan.Base, Reason: errMissing}}
+		scan.ValidRuns = []Run{{From: scan.Base, To: scan.Base, StopReason: errMissing}}
 		return scan, nil
 	}
 	view, err := s.file.View(0, s.file.Size())
@@ -165,12 +165,12 @@ func (s *scanner) run() (scan FileScan, err error) {
 	defer view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults()) // an unreadable page becomes an error
 	s.data = view.Bytes()
-	scan.Omitted = s.firstToVerify(s.opt.Offset - scan.Base)
-	pos := scan.Omitted
+	scan.OmittedBytes = s.firstToVerify(s.opt.VerifyFrom - scan.Base)
+	pos := scan.OmittedBytes
 	for {
-		run := s.walk(pos)
-		scan.Runs = append(scan.Runs, run)
-		if run.Sealed {
+		run := s.readValidRun(pos)
+		scan.ValidRuns = append(scan.ValidRuns, run)
+		if run.ReachesFileEnd {
 			break
 		}
 		next, found, err := s.nextValidRecord(run.To - s.file.Base())
@@ -194,21 +194,21 @@ func (s *scanner) run() (scan FileScan, err error) {
 // range that an earlier recovery skipped, or just after invalid data.
 func (s *scanner) firstToVerify(pos int64) int64 {
 	history := &s.opt.History
-	// The skipped ranges hold log offsets, and s.opt.Offset is the log offset of pos.
-	inSkippedRange := history.Skipped.Overlap(s.opt.Offset, s.opt.Offset+1)
-	if pos < leastOmittedBytes || pos > s.file.Size() || inSkippedRange {
+	// The skipped ranges hold log offsets, and s.opt.VerifyFrom is the log offset of pos.
+	inSkippedRange := history.Skipped.Overlaps(s.opt.VerifyFrom, s.opt.VerifyFrom+1)
+	if pos < minOmittedBytes || pos > s.file.Size() || inSkippedRange {
 		return 0
 	}
-	if !history.Clean && s.isValidRecord(pos) { // after a crash, pos is a record boundary
+	if !history.CleanShutdown && s.isValidRecord(pos) { // after a crash, pos is a record boundary
 		return pos
 	}
 	// Search backward in chunks for a record. A message body may look like a record, so a match
 	// may be false. lastRecordBefore returns 0 unless consecutive records lead from it to pos.
-	const chunkBytes = leastOmittedBytes
+	const chunkBytes = minOmittedBytes
 	for to := pos; to > 0; to -= chunkBytes {
 		from := max(to-chunkBytes, 0)
-		s.ahead.Load(s.file, from, to-from, to)
-		recordPos, found := s.search(from, to)
+		s.readAhead.Load(s.file, from, to-from, to)
+		recordPos, found := s.findRecord(from, to)
 		if found {
 			return s.lastRecordBefore(recordPos, pos)
 		}
@@ -220,7 +220,7 @@ func (s *scanner) firstToVerify(pos int64) int64 {
 // that begins before limit. It returns 0 if it meets invalid data.
 func (s *scanner) lastRecordBefore(start, limit int64) (lastPos int64) {
 	for pos := start; pos < limit; pos += int64(s.rec.Size) {
-		s.load(pos)
+		s.loadRecord(pos)
 		// CheckRecord fills s.rec, whose size advances the loop. kind is enough to detect an error.
 		kind, _ := message.CheckRecord(&s.rec, s.data[pos:], s.checkOptions(pos))
 		if kind == message.KindBlank { // the end of the file's records
@@ -234,9 +234,9 @@ func (s *scanner) lastRecordBefore(start, limit int64) (lastPos int64) {
 	return lastPos
 }
 
-// leastOmittedBytes is the shortest beginning of a file that a scan omits. Verifying less takes
+// minOmittedBytes is the shortest beginning of a file that a scan omits. Verifying less takes
 // about a millisecond and may still find corruption.
-const leastOmittedBytes = 8 << 20
+const minOmittedBytes = 8 << 20
 
 // progressBytes is the number of bytes between progress reports during a scan.
 const progressBytes = 8 << 20
@@ -244,64 +244,64 @@ const progressBytes = 8 << 20
 // reportProgress reports that the scan has reached pos, and drops verified data from the page
 // cache.
 func (s *scanner) reportProgress(pos int64) {
-	if s.opt.Read != nil {
-		s.opt.Read(pos - s.reportedPos)
+	if s.opt.OnProgress != nil {
+		s.opt.OnProgress(pos - s.reportedPos)
 	}
 	if s.opt.DropFrom > 0 { // otherwise dropping is off
 		from := max(s.file.Base()+s.reportedPos, s.opt.DropFrom)
-		to := min(s.file.Base()+pos, s.opt.History.Durable) // dirty pages cannot be dropped
-		s.log.DropBehind(from, to)
+		to := min(s.file.Base()+pos, s.opt.History.DurableOffset) // dirty pages cannot be dropped
+		s.log.DropScanned(from, to)
 	}
 	s.reportedPos = pos
 }
 
-// walk reads consecutive valid records, starting at byte pos of the file, and returns a summary of
+// readValidRun reads consecutive valid records, starting at byte pos of the file, and returns a summary of
 // them. It stops at a blank record, invalid data, a torn record or the end of the file. It also
 // reports progress, and passes each record to ScanOptions.Visit.
-func (s *scanner) walk(pos int64) Run {
+func (s *scanner) readValidRun(pos int64) Run {
 	base := s.file.Base()
 	run := Run{From: base + pos}
 	for {
 		if pos >= s.reportedPos+progressBytes {
 			s.reportProgress(pos)
 		}
-		s.load(pos)
+		s.loadRecord(pos)
 		rec := &s.rec
 		kind, reason := message.CheckRecord(rec, s.data[pos:], s.checkOptions(pos))
 		run.To = base + pos
 		if kind != message.KindRecord {
-			run.Sealed = kind == message.KindBlank
-			run.Reason = reason
+			run.ReachesFileEnd = kind == message.KindBlank
+			run.StopReason = reason
 			break
 		}
 		recordEnd := pos + int64(rec.Size)
-		run.Reason = s.opt.History.Torn(rec, recordEnd)
-		if run.Reason != nil {
+		run.StopReason = s.opt.History.CheckTorn(rec, recordEnd)
+		if run.StopReason != nil {
 			break
 		}
-		run.Add(rec, s.opt.Light)
+		run.Add(rec, s.opt.TrackLightQueues)
 		if s.opt.Visit != nil {
 			s.opt.Visit(rec)
 		}
 		pos = recordEnd
 		if pos == int64(len(s.data)) {
 			run.To = base + pos
-			run.Sealed = true
+			run.ReachesFileEnd = true
 			break
 		}
 	}
 	return run
 }
 
-// load brings the record at pos into memory: first the header, which gives the size, and then the
+// loadRecord brings the record at pos into memory: first the header, which gives the size, and then the
 // whole record. It also reads ahead.
-func (s *scanner) load(pos int64) {
+func (s *scanner) loadRecord(pos int64) {
 	const (
 		headerBytes = message.BlankBytes
 		noScanEnd   = math.MaxInt64 // read ahead as far as the end of the file
 	)
-	s.ahead.Load(s.file, pos, headerBytes, noScanEnd)
-	s.ahead.Load(s.file, pos, recordSize(s.data[pos:]), noScanEnd)
+	s.readAhead.Load(s.file, pos, headerBytes, noScanEnd)
+	s.readAhead.Load(s.file, pos, recordSize(s.data[pos:]), noScanEnd)
 }
 
 // nextValidRecord returns the file position of the first valid record after the invalid data at
@@ -311,7 +311,7 @@ func (s *scanner) nextValidRecord(invalidPos int64) (pos int64, found bool, err 
 	base := s.file.Base()
 	history := &s.opt.History
 	invalidOffset := base + invalidPos
-	if skippedRange, ok := history.Skipped.At(invalidOffset); ok && skippedRange.Contains(invalidOffset) {
+	if skippedRange, ok := history.Skipped.AtOrAfter(invalidOffset); ok && skippedRange.Contains(invalidOffset) {
 		if skippedRange.To >= s.file.End() {
 			return 0, false, nil
 		}
@@ -323,14 +323,14 @@ func (s *scanner) nextValidRecord(invalidPos int64) (pos int64, found bool, err 
 	}
 	limit := int64(len(s.data))
 	if history.knowsDurableOffset() {
-		limit = min(limit, history.Durable-base)
+		limit = min(limit, history.DurableOffset-base)
 	}
-	return s.searchData(invalidPos+1, limit)
+	return s.findRecordSkippingHoles(invalidPos+1, limit)
 }
 
-// searchData returns the file position of the first valid record that starts in [from, limit). It
+// findRecordSkippingHoles returns the file position of the first valid record that starts in [from, limit). It
 // loads and searches the range in chunks, and skips the holes of a sparse file.
-func (s *scanner) searchData(from, limit int64) (pos int64, found bool, err error) {
+func (s *scanner) findRecordSkippingHoles(from, limit int64) (pos int64, found bool, err error) {
 	for from < limit {
 		from, err = s.file.NextData(from)
 		if err != nil {
@@ -340,8 +340,8 @@ func (s *scanner) searchData(from, limit int64) (pos int64, found bool, err erro
 			break
 		}
 		to := min(from+searchBytes, limit)
-		s.ahead.Load(s.file, from, to-from, limit)
-		if pos, found := s.search(from, to); found {
+		s.readAhead.Load(s.file, from, to-from, limit)
+		if pos, found := s.findRecord(from, to); found {
 			return pos, true, nil
 		}
 		from = to
@@ -357,9 +357,9 @@ const searchBytes = 1 << 20
 // share.
 var magicPrefix = binary.BigEndian.AppendUint32(nil, message.MagicV1)[:3]
 
-// search returns the position of the first valid record that starts in [from, to). It finds
+// findRecord returns the position of the first valid record that starts in [from, to). It finds
 // candidates by their magic number.
-func (s *scanner) search(from, to int64) (pos int64, found bool) {
+func (s *scanner) findRecord(from, to int64) (pos int64, found bool) {
 	const bytesBeforeMagic = 4 // the record's size field
 	// A record may start just before to, so its magic number may lie past to.
 	lastStart := to - 1
@@ -392,7 +392,7 @@ func (s *scanner) checkOptions(pos int64) message.CheckOptions {
 		PhysicalOffset: s.file.Base() + pos,
 		BlankSize:      int64(len(s.data)) - pos,
 	}
-	if s.opt.Unchecked {
+	if s.opt.SkipChecksums {
 		o.Checksum = message.ChecksumNone
 	}
 	return o

@@ -28,12 +28,12 @@ func TestScan_DoesNotAllocatePerRecord(t *testing.T) {
 		}
 		want[QueueKey{m.Topic, m.QueueID}] = p.QueueOffset + 1
 	}
-	l.queue.Last().Seal() // as in a file that was just opened
+	l.files.Last().Seal() // as in a file that was just opened
 	var visited atomic.Int64
 	scan := func() []FileScan {
 		scans, err := l.Scan(ScanOptions{
 			Workers: 2,
-			History: History{Durable: -1},
+			History: History{DurableOffset: -1},
 			Visit:   func(*message.Record) { visited.Add(1) },
 		})
 		if err != nil {
@@ -44,13 +44,13 @@ func TestScan_DoesNotAllocatePerRecord(t *testing.T) {
 	found, next := int64(0), make(map[QueueKey]int64)
 	scans := scan()
 	for _, s := range scans {
-		for _, run := range s.Runs {
-			found += run.Records
-			if run.Records == 0 {
+		for _, run := range s.ValidRuns {
+			found += run.RecordCount
+			if run.RecordCount == 0 {
 				continue
 			}
 			for key, span := range run.Queues.All() {
-				next[key] = max(next[key], span.Next)
+				next[key] = max(next[key], span.NextQueueOffset)
 			}
 		}
 	}

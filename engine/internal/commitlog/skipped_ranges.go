@@ -19,8 +19,8 @@ func (r Range) Contains(offset int64) bool { return offset >= r.From && offset <
 // that recovery has skipped.
 type Ranges []Range
 
-// At returns the first range that contains offset or starts after it.
-func (rs Ranges) At(offset int64) (Range, bool) {
+// AtOrAfter returns the first range that contains offset or starts after it.
+func (rs Ranges) AtOrAfter(offset int64) (Range, bool) {
 	i := sort.Search(len(rs), func(i int) bool { return rs[i].To > offset })
 	if i == len(rs) {
 		return Range{}, false
@@ -28,9 +28,9 @@ func (rs Ranges) At(offset int64) (Range, bool) {
 	return rs[i], true
 }
 
-// Overlap reports whether any range has an offset in [from, to).
-func (rs Ranges) Overlap(from, to int64) bool {
-	r, ok := rs.At(from)
+// Overlaps reports whether any range has an offset in [from, to).
+func (rs Ranges) Overlaps(from, to int64) bool {
+	r, ok := rs.AtOrAfter(from)
 	return ok && r.From < to
 }
 

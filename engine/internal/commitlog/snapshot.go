@@ -25,16 +25,16 @@ func (l *Log) Snapshot() Snapshot {
 		Appends:         c.appends.Load(),
 		AppendBytes:     c.bytes.Load(),
 		Rolls:           c.rolls.Load(),
-		MinOffset:       l.Min(),
+		MinOffset:       l.MinOffset(),
 		FlushedOffset:   l.Flushed(),
 		CommittedOffset: l.Committed(),
 		AppendedOffset:  l.Appended(),
-		Files:           len(l.queue.Files()),
+		Files:           len(l.files.Files()),
 		Prepared:        l.prealloc.Idle(),
 		Syncs:           l.Syncs().Count,
 		SyncGroups:      l.syncs.groups.Load(),
-		GroupedAppends:  l.syncs.grouped.Load(),
-		RetiredFiles:    l.retired.files.Load(),
+		GroupedAppends:  l.syncs.groupedAppends.Load(),
+		RetiredFiles:    l.retired.deletedCount.Load(),
 		FailedReads:     l.failedReads.Load(),
 	}
 	if l.blockCache != nil {
@@ -44,10 +44,10 @@ func (l *Log) Snapshot() Snapshot {
 }
 
 // Syncs returns the timing of the successful syncs that had data to write.
-func (l *Log) Syncs() waits.Timing { return l.syncs.syncs.Timing() }
+func (l *Log) Syncs() waits.Timing { return l.syncs.durations.Timing() }
 
 // DirectReads returns the timing of the reads with direct I/O.
 func (l *Log) DirectReads() waits.Timing { return l.opt.Files.DirectReads.Timing() }
 
-// Reserved returns the bytes of disk space that are allocated for future appends.
-func (l *Log) Reserved() int64 { return l.prealloc.Reserved(l.queue.Last()) }
+// ReservedBytes returns the bytes of disk space that are allocated for future appends.
+func (l *Log) ReservedBytes() int64 { return l.prealloc.ReservedBytes(l.files.Last()) }

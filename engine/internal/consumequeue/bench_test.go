@@ -134,7 +134,7 @@ func BenchmarkOpenTable(b *testing.B) {
 		for _, clean := range []bool{true, false} {
 			b.Run(fmt.Sprintf("queues=%d/clean=%v", queues, clean), func(b *testing.B) {
 				o := onDisk(perFile)
-				o.Clean = clean
+				o.CleanShutdown = clean
 				for b.Loop() {
 					table, err := OpenTable(root, o)
 					if err != nil {

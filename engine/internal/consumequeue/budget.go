@@ -9,14 +9,14 @@ import (
 
 // A usage holds the counts and the state that the queues of a Table share.
 type usage struct {
-	mapped       atomic.Int64 // queues that count toward Options.MaxMapped
+	mappedQueues atomic.Int64 // queues that count toward Options.MaxMapped
 	buffered     atomic.Int64 // queues that are buffered
 	bufferBytes  atomic.Int64 // total size of all buffers
 	rootUnsynced atomic.Bool  // a buffered queue may have created a topic directory
 
-	// writeFailed is set when a sync of the file system fails, until each queue has been synced.
-	writeFailed atomic.Bool
-	failure     atomic.Pointer[error] // the first permanent failure of a queue's sync
+	// syncfsFailed is set when a sync of the file system fails, until each queue has been synced.
+	syncfsFailed atomic.Bool
+	failure      atomic.Pointer[error] // the first permanent failure of a queue's sync
 }
 
 // limitsMappings reports whether the number of mapped queues is limited.
@@ -29,10 +29,10 @@ var process struct {
 	workers atomic.Int64 // goroutines of eachWithWorkers, except the first of each call
 }
 
-// countMapped adds delta to the counts of mapped queues in the table and in the process. It reports
+// addToMappedCount adds delta to the counts of mapped queues in the table and in the process. It reports
 // whether both counts are then within their limits.
-func (o *Options) countMapped(delta int64) (withinLimits bool) {
-	inTable := o.usage.mapped.Add(delta)
+func (o *Options) addToMappedCount(delta int64) (withinLimits bool) {
+	inTable := o.usage.mappedQueues.Add(delta)
 	inProcess := process.mapped.Add(delta)
 	const unlimited = 0
 	processHasRoom := o.MaxMappedInProcess == unlimited || inProcess <= int64(o.MaxMappedInProcess)
@@ -41,10 +41,10 @@ func (o *Options) countMapped(delta int64) (withinLimits bool) {
 
 // reserveMapping counts one more mapped queue if the limits allow it, and reports whether it did.
 func (o *Options) reserveMapping() bool {
-	if withinLimits := o.countMapped(1); withinLimits {
+	if withinLimits := o.addToMappedCount(1); withinLimits {
 		return true
 	}
-	o.countMapped(-1) // undo
+	o.addToMappedCount(-1) // undo
 	return false
 }
 
@@ -54,7 +54,7 @@ func (o *Options) reserveMapping() bool {
 func (t *Table) newQueue(topic string, id int32) *Queue {
 	o := t.opt
 	q := &Queue{dir: t.dir(topic, id), opt: o}
-	q.mayBuffer = o.limitsMappings() && topic != o.AlwaysMapped
+	q.mayBuffer = o.limitsMappings() && topic != o.AlwaysMappedTopic
 	if !q.mayBuffer {
 		return q // always mapped, and not counted toward the limit
 	}
@@ -75,27 +75,27 @@ func (q *Queue) markClosed() {
 		if q.buffered.Load() {
 			q.opt.usage.buffered.Add(-1)
 		} else {
-			q.opt.countMapped(-1)
+			q.opt.addToMappedCount(-1)
 		}
 	}
 	q.closed = true
 }
 
-// markUsed records a write or a read, so that Table.rebalance does not treat the queue as idle.
+// markUsed records a write or a read, so that Table.rebalanceMappings does not treat the queue as idle.
 func (q *Queue) markUsed() {
 	if !q.used.Load() { // a load is cheaper than a store
 		q.used.Store(true)
 	}
 }
 
-// rebalance gives the limited number of mappings to the queues that are in use:
+// rebalanceMappings gives the limited number of mappings to the queues that are in use:
 //
 //   - A buffered queue that has been used becomes mapped, if the limit allows.
 //   - If unmapIdle is set, a mapped queue that has not been used becomes buffered.
 //
 // Reads and writes mark a queue as used, and only a call with unmapIdle clears the mark. The caller
 // must hold syncMu.
-func (t *Table) rebalance(unmapIdle bool) (err error) {
+func (t *Table) rebalanceMappings(unmapIdle bool) (err error) {
 	for _, q := range t.All() {
 		if !q.mayBuffer {
 			continue
@@ -105,7 +105,7 @@ func (t *Table) rebalance(unmapIdle bool) (err error) {
 		if buffered && used {
 			if reserved := t.opt.reserveMapping(); reserved {
 				if mapped := q.becomeMapped(); !mapped {
-					t.opt.countMapped(-1) // cancel the reservation
+					t.opt.addToMappedCount(-1) // cancel the reservation
 				}
 				continue
 			}
@@ -134,7 +134,7 @@ func (q *Queue) becomeMapped() (mapped bool) {
 	if q.closed {
 		return false
 	}
-	if err := q.drain(); err != nil { // the entries that were put meanwhile
+	if err := q.writeBufferLocked(); err != nil { // the entries that were put meanwhile
 		return false
 	}
 	if len(q.files.Files()) == 0 {
@@ -150,11 +150,11 @@ func (q *Queue) becomeMapped() (mapped bool) {
 func (q *Queue) becomeBuffered() error {
 	q.lockFiles()
 	defer q.unlockFiles()
-	if q.closed || q.unsynced() {
+	if q.closed || q.hasUnsynced() {
 		return nil
 	}
-	q.opt.countMapped(-1)
+	q.opt.addToMappedCount(-1)
 	q.opt.usage.buffered.Add(1)
 	q.buffered.Store(true)
-	return q.unmap()
+	return q.unmapIfBuffered()
 }

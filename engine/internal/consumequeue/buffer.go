@@ -46,7 +46,7 @@ func (b *buffer) cachedEntry(offset int64) (Entry, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, cached := range [...]message{b.first, b.last} {
-		if cached.offset == offset && cached.ok() {
+		if cached.offset == offset && cached.isMessage() {
 			return cached.entry, true
 		}
 	}
@@ -109,13 +109,13 @@ func (q *Queue) writeBuffer() error {
 	if q.closed || !q.buffered.Load() {
 		return nil
 	}
-	err := missingAsTruncated(q.drain())
-	return errors.Join(err, q.unmap())
+	err := missingAsTruncated(q.writeBufferLocked())
+	return errors.Join(err, q.unmapIfBuffered())
 }
 
-// drain appends the entries in the buffer to the queue's files, and removes them from the buffer.
+// writeBufferLocked appends the entries in the buffer to the queue's files, and removes them from the buffer.
 // It first erases any stale entries that a crash has left. The caller must hold writeMu.
-func (q *Queue) drain() error {
+func (q *Queue) writeBufferLocked() error {
 	if err := q.eraseStale(); err != nil {
 		return err
 	}
@@ -125,7 +125,7 @@ func (q *Queue) drain() error {
 		if err != nil {
 			return err
 		}
-		chunkBytes := min(int64(len(entries)), f.Size()-f.Wrote())
+		chunkBytes := min(int64(len(entries)), f.Size()-f.WritePosition())
 		if err := f.Append(entries[:chunkBytes]); err != nil {
 			return fmt.Errorf("consume queue: %w", err)
 		}
@@ -195,12 +195,12 @@ func missingAsTruncated(err error) error {
 func (q *Queue) lockFiles() {
 	q.putMu.Lock()
 	q.writeMu.Lock()
-	q.ahead = nil
+	q.readAheadBatch = nil
 }
 
 // unlockFiles undoes lockFiles, and closes the files that a buffered queue has opened meanwhile.
 func (q *Queue) unlockFiles() {
-	_ = q.unmap() // the next sync of all queues tries again and reports a failure
+	_ = q.unmapIfBuffered() // the next sync of all queues tries again and reports a failure
 	q.writeMu.Unlock()
 	q.putMu.Unlock()
 }
@@ -215,15 +215,15 @@ func (q *Queue) beginRewrite() error {
 	if !q.buffered.Load() {
 		return nil
 	}
-	q.rewrites++ // tells a concurrent sync of the file system that it may miss a change
+	q.rewriteCount++ // tells a concurrent sync of the file system that it may miss a change
 	// Deferred, because writing the buffer caches the last entry, which the change may make stale.
 	defer q.buffer.clearCachedEntries()
-	return q.drain()
+	return q.writeBufferLocked()
 }
 
-// unmap closes and unmaps the files of a buffered queue, which must keep none open between
+// unmapIfBuffered closes and unmaps the files of a buffered queue, which must keep none open between
 // operations. Files that readers hold stay open. The caller must hold writeMu.
-func (q *Queue) unmap() (err error) {
+func (q *Queue) unmapIfBuffered() (err error) {
 	if !q.buffered.Load() {
 		return nil
 	}

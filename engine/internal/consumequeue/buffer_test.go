@@ -29,7 +29,7 @@ type crowd struct {
 func newCrowd(t *testing.T, queues, maxMapped int, perFile int64) *crowd {
 	o, heap := onHeap(perFile)
 	heap.LoseNames = true
-	o.Files.SyncLater, o.Files.Allocate, o.MaxMapped = true, segment.Incremental, maxMapped
+	o.Files.DeferMetadataSync, o.Files.Allocate, o.MaxMapped = true, segment.Incremental, maxMapped
 	table, err := OpenTable(t.TempDir(), o)
 	if err != nil {
 		t.Fatal(err)
@@ -44,7 +44,7 @@ func newCrowd(t *testing.T, queues, maxMapped int, perFile int64) *crowd {
 		c.queues = append(c.queues, q)
 	}
 	c.flusher = NewFlusher(table, FlusherOptions{
-		Interval: time.Hour, LogFileBytes: 1 << 40, Synced: func() {}, Truncated: func(NamedQueue, error) {},
+		Interval: time.Hour, LogFileBytes: 1 << 40, OnSynced: func() {}, OnTruncated: func(NamedQueue, error) {},
 		Appended:   table.MaxPhysical,
 		Dispatched: func() Dispatched { return Dispatched{Offset: table.MaxPhysical()} },
 	})
@@ -137,7 +137,7 @@ func TestBuffered_SyncedEntriesSurviveAPowerCut(t *testing.T) {
 				if err := c.heap.CrashClone(c.root, root, rng); err != nil {
 					t.Fatal(err)
 				}
-				o.Clean, o.Durable = false, durable.Offset
+				o.CleanShutdown, o.DurableLogEnd = false, durable.Offset
 				after, err := OpenTable(root, o)
 				if err != nil {
 					t.Fatal(err)

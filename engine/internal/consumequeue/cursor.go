@@ -33,13 +33,13 @@ func (c *cursor) close() {
 	cursors.Put(c)
 }
 
-// at returns the entry at a queue offset below Max, even if the entry has expired. It reads the
+// readEntry returns the entry at a queue offset below Max, even if the entry has expired. It reads the
 // whole page around the entry and keeps it in the cursor, so that later calls for nearby entries
 // need no read.
-func (c *cursor) at(offset int64) (Entry, error) {
+func (c *cursor) readEntry(offset int64) (Entry, error) {
 	q := c.q
 	if !q.opt.limitsMappings() { // all queues are mapped, so read the mapping
-		return q.at(offset)
+		return q.readEntry(offset)
 	}
 	if i := offset - c.from; i >= 0 && i < int64(len(c.entries)/EntryBytes) { // in the kept page
 		return DecodeEntry(c.entries[i*EntryBytes:]), nil
@@ -68,16 +68,16 @@ func (c *cursor) at(offset int64) (Entry, error) {
 func pageAround(entryPos, readableEnd int64) (from, to int64) {
 	pageStart := entryPos - entryPos%pageBytes
 	pageEnd := min(pageStart+pageBytes, readableEnd)
-	from = entryPos - wholeEntries(entryPos-pageStart) // the first entry that starts in the page
-	to = max(wholeEntries(pageEnd), entryPos+EntryBytes)
-	if maxBytes := wholeEntries(pageBytes); to-from > maxBytes { // the entry crosses pageEnd
+	from = entryPos - roundDownToEntry(entryPos-pageStart) // the first entry that starts in the page
+	to = max(roundDownToEntry(pageEnd), entryPos+EntryBytes)
+	if maxBytes := roundDownToEntry(pageBytes); to-from > maxBytes { // the entry crosses pageEnd
 		from = to - maxBytes
 	}
 	return from, to
 }
 
-// wholeEntries rounds a number of bytes down to a multiple of EntryBytes.
-func wholeEntries(bytes int64) int64 { return bytes / EntryBytes * EntryBytes }
+// roundDownToEntry rounds a number of bytes down to a multiple of EntryBytes.
+func roundDownToEntry(bytes int64) int64 { return bytes / EntryBytes * EntryBytes }
 
 // readFile fills p from byte pos of f with pread. It returns ErrNotFound if the file is being
 // deleted or does not hold the range.
@@ -85,8 +85,8 @@ func readFile(f *segment.File, p []byte, pos int64) error {
 	if pos+int64(len(p)) > f.ReadPosition() {
 		return ErrNotFound
 	}
-	_, err := f.Peek(p, pos)
-	// Check after the read: if f was deleted meanwhile, Peek may have read a new file at its path.
+	_, err := f.ReadWithoutMapping(p, pos)
+	// Check after the read: if f was deleted meanwhile, ReadWithoutMapping may have read a new file at its path.
 	if !f.Available() || f.Destroying() {
 		return ErrNotFound
 	}

@@ -31,11 +31,11 @@ func (q *Queue) DeleteBefore(minPhysical int64, now time.Time) (deleted int, err
 		}
 	}
 	lastExpired := q.min.Load() - 1
-	deleted, err = q.held.dropBelow(q.files, lastExpired*EntryBytes, now)
+	deleted, err = q.held.deleteBelow(q.files, lastExpired*EntryBytes, now)
 	if err != nil {
 		return deleted, fmt.Errorf("delete files of consume queue %s: %w", q.dir, err)
 	}
-	if err := q.trim(); err != nil {
+	if err := q.trimIfExpired(); err != nil {
 		return deleted, fmt.Errorf("delete files of consume queue %s: %w", q.dir, err)
 	}
 	if deleted > 0 {
@@ -53,9 +53,9 @@ func (q *Queue) MayShrink(minPhysical int64) bool {
 	return len(q.files.Files()) > 1 || q.MaxPhysical() <= minPhysical
 }
 
-// trim frees the unused disk blocks in the last file of a queue whose messages have all expired. It
+// trimIfExpired frees the unused disk blocks in the last file of a queue whose messages have all expired. It
 // keeps the expired entries, because the queue's next offset is derived from them after a restart.
-func (q *Queue) trim() error {
+func (q *Queue) trimIfExpired() error {
 	hasMessages := func() bool { return q.min.Load() < q.max.Load() }
 	if hasMessages() { // checked before locking too, because the locks would delay Put
 		return nil
@@ -66,7 +66,7 @@ func (q *Queue) trim() error {
 	if q.closed || lastFile == nil || hasMessages() {
 		return nil
 	}
-	return lastFile.Trim()
+	return lastFile.FreeUnusedBlocks()
 }
 
 // Reap frees the deleted files that readers have released, and returns the number still held. A
@@ -94,18 +94,18 @@ func (h *heldFiles) count() int {
 	return len(h.files)
 }
 
-// drop deletes f, the first file of list, and reports whether f has left the list. If readers still
+// deleteFirst deletes f, the first file of list, and reports whether f has left the list. If readers still
 // hold f, it is added to h, so that reap frees it later.
 //
 // If f cannot be unlinked, it stays in the list but is unreadable, and the call may be retried.
 // Other errors need no retry.
-func (h *heldFiles) drop(list *segment.Queue, f *segment.File, now time.Time) (removed bool, err error) {
+func (h *heldFiles) deleteFirst(list *segment.Queue, f *segment.File, now time.Time) (removed bool, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if files := list.Files(); len(files) == 0 || files[0] != f {
 		return true, nil // another call has already removed f
 	}
-	freed, err := f.Destroy(now, segment.Never) // never take the file from its readers here
+	freed, err := f.Destroy(now, segment.UnlimitedGrace) // never take the file from its readers here
 	if unlinkFailed := err != nil && !freed; unlinkFailed {
 		return false, err
 	}
@@ -116,16 +116,16 @@ func (h *heldFiles) drop(list *segment.Queue, f *segment.File, now time.Time) (r
 	return true, err
 }
 
-// dropBelow deletes the files of list that end at or before a byte position, oldest first, and
+// deleteBelow deletes the files of list that end at or before a byte position, oldest first, and
 // returns their number. It never deletes the last file.
-func (h *heldFiles) dropBelow(list *segment.Queue, end int64, now time.Time) (deleted int, err error) {
+func (h *heldFiles) deleteBelow(list *segment.Queue, end int64, now time.Time) (deleted int, err error) {
 	files := list.Files()
 	for i, f := range files {
 		isLast := i == len(files)-1
 		if isLast || f.End() > end {
 			break
 		}
-		removed, err := h.drop(list, f, now)
+		removed, err := h.deleteFirst(list, f, now)
 		if removed { // possible even with an error
 			deleted++
 		}
@@ -136,11 +136,11 @@ func (h *heldFiles) dropBelow(list *segment.Queue, end int64, now time.Time) (de
 	return deleted, nil
 }
 
-// dropAll deletes all files of list, oldest first. It stops at a file that cannot be unlinked.
-func (h *heldFiles) dropAll(list *segment.Queue, now time.Time) error {
+// deleteAll deletes all files of list, oldest first. It stops at a file that cannot be unlinked.
+func (h *heldFiles) deleteAll(list *segment.Queue, now time.Time) error {
 	var errs []error
 	for _, f := range list.Files() {
-		removed, err := h.drop(list, f, now)
+		removed, err := h.deleteFirst(list, f, now)
 		errs = append(errs, err)
 		if !removed {
 			break

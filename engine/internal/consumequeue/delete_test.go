@@ -61,7 +61,7 @@ func TestDeleteBefore_IgnoresPrefillEntries(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 3)
-	if err := q.Skip(6); err != nil {
+	if err := q.SkipTo(6); err != nil {
 		t.Fatal(err)
 	}
 	put(t, q, 6, 12)

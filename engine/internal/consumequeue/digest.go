@@ -10,11 +10,11 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// recentEntries is the number of entries at the end of a queue that EndBelow checks before it
+// recentEntries is the number of entries at the end of a queue that LengthAtLogEnd checks before it
 // searches the whole queue. In a queue with little traffic, the answer is among them.
 const recentEntries = 32
 
-// EndBelow returns the length that the queue had when the commit log ended at logEnd. That is the
+// LengthAtLogEnd returns the length that the queue had when the commit log ended at logEnd. That is the
 // queue offset after the last entry whose record ends at or before logEnd, even if that entry has
 // expired.
 //
@@ -25,9 +25,9 @@ const recentEntries = 32
 //   - If all its records end past logEnd, the result is 0 too, unless the first file starts after
 //     offset 0. Earlier files have then probably expired, so the result is the offset of the first
 //     message. If that guess is wrong, the next recovery only reads more of the log.
-func (q *Queue) EndBelow(logEnd int64) int64 {
+func (q *Queue) LengthAtLogEnd(logEnd int64) int64 {
 	files := q.files.Files()
-	lastOffset, lastEntry, ok := q.lastMessage(q.max.Load())
+	lastOffset, lastEntry, ok := q.lastMessageBefore(q.max.Load())
 	if !ok || len(files) == 0 {
 		return 0
 	}
@@ -38,7 +38,7 @@ func (q *Queue) EndBelow(logEnd int64) int64 {
 		return 0
 	}
 	firstOffset := files[0].Base() / EntryBytes
-	return q.searchEndBelow(logEnd, firstOffset, lastOffset)
+	return q.searchLength(logEnd, firstOffset, lastOffset)
 }
 
 // prepareSearch reports whether the files up to the queue offset lastOffset can be searched. They
@@ -65,17 +65,17 @@ func (q *Queue) prepareSearch(files []*segment.File, lastOffset int64) bool {
 	return true
 }
 
-// searchEndBelow returns the length that the queue had when the log ended at logEnd: the queue
+// searchLength returns the length that the queue had when the log ended at logEnd: the queue
 // offset after the last entry whose record ends at or before logEnd. first is the queue offset at
 // which the first file starts. last is the queue offset of the last message, whose record must end
 // past logEnd.
-func (q *Queue) searchEndBelow(logEnd, first, last int64) int64 {
+func (q *Queue) searchLength(logEnd, first, last int64) int64 {
 	c := q.cursor()
 	defer c.close()
 	// In a queue with little traffic, the answer is among the newest entries.
 	oldestRecent := max(first, last-recentEntries)
 	for offset := last - 1; offset >= oldestRecent; offset-- {
-		e, err := c.at(offset)
+		e, err := c.readEntry(offset)
 		if err != nil || !e.IsMessage() {
 			break // the binary search handles such entries
 		}
@@ -86,32 +86,32 @@ func (q *Queue) searchEndBelow(logEnd, first, last int64) int64 {
 	// Find the first entry that ends past logEnd. A placeholder counts as the message before it.
 	entriesBelow := sort.Search(int(last-first), func(i int) bool {
 		offset := first + int64(i)
-		if e, err := c.at(offset); err == nil && e.IsMessage() {
+		if e, err := c.readEntry(offset); err == nil && e.IsMessage() {
 			return e.End() > logEnd
 		}
-		_, previous, ok := q.lastMessage(offset)
+		_, previous, ok := q.lastMessageBefore(offset)
 		return ok && previous.End() > logEnd
 	})
 	firstPast := first + int64(entriesBelow)
-	if lastBelow, _, ok := q.lastMessage(firstPast); ok { // steps back over placeholders
+	if lastBelow, _, ok := q.lastMessageBefore(firstPast); ok { // steps back over placeholders
 		return lastBelow + 1
 	}
 	// No record ends at or before logEnd.
 	if first == 0 { // no file has been deleted, so the queue was still empty
 		return 0
 	}
-	return q.firstMessage(first, last+1) // assume that the earlier files have expired
+	return q.skipPlaceholders(first, last+1) // assume that the earlier files have expired
 }
 
 // Sum returns a digest of the length that each queue had when the commit log ended at the given
-// offset; see [Queue.EndBelow]. Recovery compares it with the saved digest to detect missing queues
+// offset; see [Queue.LengthAtLogEnd]. Recovery compares it with the saved digest to detect missing queues
 // or entries. It does not cover the contents of the entries.
 //
 // The digest is a sum of SHA-256 hashes. With a linear hash, errors in two queues could cancel out.
 func (t *Table) Sum(logEnd int64) uint64 {
 	var sum atomic.Uint64
 	eachPaced(t, t.All(), func(q *NamedQueue) error {
-		if length := q.EndBelow(logEnd); length > 0 {
+		if length := q.LengthAtLogEnd(logEnd); length > 0 {
 			hashInput := binary.BigEndian.AppendUint32([]byte(q.Topic), uint32(q.ID))
 			hashInput = binary.BigEndian.AppendUint64(hashInput, uint64(length))
 			digest := sha256.Sum256(hashInput)

@@ -90,7 +90,7 @@
 // or full Sync.
 //
 // Two kinds of corruption cannot be detected this way. Entries that point past the end of the log
-// are removed by TruncateTo. A partly written tags code is found only by dispatching the log again,
+// are removed by TruncateToLogEnd. A partly written tags code is found only by dispatching the log again,
 // so the store's recovery must do that, starting no later than the last sync of the queues. Put
 // accepts the entries that are right and reports the others, which the caller removes with
 // TruncateAt.
@@ -99,7 +99,7 @@
 //
 // Read, Entries, SearchByTime, Min, Max and MaxPhysical may be called from any goroutine.
 // Concurrently with them, a queue allows one writer (Put, SkipTo, Reset), one caller of Sync, and
-// one cleaner (CorrectMin, DeleteBefore, Reap). TruncateTo and TruncateAt are for recovery
+// one cleaner (CorrectMin, DeleteBefore, Reap). TruncateToLogEnd and TruncateAt are for recovery
 // and must not run concurrently with readers.
 //
 // The bytes of an [Entries] value stay mapped until it is released. A deleted file is unlinked and

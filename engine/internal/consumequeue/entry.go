@@ -22,8 +22,8 @@ type Entry struct {
 	TagsCode       int64 `json:"tagsCode"` // tags hash, delivery time or extension address
 }
 
-// prefill is the placeholder entry for a queue offset that has no message.
-var prefill = Entry{Size: math.MaxInt32}
+// prefillEntry is the placeholder entry for a queue offset that has no message.
+var prefillEntry = Entry{Size: math.MaxInt32}
 
 // End returns the log offset after the entry's record.
 func (e Entry) End() int64 { return e.PhysicalOffset + int64(e.Size) }
@@ -36,7 +36,7 @@ func (e Entry) Valid() bool {
 }
 
 // IsPrefill reports whether the entry is a placeholder that refers to no message.
-func (e Entry) IsPrefill() bool { return e == prefill }
+func (e Entry) IsPrefill() bool { return e == prefillEntry }
 
 // IsMessage reports whether the entry refers to a record: it is valid and not a placeholder.
 func (e Entry) IsMessage() bool { return e.Valid() && !e.IsPrefill() }

@@ -61,7 +61,7 @@ func TestEntry_MatchesTestVectors(t *testing.T) {
 			true,
 			false,
 		},
-		{prefill, "00000000000000007fffffff0000000000000000", true, true},
+		{prefillEntry, "00000000000000007fffffff0000000000000000", true, true},
 		{Entry{}, "0000000000000000000000000000000000000000", false, false},
 		{Entry{PhysicalOffset: -1, Size: 1}, "ffffffffffffffff000000010000000000000000", false, false},
 		{Entry{PhysicalOffset: math.MaxInt64, Size: 1}, "7fffffffffffffff000000010000000000000000", false, false},

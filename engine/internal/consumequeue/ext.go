@@ -35,7 +35,7 @@ func openExtFiles(dir string, o Options) (*extFiles, error) {
 		return nil, fmt.Errorf("the consume queue extension file size is %d bytes; it must be at least %d",
 			o.Files.FileBytes, MinExtFileBytes)
 	}
-	if o.Files.Transient != nil {
+	if o.Files.TransientPool != nil {
 		return nil, errors.New("consume queue extension files cannot use the transient buffer pool; Options.Files.Transient must be nil")
 	}
 	x := &extFiles{opt: &o}
@@ -70,7 +70,7 @@ func (x *extFiles) recover() error {
 			break
 		}
 	}
-	if x.opt.Clean {
+	if x.opt.CleanShutdown {
 		return x.truncate(end)
 	}
 	if err := x.truncateAndErase(end); err != nil {
@@ -136,7 +136,7 @@ func (x *extFiles) Put(e ExtEntry) (address int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	offset := f.Base() + f.Wrote()
+	offset := f.Base() + f.WritePosition()
 	if offset > maxExtOffset {
 		return 0, fmt.Errorf("%w: the extension files in %s have reached their maximum total size",
 			errInvalid, x.files.Dir())
@@ -156,7 +156,7 @@ func (x *extFiles) fileWithSpace(size int64) (*segment.File, error) {
 	if last == nil {
 		return x.files.Create(x.end.Load())
 	}
-	if !last.Full() && size <= last.Size()-last.Wrote()-extSpareBytes {
+	if !last.Full() && size <= last.Size()-last.WritePosition()-extSpareBytes {
 		return last, nil
 	}
 	// Create the next file first, so that a failure leaves the last one unchanged.

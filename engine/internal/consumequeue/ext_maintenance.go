@@ -43,7 +43,7 @@ func (x *extFiles) DeleteBefore(address int64, now time.Time) (deleted int, err 
 	if !IsExtAddress(address) {
 		return 0, nil
 	}
-	deleted, err = x.held.dropBelow(x.files, ExtOffset(address), now)
+	deleted, err = x.held.deleteBelow(x.files, ExtOffset(address), now)
 	if err != nil {
 		return deleted, fmt.Errorf("delete files of consume queue extension %s: %w", x.files.Dir(), err)
 	}
@@ -78,7 +78,7 @@ func (x *extFiles) Close() {
 func (x *extFiles) Destroy(now time.Time) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if err := x.held.dropAll(x.files, now); err != nil {
+	if err := x.held.deleteAll(x.files, now); err != nil {
 		return fmt.Errorf("destroy consume queue extension %s: %w", x.files.Dir(), err)
 	}
 	return removeDirIfEmpty(x.files.Dir(), x.opt.Files.Disk)

@@ -136,7 +136,7 @@ func TestExt_KeepsEntriesAcrossFilesAndRestarts(t *testing.T) {
 					}
 				}
 				x.Close()
-				o.Clean = clean
+				o.CleanShutdown = clean
 				x = openExt(t, dir, o)
 				address, err := x.Put(extEntry(len(addresses)))
 				if err == nil {
@@ -164,7 +164,7 @@ func TestExt_RejectsOversizedEntries(t *testing.T) {
 		t.Error("files that hold no entry")
 	}
 	o = extOptions(100)
-	o.Files.Transient = new(segment.Pool)
+	o.Files.TransientPool = new(segment.Pool)
 	if _, err := openExtFiles(t.TempDir(), o); err == nil {
 		t.Error("transient buffers")
 	}
@@ -289,7 +289,7 @@ func TestExt_TornEntryEndsOnlyItsFile(t *testing.T) {
 	if err := f.Close(); err != nil {
 		t.Fatal(err)
 	}
-	o.Clean = false
+	o.CleanShutdown = false
 	x = openExt(t, dir, o)
 	for i, address := range addresses {
 		offset := ExtOffset(address)
@@ -341,11 +341,11 @@ func TestExt_IsNotTruncatedAfterClose(t *testing.T) {
 	}
 	u, _ := q.Read(2)
 	q.Close()
-	if x, ok := q.Extended(u.TagsCode); ok {
+	if x, ok := q.ReadExt(u.TagsCode); ok {
 		t.Errorf("closed queue returns %+v", x)
 	}
 	q = openQueue(t, dir, o)
-	if x, ok := q.Extended(u.TagsCode); !ok || x.TagsCode != entryAt(2).TagsCode || x.StoreTimestamp != 1002 {
+	if x, ok := q.ReadExt(u.TagsCode); !ok || x.TagsCode != entryAt(2).TagsCode || x.StoreTimestamp != 1002 {
 		t.Errorf("extension entry %+v, %v", x, ok)
 	}
 }

@@ -42,7 +42,7 @@ func TestFirstUse_MapsEachFileOnce(t *testing.T) {
 		bothWays(t, func(t *testing.T, clean bool) {
 			o, heap := onHeap(8)
 			end := 17 + round%8
-			o.Clean, o.Durable = clean, entryAt(end).End()
+			o.CleanShutdown, o.DurableLogEnd = clean, entryAt(end).End()
 			q := unused(t, writeFiles(t, 8, 0, 3, entriesOf(0, end)), o)
 			before := mappings(heap)
 			begin := make(chan struct{})
@@ -104,7 +104,7 @@ func TestFirstUse_CanBeRetried(t *testing.T) {
 		"entries": func(q *Queue) error { _, err := q.Entries(1, 3); return err },
 		"put":     func(q *Queue) error { return q.Put(end, entryAt(end)) },
 		"confirm": func(q *Queue) error { return q.Put(3, entryAt(3)) },
-		"skip":    func(q *Queue) error { return q.Skip(end + 1) },
+		"skip":    func(q *Queue) error { return q.SkipTo(end + 1) },
 		"min":     func(q *Queue) error { _, err := q.CorrectMin(entryAt(5).PhysicalOffset); return err },
 		"delete":  func(q *Queue) error { _, err := q.DeleteBefore(entryAt(9).PhysicalOffset, noon); return err },
 		"time": func(q *Queue) error {
@@ -112,8 +112,8 @@ func TestFirstUse_CanBeRetried(t *testing.T) {
 			_, err := q.SearchByTime(TimeSearch{Ms: 5, StoreTime: storeTime})
 			return err
 		},
-		"addresses":   func(q *Queue) error { _, _, _, err := q.addressBounds(); return err },
-		"truncate":    func(q *Queue) error { return q.TruncateTo(entryAt(9).End()) },
+		"addresses":   func(q *Queue) error { _, _, _, err := q.extAddressBounds(); return err },
+		"truncate":    func(q *Queue) error { return q.TruncateToLogEnd(entryAt(9).End()) },
 		"truncate at": func(q *Queue) error { return q.TruncateAt(9) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -134,7 +134,7 @@ func TestFirstUse_CanBeRetried(t *testing.T) {
 	if _, ok := q.Read(5); ok {
 		t.Error("read from a file that cannot be opened")
 	}
-	if got := q.EndBelow(entryAt(5).End()); got != 0 {
+	if got := q.LengthAtLogEnd(entryAt(5).End()); got != 0 {
 		t.Errorf("got %d although the file cannot be read", got)
 	}
 	wantRange(t, q, 0, end)
@@ -177,7 +177,7 @@ func TestOpen_DropsATruncatedEntry(t *testing.T) {
 					t.Fatal(err)
 				}
 				o, _ := onHeap(4)
-				o.Clean = clean
+				o.CleanShutdown = clean
 				q := openQueue(t, dir, o)
 				wantRange(t, q, 0, file*4+2)
 				wantRange(t, reopen(t, q, o), 0, file*4+2)
@@ -217,11 +217,11 @@ func TestCachedEnds_NeedNoOpenFile(t *testing.T) {
 		for _, files := range []int64{1, 3} {
 			for lead := range int64(3) {
 				o, heap := onHeap(4)
-				o.Clean = clean
+				o.CleanShutdown = clean
 				end := files*4 - 1
 				entries := append(make([]Entry, 0), entriesOf(0, end)...)
 				for i := range lead {
-					entries[i] = prefill
+					entries[i] = prefillEntry
 				}
 				q := unused(t, writeFiles(t, 4, 0, int(files), entries), o)
 				before := mappings(heap)
@@ -231,7 +231,7 @@ func TestCachedEnds_NeedNoOpenFile(t *testing.T) {
 				if !boundsRight || !lastRight {
 					t.Errorf("[%d, %d) up to %d, last %d %+v %v", q.Min(), q.Max(), q.MaxPhysical(), at, u, ok)
 				}
-				if got := q.EndBelow(entryAt(end).End()); got != end {
+				if got := q.LengthAtLogEnd(entryAt(end).End()); got != end {
 					t.Errorf("below: %d", got)
 				}
 				if mappings(heap) != before && (files == 1 || lead == 0) {
@@ -316,7 +316,7 @@ func TestErase_RunsBeforePutOrSync(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			o, _ := onHeap(5000) // beyond the first read of the scan
-			o.Clean = false
+			o.CleanShutdown = false
 			q := unused(t, stale(t, 5000), o)
 			if _, err := q.Sync(4); err != nil || entryOnDisk(t, q.Dir(), 5) != entryAt(5) {
 				t.Errorf("before: %+v (%v)", entryOnDisk(t, q.Dir(), 5), err)
@@ -343,7 +343,7 @@ func TestErase_FailsForGoodOnlyInItsSync(t *testing.T) {
 		} {
 			t.Run(name+" "+string(op), func(t *testing.T) {
 				o, heap := onHeap(5000)
-				o.Clean = false
+				o.CleanShutdown = false
 				q := unused(t, stale(t, 5000), o)
 				heap.Fail(broken, 1, op)
 				if err := use(q); !errors.Is(err, broken) {
@@ -359,7 +359,7 @@ func TestErase_FailsForGoodOnlyInItsSync(t *testing.T) {
 		}
 	}
 	o, heap := onHeap(5000)
-	o.Clean, o.Durable = false, entryAt(2).End()
+	o.CleanShutdown, o.DurableLogEnd = false, entryAt(2).End()
 	q := unused(t, stale(t, 5000), o)
 	heap.Fail(broken, 1, mmaptest.OpMap)
 	if _, err := q.Sync(0); !errors.Is(err, broken) || errors.Is(err, errSyncFailed) {

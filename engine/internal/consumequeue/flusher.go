@@ -9,8 +9,8 @@ import (
 
 // flushLeastPages is the number of dirty pages at which a queue file is synced without waiting for
 // the sync of all queues. Such a sync does not shorten recovery. It only lets old entries leave the
-// page cache, so it is of no use for less than dropBytes.
-const flushLeastPages = dropBytes / pageBytes
+// page cache, so it is of no use for less than evictChunkBytes.
+const flushLeastPages = evictChunkBytes / pageBytes
 
 // FlusherOptions configures a Flusher. All fields must be set.
 type FlusherOptions struct {
@@ -22,10 +22,10 @@ type FlusherOptions struct {
 	Appended func() int64
 	// Dispatched returns the current dispatch progress. It is called by Step and SyncAll.
 	Dispatched func() Dispatched
-	// Synced is called after all queues have been synced and the new DurableEntries published.
-	Synced func()
-	// Truncated is called for each queue in which another process has truncated a file.
-	Truncated func(q NamedQueue, err error)
+	// OnSynced is called after all queues have been synced and the new DurableEntries published.
+	OnSynced func()
+	// OnTruncated is called for each queue in which another process has truncated a file.
+	OnTruncated func(q NamedQueue, err error)
 }
 
 // Dispatched describes how much of the commit log has been dispatched to the consume queues.
@@ -45,9 +45,9 @@ type Flusher struct {
 	lastIdleUnmap time.Time  // last time that idle queues were unmapped; guarded by mu
 
 	// These fields describe the last time that all queues were synced. They are guarded by mu.
-	lastFullSync time.Time
-	offset       int64 // log offset that dispatch had reached
-	deletions    int64
+	lastFullSync      time.Time
+	fullSyncOffset    int64 // log offset that dispatch had reached
+	fullSyncDeletions int64
 
 	durable atomic.Pointer[DurableEntries]
 }
@@ -64,7 +64,7 @@ type DurableEntries struct {
 // after o.Interval.
 func NewFlusher(t *Table, o FlusherOptions) *Flusher {
 	t.logEnd = o.Appended
-	t.paced.Store(true)
+	t.pacingEnabled.Store(true)
 	return &Flusher{table: t, opt: o, lastFullSync: time.Now(), lastIdleUnmap: time.Now()}
 }
 
@@ -86,10 +86,10 @@ func (f *Flusher) Step(now time.Time) (_ int, err error) {
 	dispatched := f.opt.Dispatched()
 	if f.fullSyncDue(dispatched, now) {
 		f.lastFullSync = now
-		f.deletions = dispatched.Deletions
+		f.fullSyncDeletions = dispatched.Deletions
 		err = f.syncAll()
 	} else {
-		_, err = t.Sync(flushLeastPages, f.opt.Truncated)
+		_, err = t.Sync(flushLeastPages, f.opt.OnTruncated)
 	}
 	unmapIdle := now.Sub(f.lastIdleUnmap) >= f.opt.Interval
 	if unmapIdle {
@@ -98,20 +98,20 @@ func (f *Flusher) Step(now time.Time) (_ int, err error) {
 	if t.opt.limitsMappings() {
 		t.syncMu.Lock()
 		defer t.syncMu.Unlock()
-		err = errors.Join(err, t.rebalance(unmapIdle)) // even if the sync has failed
+		err = errors.Join(err, t.rebalanceMappings(unmapIdle)) // even if the sync has failed
 	}
 	return 0, err
 }
 
 // fullSyncDue reports whether Step must sync all queues. The caller must hold mu.
 func (f *Flusher) fullSyncDue(dispatched Dispatched, now time.Time) bool {
-	newLogFile := dispatched.Offset/f.opt.LogFileBytes != f.offset/f.opt.LogFileBytes
+	newLogFile := dispatched.Offset/f.opt.LogFileBytes != f.fullSyncOffset/f.opt.LogFileBytes
 	if newLogFile && len(f.table.All()) <= minWorkers {
 		return true // syncing so few queues is cheap, and recovery then reads fewer log files
 	}
 	intervalElapsed := now.Sub(f.lastFullSync) >= f.opt.Interval
 	buffersFull := f.table.opt.usage.bufferBytes.Load() >= tableBufferBytes
-	topicDeleted := dispatched.Deletions != f.deletions
+	topicDeleted := dispatched.Deletions != f.fullSyncDeletions
 	return intervalElapsed || buffersFull || topicDeleted
 }
 
@@ -126,12 +126,12 @@ func (f *Flusher) SyncAll() error {
 // syncAll syncs all queues and publishes how much of them is durable. The caller must hold mu.
 func (f *Flusher) syncAll() error {
 	d := f.opt.Dispatched() // before the sync, which may miss entries that are added later
-	f.offset = d.Offset
-	if _, err := f.table.Sync(Everything, f.opt.Truncated); err != nil {
+	f.fullSyncOffset = d.Offset
+	if _, err := f.table.Sync(Everything, f.opt.OnTruncated); err != nil {
 		return err
 	}
 	f.durable.Store(&DurableEntries{Offset: d.Offset, StoreMs: d.StoreMs, Sum: f.table.Sum(d.Offset)})
-	f.opt.Synced()
+	f.opt.OnSynced()
 	return nil
 }
 

@@ -51,16 +51,16 @@ func FuzzRecover(f *testing.F) {
 	}
 	f.Add(byte(3), byte(0), true, image(entriesOf(0, 8)...))
 	f.Add(byte(3), byte(2), false, image(entriesOf(6, 10)...))
-	f.Add(byte(4), byte(1), false, image(prefill, prefill, entryAt(6), entryAt(7)))
+	f.Add(byte(4), byte(1), false, image(prefillEntry, prefillEntry, entryAt(6), entryAt(7)))
 	f.Add(byte(1), byte(0), true, image(append(entriesOf(0, 2), Entry{}, entryAt(3))...))
 	f.Add(byte(5), byte(0), false, image(entryAt(5), entryAt(4), entryAt(6)))
-	f.Add(byte(2), byte(0), true, image(prefill, prefill, prefill))
+	f.Add(byte(2), byte(0), true, image(prefillEntry, prefillEntry, prefillEntry))
 	f.Add(byte(7), byte(9), false, bytes.Repeat([]byte{0xFF}, 333))
 	f.Add(byte(3), byte(0), true, make([]byte, 100))
 	f.Add(byte(1), byte(0), false, image(entryAt(0))[:15])
 	random := rand.New(rand.NewPCG(1, 0))
 	for range 300 {
-		content := image(append(slices.Repeat([]Entry{prefill}, random.IntN(4)), entriesOf(4, 20)...)...)
+		content := image(append(slices.Repeat([]Entry{prefillEntry}, random.IntN(4)), entriesOf(4, 20)...)...)
 		f.Add(byte(1+random.IntN(8)), byte(random.IntN(3)), random.IntN(2) == 0, damaged(random, content))
 	}
 	f.Fuzz(func(t *testing.T, perFile, firstFile byte, clean bool, content []byte) {
@@ -69,7 +69,7 @@ func FuzzRecover(f *testing.F) {
 		}
 		o := onDisk(int64(perFile))
 		files := unsynced()
-		o.Files.Disk, o.Files.Mapper, o.Clean = files, files, clean
+		o.Files.Disk, o.Files.Mapper, o.CleanShutdown = files, files, clean
 		dir := t.TempDir()
 		size := int(o.Files.FileBytes)
 		for base := int(firstFile) * size; len(content) > 0; base += size {
@@ -92,15 +92,15 @@ func FuzzRecover(f *testing.F) {
 				}
 			}
 			q.Close()
-			o.Clean = false
+			o.CleanShutdown = false
 			if q, err = Open(dir, o); err != nil {
 				t.Fatal(err)
 			}
 		}
 		check(t, q)
 		lo, hi, physical := q.Min(), q.Max(), q.MaxPhysical()
-		for _, o.Clean = range []bool{false, true} { // a second crash, then a clean shutdown
-			if o.Clean {
+		for _, o.CleanShutdown = range []bool{false, true} { // a second crash, then a clean shutdown
+			if o.CleanShutdown {
 				if _, err := q.Sync(0); err != nil {
 					t.Fatal(err)
 				}
@@ -134,7 +134,7 @@ func FuzzRecover(f *testing.F) {
 				t.Fatalf("put over a pre-fill entry: %v", err)
 			}
 		}
-		if err := q.TruncateTo(physical / 2); err != nil {
+		if err := q.TruncateToLogEnd(physical / 2); err != nil {
 			t.Fatal(err)
 		}
 		check(t, q)
@@ -167,7 +167,7 @@ func FuzzExtRecover(f *testing.F) {
 		o := onDisk(1)
 		o.Files.FileBytes = extHeadBytes + extSpareBytes + int64(size)
 		files := unsynced()
-		o.Files.Disk, o.Files.Mapper, o.Clean = files, files, false
+		o.Files.Disk, o.Files.Mapper, o.CleanShutdown = files, files, false
 		if len(content) > 4000 {
 			t.Skip("the input is too long")
 		}
@@ -212,7 +212,7 @@ func FuzzExtRecover(f *testing.F) {
 func FuzzEntry(f *testing.F) {
 	seeds := []Entry{
 		{},
-		prefill,
+		prefillEntry,
 		entryAt(3),
 		{PhysicalOffset: -1, Size: 1},
 		{PhysicalOffset: 1<<63 - 1, Size: 1},

@@ -102,9 +102,9 @@ func TestGolden_EntriesMatchRocketMQ(t *testing.T) {
 				t.Fatalf("first line is %s", meta.Type)
 			}
 			o, _ := onHeap(goldenEntries)
-			o.Clean = !meta.AbortMark
+			o.CleanShutdown = !meta.AbortMark
 			table := openTable(t, root, o)
-			if err := table.TruncateTo(meta.MaxPhysical); err != nil {
+			if err := table.TruncateToLogEnd(meta.MaxPhysical); err != nil {
 				t.Fatal(err)
 			}
 			for _, e := range table.All() {
@@ -149,7 +149,7 @@ func compareGolden(t *testing.T, table *Table, expect []goldenLine, meta goldenL
 			if q == nil || want.At >= q.Max() && meta.AbortMark {
 				continue
 			}
-			got, err := q.at(want.At)
+			got, err := q.readEntry(want.At)
 			if err != nil || got != (Entry{PhysicalOffset: want.PhysOffset, Size: want.Size, TagsCode: want.TagsCode}) {
 				t.Errorf("queue %s at %d: %+v (%v), expected %+v", name, want.At, got, err, want)
 			}

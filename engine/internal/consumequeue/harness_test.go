@@ -34,9 +34,9 @@ func onDisk(perFile int64) Options {
 		Files: segment.Options{
 			FileBytes: perFile * EntryBytes,
 			Allocate:  segment.Fallocate, Populate: segment.PopulateNone, Advise: segment.AdviseNormal,
-			Mapper: mmap.OS, Disk: segment.OSDisk{}, Optional: segment.NewOptionalCalls(nil),
+			Mapper: mmap.OS, Disk: segment.OSDisk{}, OptionalCalls: segment.NewOptionalCalls(nil),
 		},
-		Clean: true, SearchEnd: true,
+		CleanShutdown: true, BinarySearchEnd: true,
 		Logger: slog.New(slog.NewTextHandler(io.Discard, nil)),
 	}
 }
@@ -197,13 +197,13 @@ func wantRange(t testing.TB, q *Queue, lo, hi int64) {
 	}
 }
 
-// OpenTable calls LoadTable and Settle.
+// OpenTable calls LoadTable and MakeWritable.
 func OpenTable(root string, o Options) (*Table, error) {
 	t, err := LoadTable(root, o)
 	if err != nil {
 		return nil, err
 	}
-	if err := t.Settle(); err != nil {
+	if err := t.MakeWritable(); err != nil {
 		t.Close()
 		return nil, err
 	}
@@ -213,7 +213,7 @@ func OpenTable(root string, o Options) (*Table, error) {
 // Open loads and settles the queue in dir, creating the directory if necessary. If o limits the
 // number of mapped queues, the queue is buffered.
 func Open(dir string, o Options) (*Queue, error) {
-	o.Files.Lazy, o.Files.EntryBytes = true, EntryBytes
+	o.Files.LazyOpen, o.Files.EntryBytes = true, EntryBytes
 	if err := o.check(); err != nil {
 		return nil, err
 	}
@@ -223,7 +223,7 @@ func Open(dir string, o Options) (*Queue, error) {
 	if err := q.load(); err != nil {
 		return nil, err
 	}
-	if err := q.settle(); err != nil {
+	if err := q.makeWritable(); err != nil {
 		q.files.Close()
 		return nil, err
 	}
@@ -233,7 +233,7 @@ func Open(dir string, o Options) (*Queue, error) {
 // LastEntry returns the entry and queue offset of the last message, even if it has expired. It
 // returns false if there is none or the file cannot be read.
 func (q *Queue) LastEntry() (offset int64, u Entry, ok bool) {
-	return q.lastMessage(q.max.Load())
+	return q.lastMessageBefore(q.max.Load())
 }
 
 // First returns the queue offset of the first entry.

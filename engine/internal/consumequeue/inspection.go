@@ -22,22 +22,22 @@ const (
 // It works in short steps, because a queue may have billions of entries. Only the goroutine that
 // writes to the queue may use it.
 type Inspection struct {
-	queue    *Queue
-	restored int64  // byte position in the queue below which the files have their full length
-	unread   []Hole // the ranges that have yet to be searched for lost entries, in order
-	holes    []Hole // the lost entries found so far, in order; they precede unscanned
+	queue          *Queue
+	restoredToByte int64  // byte position in the queue below which the files have their full length
+	unscanned      []Hole // the ranges that have yet to be searched for lost entries, in order
+	holes          []Hole // the lost entries found so far, in order; they precede unscanned
 }
 
 // Inspect returns an inspection of all unexpired entries. It does no I/O.
 func (q *Queue) Inspect() *Inspection {
-	return &Inspection{queue: q, unread: []Hole{{0, q.Max()}}}
+	return &Inspection{queue: q, unscanned: []Hole{{0, q.Max()}}}
 }
 
 // Restart makes the inspection check the length of every file again, and reread the entries that it
 // has found lost. Intact entries are reread only if a file has been truncated or removed since.
 func (in *Inspection) Restart() {
-	in.restored = 0
-	in.unread = slices.Concat(in.holes, in.unread)
+	in.restoredToByte = 0
+	in.unscanned = slices.Concat(in.holes, in.unscanned)
 	in.holes = nil
 }
 
@@ -45,14 +45,14 @@ func (in *Inspection) Restart() {
 // entries for lost ones instead. It reports whether the inspection is done.
 func (in *Inspection) Step() (done bool, err error) {
 	files := in.queue.files.Files()
-	firstUnrestored := sort.Search(len(files), func(i int) bool { return files[i].End() > in.restored })
+	firstUnrestored := sort.Search(len(files), func(i int) bool { return files[i].End() > in.restoredToByte })
 	switch {
 	case firstUnrestored < len(files):
-		err = in.restore(files[firstUnrestored])
-	case len(in.unread) > 0:
+		err = in.restoreFile(files[firstUnrestored])
+	case len(in.unscanned) > 0:
 		err = in.scan()
 	default:
-		// in.restore creates a missing directory, but runs only for a queue that has files.
+		// in.restoreFile creates a missing directory, but runs only for a queue that has files.
 		err = fsutil.MkdirAll(in.queue.dir)
 		done = true
 	}
@@ -62,16 +62,16 @@ func (in *Inspection) Step() (done bool, err error) {
 	return done, nil
 }
 
-// restore gives a truncated file its full length again, or creates it if it is missing. The lost
+// restoreFile gives a truncated file its full length again, or creates it if it is missing. The lost
 // entries then read as zeros.
-func (in *Inspection) restore(f *segment.File) error {
+func (in *Inspection) restoreFile(f *segment.File) error {
 	q := in.queue
 	q.lockFiles()
 	defer q.unlockFiles()
 	if q.closed {
 		return ErrClosed
 	}
-	q.rewrites++ // tells a concurrent syncfs that it may have missed a change
+	q.rewriteCount++ // tells a concurrent syncfs that it may have missed a change
 	q.buffer.clearCachedEntries()
 	if err := fsutil.MkdirAll(q.dir); err != nil {
 		return err
@@ -85,25 +85,25 @@ func (in *Inspection) restore(f *segment.File) error {
 	}
 	if f.CheckLength() != nil { // entries were lost, so search the whole queue again
 		in.holes = nil
-		in.unread = []Hole{{From: 0, To: q.Max()}}
+		in.unscanned = []Hole{{From: 0, To: q.Max()}}
 	}
 	if err := f.RestoreLength(); err != nil {
 		return err
 	}
-	in.restored = f.End()
+	in.restoredToByte = f.End()
 	return nil
 }
 
 // scan does one step of the search for lost entries. It takes a few thousand entries from the front
-// of in.unread, and adds the ranges of invalid ones to in.holes.
+// of in.unscanned, and adds the ranges of invalid ones to in.holes.
 func (in *Inspection) scan() error {
-	piece := in.firstPiece(in.unread, scanStepEntries)
+	piece := in.firstPiece(in.unscanned, scanStepEntries)
 	holes, err := in.queue.Holes(piece)
 	if err != nil {
 		return err
 	}
 	in.holes = append(in.holes, holes...)
-	in.unread = dropBefore(in.unread, piece.To)
+	in.unscanned = dropBefore(in.unscanned, piece.To)
 	return nil
 }
 
@@ -140,7 +140,7 @@ func (in *Inspection) ReplayFrom() int64 {
 		return in.queue.MaxPhysical()
 	}
 	// If no message precedes the hole, the zero entry gives offset 0: the whole log is replayed.
-	_, lastIntact, _ := in.queue.lastMessage(in.holes[0].From)
+	_, lastIntact, _ := in.queue.lastMessageBefore(in.holes[0].From)
 	return lastIntact.End()
 }
 

@@ -26,7 +26,7 @@ func LoadTable(root string, o Options) (*Table, error) {
 	if err := o.check(); err != nil {
 		return nil, err
 	}
-	o.Files.Lazy = true
+	o.Files.LazyOpen = true
 	o.Files.EntryBytes = EntryBytes
 	o.usage = new(usage)
 	t := &Table{root: root, opt: &o, queues: make(map[string]map[int32]*Queue), removals: make(map[string]*removal)}
@@ -57,12 +57,12 @@ func LoadTable(root string, o Options) (*Table, error) {
 		t.insert(q)
 	}
 	t.sorted = queues
-	t.added = nil // insert has listed the queues as unsorted, but listQueues has sorted them
+	t.unsorted = nil // insert has listed the queues as unsorted, but listQueues has sorted them
 	return t, nil
 }
 
 // DiscardIncomplete finds the queues that have lost their oldest files, and reports whether there
-// are any. It marks them so that [Table.Settle] empties them for rebuilding. minPhysical is the log
+// are any. It marks them so that [Table.MakeWritable] empties them for rebuilding. minPhysical is the log
 // offset at which the commit log starts.
 //
 // Rarely, an intact queue is marked: one whose very first message is exactly on a file boundary
@@ -74,7 +74,7 @@ func (t *Table) DiscardIncomplete(minPhysical int64) (lost bool) {
 		}
 		t.opt.Logger.Warn("the oldest files of a consume queue are missing; rebuilding the queue from the commit log",
 			"queue", q.dir, "firstFile", q.files.Files()[0].Path())
-		q.Discard()
+		q.MarkForRebuild()
 		lost = true
 	}
 	return lost
@@ -90,14 +90,14 @@ func (q *Queue) lostOldestFiles(minPhysical int64) bool {
 		return false
 	}
 	first := q.buffer.first // cached when the queue was loaded
-	startsWithMessage := first.ok() && first.offset*EntryBytes == files[0].Base()
+	startsWithMessage := first.isMessage() && first.offset*EntryBytes == files[0].Base()
 	return startsWithMessage && first.entry.PhysicalOffset >= minPhysical
 }
 
-// Settle makes the loaded queues writable by durably truncating each one at its end. It creates the
+// MakeWritable makes the loaded queues writable by durably truncating each one at its end. It creates the
 // root directory if it is missing. If queues may be buffered, it also opens that directory, for
 // syncs of the whole file system.
-func (t *Table) Settle() error {
+func (t *Table) MakeWritable() error {
 	err := fsutil.MkdirAll(t.root)
 	if err != nil {
 		return fmt.Errorf("open consume queues: %w", err)
@@ -108,11 +108,11 @@ func (t *Table) Settle() error {
 			return fmt.Errorf("open consume queues: %w", err)
 		}
 	}
-	if !t.opt.Clean && queuesMayBeBuffered {
+	if !t.opt.CleanShutdown && queuesMayBeBuffered {
 		// Before the crash, a buffered queue may have created a topic directory without a sync.
 		t.opt.usage.rootUnsynced.Store(true)
 	}
-	return eachParallel(t.All(), func(q *NamedQueue) error { return q.settle() })
+	return eachParallel(t.All(), func(q *NamedQueue) error { return q.makeWritable() })
 }
 
 // listQueues returns the names of the queues under root, sorted by topic and queue id, without

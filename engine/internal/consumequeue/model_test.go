@@ -107,7 +107,7 @@ func TestQueue_MatchesModel(t *testing.T) {
 		m := &model{perFile: rapid.Int64Range(1, 6).Draw(rt, "perFile"), entries: map[int64]Entry{}}
 		o, _ := onHeap(m.perFile)
 		if rapid.Bool().Draw(rt, "limited") {
-			o.MaxMapped, o.Files.SyncLater = 1, true
+			o.MaxMapped, o.Files.DeferMetadataSync = 1, true
 		}
 		q, err := Open(t.TempDir(), o)
 		if err != nil {
@@ -166,7 +166,7 @@ func TestQueue_MatchesModel(t *testing.T) {
 			},
 			"skip": func(rt *rapid.T) {
 				n := m.max + ahead()
-				err := q.Skip(n)
+				err := q.SkipTo(n)
 				if n-m.max > m.perFile {
 					if !errors.Is(err, errInvalid) {
 						rt.Fatalf("skip %d: %v", n-m.max, err)
@@ -186,7 +186,7 @@ func TestQueue_MatchesModel(t *testing.T) {
 			},
 			"truncate": func(rt *rapid.T) {
 				physical := inLog()
-				must(q.TruncateTo(physical))
+				must(q.TruncateToLogEnd(physical))
 				if m.physical <= physical {
 					return
 				}
@@ -239,7 +239,7 @@ func TestQueue_MatchesModel(t *testing.T) {
 			},
 			"restart": func(rt *rapid.T) {
 				must(q.writeBuffer())
-				o.Clean = rapid.Bool().Draw(rt, "clean")
+				o.CleanShutdown = rapid.Bool().Draw(rt, "clean")
 				q.Close()
 				q, err = Open(q.Dir(), o)
 				must(err)

@@ -9,7 +9,7 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// These constants determine SyncDistance. A sync of all queues costs at least one request and one
+// These constants determine LogBytesPerSync. A sync of all queues costs at least one request and one
 // page for each queue, however few entries it has, and the distance is what recovery must repeat.
 const (
 	// Writing logBytesPerQueue takes several times as long as the sync of one queue.
@@ -20,10 +20,10 @@ const (
 	minLogBytesPerQueue = 16 * pageBytes
 )
 
-// SyncDistance returns the number of bytes by which the commit log should grow from one sync of all
+// LogBytesPerSync returns the number of bytes by which the commit log should grow from one sync of all
 // queues to the next. More queues make that sync more expensive, so the distance grows with their
 // number: it is about 41 MiB for 10 queues, and 190 MiB for 1000.
-func (t *Table) SyncDistance() int64 {
+func (t *Table) LogBytesPerSync() int64 {
 	queueCount := int64(len(t.All()))
 	// The main part is capped, because recovery must read the log written since the last sync.
 	// The small uncapped part keeps very many queues from using up the disk's throughput.
@@ -34,12 +34,12 @@ func (t *Table) SyncDistance() int64 {
 // pacingDeadline limits how long background work that starts now may be paced, that is, slowed down
 // in favor of puts and reads. The deadline is a log offset, not a time. It is reached when the log
 // has grown by an eighth of the distance between two syncs of all queues.
-func (t *Table) pacingDeadline() int64 { return t.logEnd() + t.SyncDistance()/8 }
+func (t *Table) pacingDeadline() int64 { return t.logEnd() + t.LogBytesPerSync()/8 }
 
 // mayPace reports whether background work may still be slowed down in favor of puts and reads. It
 // may while the store is neither opening nor closing, and the log ends before deadlineOffset.
 func (t *Table) mayPace(deadlineOffset int64) bool {
-	return t.paced.Load() && t.logEnd() < deadlineOffset
+	return t.pacingEnabled.Load() && t.logEnd() < deadlineOffset
 }
 
 // These are the limits of the number of queues that syncPaced syncs at once.
@@ -51,16 +51,16 @@ const (
 // syncPaced calls sync for all queues and returns the joined errors.
 //
 // Unless the store is opening or closing, it syncs the queues in small batches, so that a sync of
-// the log never waits for many of them. It aims to finish before the log has grown by SyncDistance.
+// the log never waits for many of them. It aims to finish before the log has grown by LogBytesPerSync.
 func (t *Table) syncPaced(queues []*NamedQueue, sync func(**NamedQueue) error) error {
 	var errs []error
-	if len(queues) > minBatch && t.paced.Load() {
+	if len(queues) > minBatch && t.pacingEnabled.Load() {
 		// One more queue is due each time that the log grows by bytesPerQueue. If the syncs lag
 		// behind that schedule, the batches become larger.
 		logEndAtStart := t.logEnd()
-		bytesPerQueue := max(t.SyncDistance()/int64(len(queues)), 1)
+		bytesPerQueue := max(t.LogBytesPerSync()/int64(len(queues)), 1)
 		queuesSynced := 0
-		for len(queues) > 0 && t.paced.Load() {
+		for len(queues) > 0 && t.pacingEnabled.Load() {
 			queuesDue := int((t.logEnd() - logEndAtStart) / bytesPerQueue)
 			backlog := queuesDue - queuesSynced
 			batchSize := max(backlog, minBatch)
@@ -86,7 +86,7 @@ const maxWriteBackTime = 500 * time.Millisecond
 func (t *Table) writeBack(queues []*NamedQueue) {
 	managesPageCache := t.opt.CachedLogBytes > 0
 	worthwhile := managesPageCache && len(queues) > minBatch
-	if !worthwhile || !t.paced.Load() {
+	if !worthwhile || !t.pacingEnabled.Load() {
 		return
 	}
 	deadlineOffset := t.pacingDeadline()
@@ -100,7 +100,7 @@ func (t *Table) writeBack(queues []*NamedQueue) {
 			if f == nil {
 				return nil
 			}
-			return fsutil.WriteBack(f.Path(), f.Flushed(), f.Wrote()-f.Flushed())
+			return fsutil.WriteBack(f.Path(), f.FlushedPosition(), f.WritePosition()-f.FlushedPosition())
 		})
 	}
 }
@@ -108,9 +108,9 @@ func (t *Table) writeBack(queues []*NamedQueue) {
 // paceSlice is the length of both the work and the pauses between which eachPaced alternates.
 const paceSlice = time.Millisecond
 
-// Hurry lets syncs use all CPUs from now on, including one that is in progress. Call it when the
+// StopPacing lets syncs use all CPUs from now on, including one that is in progress. Call it when the
 // store closes.
-func (t *Table) Hurry() { t.paced.Store(false) }
+func (t *Table) StopPacing() { t.pacingEnabled.Store(false) }
 
 // eachPaced calls f for all items. It returns only the first error, because a full disk can fail
 // thousands of queues.
@@ -128,7 +128,7 @@ func eachPaced[T any](t *Table, items []T, f func(*T) error) error {
 		}
 		return nil
 	}
-	if len(items) > 0 && t.paced.Load() && t.opt.usage.buffered.Load() > 0 {
+	if len(items) > 0 && t.pacingEnabled.Load() && t.opt.usage.buffered.Load() > 0 {
 		deadlineOffset := t.pacingDeadline()
 		lastPause := time.Now()
 		for len(items) > 0 && t.mayPace(deadlineOffset) {

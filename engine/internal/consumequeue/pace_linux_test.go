@@ -14,7 +14,7 @@ import (
 func newWrittenQueues(t *testing.T, count int32) (*Table, []*NamedQueue) {
 	o := onDisk(1000)
 	o.CachedLogBytes = 1 << 30
-	o.Files.SyncLater = true
+	o.Files.DeferMetadataSync = true
 	table, err := OpenTable(t.TempDir(), o)
 	if err != nil {
 		t.Fatal(err)
@@ -56,7 +56,7 @@ func unwrittenPages(t *testing.T, queues []*NamedQueue) (pages uint64) {
 func TestSync_WritesQueuesBackBeforeTheFirstSync(t *testing.T) {
 	table, queues := newWrittenQueues(t, 2*minBatch)
 	unwritten := unwrittenPages(t, queues)
-	isSynced := func(q *NamedQueue) bool { return !q.unsynced() }
+	isSynced := func(q *NamedQueue) bool { return !q.hasUnsynced() }
 	began := time.Now()
 	table.logEnd = func() int64 {
 		if slices.ContainsFunc(queues, isSynced) {
@@ -109,7 +109,7 @@ func TestWriteBack_IsSkippedOrEndsEarly(t *testing.T) {
 			if calls <= 2 { // for the deadline, and before the first batch
 				return 0
 			}
-			return table.SyncDistance()
+			return table.LogBytesPerSync()
 		}
 	}
 	for name, c := range map[string]struct {
@@ -118,7 +118,7 @@ func TestWriteBack_IsSkippedOrEndsEarly(t *testing.T) {
 		written int
 	}{
 		"a single batch":         {minBatch, func(*Table) {}, 0},
-		"the store is closing":   {minBatch + 1, (*Table).Hurry, 0},
+		"the store is closing":   {minBatch + 1, (*Table).StopPacing, 0},
 		"the cache is unmanaged": {minBatch + 1, func(table *Table) { table.opt.CachedLogBytes = 0 }, 0},
 		"the log grows too fast": {minBatch + 1, outgrowAfterOneBatch, minBatch},
 	} {

@@ -27,7 +27,7 @@ func TestFlusher_SyncsOnlyFewQueuesForEachLogFile(t *testing.T) {
 func TestFlusher_SyncsInBatchesThatFollowTheLog(t *testing.T) {
 	const queues = 6 * minBatch
 	for name, want := range map[string]struct {
-		growth  int64 // of the log during one batch, in shares of SyncDistance for one queue
+		growth  int64 // of the log during one batch, in shares of LogBytesPerSync for one queue
 		largest int
 	}{
 		"slow log": {0, minBatch},
@@ -43,7 +43,7 @@ func TestFlusher_SyncsInBatchesThatFollowTheLog(t *testing.T) {
 		c.logEnd = func() int64 {
 			if n := syncs() - seen; n > 0 {
 				seen, largest = seen+n, max(largest, n)
-				end += want.growth * c.SyncDistance() / queues
+				end += want.growth * c.LogBytesPerSync() / queues
 			}
 			return end
 		}
@@ -56,11 +56,11 @@ func TestFlusher_SyncsInBatchesThatFollowTheLog(t *testing.T) {
 	}
 }
 
-// Each item takes as long as the log needs to grow by SyncDistance, as on a saturated disk.
+// Each item takes as long as the log needs to grow by LogBytesPerSync, as on a saturated disk.
 func TestEachPaced_EndsWhenTheLogHasGrownTooFar(t *testing.T) {
 	c := newCrowd(t, 2*minBatch, 2, 100)
 	var started atomic.Int64
-	c.logEnd = func() int64 { return started.Load() * c.SyncDistance() }
+	c.logEnd = func() int64 { return started.Load() * c.LogBytesPerSync() }
 	together := make(chan struct{})
 	err := eachPaced(c.Table, make([]int, 3), func(*int) error {
 		if started.Add(1) == 1 {

@@ -43,7 +43,7 @@ func TestSync_DropsOldEntriesFromThePageCache(t *testing.T) {
 		}
 	}
 	const old = (entries - cached) * EntryBytes
-	if counter.bytes > old || counter.bytes < old-2*dropBytes {
+	if counter.bytes > old || counter.bytes < old-2*evictChunkBytes {
 		t.Errorf("%d bytes were dropped, want nearly all of the %d old ones", counter.bytes, old)
 	}
 }

@@ -31,7 +31,7 @@ func (q *Queue) put(offset int64, e Entry, ext *ExtEntry) error {
 	nextOffset := q.max.Load()
 	switch {
 	case offset < nextOffset: // the entry has been put before
-		return q.compare(offset, e, ext)
+		return q.checkExisting(offset, e, ext)
 	case offset > nextOffset && q.maxPhysical.Load() > 0: // the queue has entries, so this would leave a gap
 		return &GapError{Dir: q.dir, QueueOffset: offset, Max: nextOffset}
 	case offset > nextOffset: // the queue is empty, so restart it at offset
@@ -68,7 +68,7 @@ func (q *Queue) putMapped(offset int64, e Entry, ext *ExtEntry) error {
 		return err
 	}
 	if ext != nil {
-		e.TagsCode = q.extend(ext)
+		e.TagsCode = q.appendExt(ext)
 	}
 	const copies = 1
 	return q.store(f, e, copies)
@@ -77,9 +77,9 @@ func (q *Queue) putMapped(offset int64, e Entry, ext *ExtEntry) error {
 // maxQueueOffset keeps byte positions in a queue from overflowing an int64.
 const maxQueueOffset = 1<<63/EntryBytes - 1<<32
 
-// compare checks that the existing entry at a queue offset equals e, and returns a [ConflictError]
+// checkExisting checks that the existing entry at a queue offset equals e, and returns a [ConflictError]
 // if not. If ext is not nil, it also compares the entry's data in the extension files with ext.
-func (q *Queue) compare(offset int64, e Entry, ext *ExtEntry) error {
+func (q *Queue) checkExisting(offset int64, e Entry, ext *ExtEntry) error {
 	have, err := q.readSequential(offset)
 	switch {
 	case errors.Is(err, ErrNotFound):
@@ -88,24 +88,24 @@ func (q *Queue) compare(offset int64, e Entry, ext *ExtEntry) error {
 		return fmt.Errorf("consume queue %s: read the existing entry at offset %d: %w", q.dir, offset, err)
 	case have == e:
 		return nil
-	case have.SameRecord(e) && q.isAddressOf(offset, have.TagsCode, ext):
+	case have.SameRecord(e) && q.isExtAddressOf(offset, have.TagsCode, ext):
 		return nil // the only difference is an extension address in place of the tags code
 	}
 	return &ConflictError{Dir: q.dir, QueueOffset: offset, Have: have, Want: e}
 }
 
-// isAddressOf reports whether tagsCode, from the existing entry at a queue offset, is the address
+// isExtAddressOf reports whether tagsCode, from the existing entry at a queue offset, is the address
 // of want in the queue's extension files. An address at which nothing can be read also matches.
 //
 // want is nil if the caller has no extension data to compare.
-func (q *Queue) isAddressOf(offset, tagsCode int64, want *ExtEntry) bool {
+func (q *Queue) isExtAddressOf(offset, tagsCode int64, want *ExtEntry) bool {
 	if !IsExtAddress(tagsCode) {
 		return false
 	}
 	if want == nil {
-		return !q.isTorn(offset, tagsCode) // accept any completely written address
+		return !q.isTornAddress(offset, tagsCode) // accept any completely written address
 	}
-	have, ok := q.Extended(tagsCode)
+	have, ok := q.ReadExt(tagsCode)
 	if !ok {
 		return true // losing an extension entry is harmless
 	}
@@ -118,27 +118,27 @@ const readAheadEntries = 64
 
 // readSequential returns the entry at a queue offset, for a caller that reads offsets in order. A
 // buffered queue has no mapping, so each read costs a system call. It therefore reads a batch of
-// entries, and keeps them in q.ahead for the next calls. The caller must hold putMu.
+// entries, and keeps them in q.readAheadBatch for the next calls. The caller must hold putMu.
 func (q *Queue) readSequential(offset int64) (Entry, error) {
-	alreadyRead := q.ahead != nil && offset == q.ahead.from
+	alreadyRead := q.readAheadBatch != nil && offset == q.readAheadBatch.from
 	if !alreadyRead {
-		q.ahead = nil
+		q.readAheadBatch = nil
 		end := min(q.max.Load(), offset+readAheadEntries)
 		if !q.buffered.Load() || end == offset+1 { // reading ahead would gain nothing
-			return q.at(offset)
+			return q.readEntry(offset)
 		}
-		batch, err := q.spanOf(offset, end, asCopy)
+		batch, err := q.readRangeAs(offset, end, asCopy)
 		if err != nil || batch.Len() == 0 {
-			return q.at(offset) // reading ahead is optional; a lasting error is reported here
+			return q.readEntry(offset) // reading ahead is optional; a lasting error is reported here
 		}
-		q.ahead = &readAhead{from: offset, entries: batch.view.Bytes()} // a copy, which needs no release
+		q.readAheadBatch = &readAhead{from: offset, entries: batch.view.Bytes()} // a copy, which needs no release
 	}
 	// Take the first entry out of the batch.
-	e := DecodeEntry(q.ahead.entries)
-	q.ahead.from++
-	q.ahead.entries = q.ahead.entries[EntryBytes:]
-	if len(q.ahead.entries) == 0 {
-		q.ahead = nil
+	e := DecodeEntry(q.readAheadBatch.entries)
+	q.readAheadBatch.from++
+	q.readAheadBatch.entries = q.readAheadBatch.entries[EntryBytes:]
+	if len(q.readAheadBatch.entries) == 0 {
+		q.readAheadBatch = nil
 	}
 	return e, nil
 }
@@ -149,25 +149,25 @@ type readAhead struct {
 	entries []byte
 }
 
-// isTorn reports whether a power failure has left the entry at a queue offset with a half-written
+// isTornAddress reports whether a power failure has left the entry at a queue offset with a half-written
 // address of its extension data. Such a torn address has zeros in its low 32 bits.
-func (q *Queue) isTorn(offset, address int64) bool {
+func (q *Queue) isTornAddress(offset, address int64) bool {
 	if uint32(address) != 0 {
 		return false
 	}
 	// A queue's first address normally refers to byte 0, so its low bits are zero even when it is
 	// intact. This address therefore counts as torn only if an earlier entry also has an address.
 	for earlier := q.min.Load(); earlier < offset; earlier++ {
-		if e, err := q.at(earlier); err == nil && IsExtAddress(e.TagsCode) {
+		if e, err := q.readEntry(earlier); err == nil && IsExtAddress(e.TagsCode) {
 			return true
 		}
 	}
 	return false
 }
 
-// Skip fills the queue with placeholder entries up to the given queue offset, so that the next Put
+// SkipTo fills the queue with placeholder entries up to the given queue offset, so that the next Put
 // is at that offset. One call can skip at most as many entries as one file holds.
-func (q *Queue) Skip(offset int64) error {
+func (q *Queue) SkipTo(offset int64) error {
 	q.lockFiles()
 	defer q.unlockFiles()
 	if err := q.beginRewrite(); err != nil {
@@ -184,8 +184,8 @@ func (q *Queue) Skip(offset int64) error {
 		if err != nil {
 			return err
 		}
-		placeholders := min(offset-next, (f.Size()-f.Wrote())/EntryBytes)
-		if err := q.store(f, prefill, placeholders); err != nil {
+		placeholders := min(offset-next, (f.Size()-f.WritePosition())/EntryBytes)
+		if err := q.store(f, prefillEntry, placeholders); err != nil {
 			return err
 		}
 		hasMessages := q.min.Load() < next
@@ -227,9 +227,9 @@ func (q *Queue) Reset(offset int64) error {
 // reset empties the queue, so that its next entry has the given queue offset.
 func (q *Queue) reset(offset int64) error {
 	q.raiseMin(q.max.Load()) // readers now see an empty queue
-	q.rewrites++             // tells a concurrent syncfs that it may have missed a change
-	q.ahead = nil
-	if err := q.held.dropAll(q.files, time.Now()); err != nil {
+	q.rewriteCount++         // tells a concurrent syncfs that it may have missed a change
+	q.readAheadBatch = nil
+	if err := q.held.deleteAll(q.files, time.Now()); err != nil {
 		return fmt.Errorf("reset consume queue %s: %w", q.dir, err)
 	}
 	q.discardBuffer()
@@ -265,9 +265,9 @@ func (q *Queue) fileForAppend(offset int64) (*segment.File, error) {
 			return nil, fmt.Errorf("consume queue: %w", err)
 		}
 	}
-	writtenEnd := f.Base() + f.Wrote()
+	writtenEnd := f.Base() + f.WritePosition()
 	if placeholders := (entryPos - writtenEnd) / EntryBytes; placeholders > 0 {
-		if err := q.store(f, prefill, placeholders); err != nil {
+		if err := q.store(f, prefillEntry, placeholders); err != nil {
 			return nil, err
 		}
 	}

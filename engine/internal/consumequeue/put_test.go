@@ -73,7 +73,7 @@ func TestPut_RejectsInvalidEntries(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	for offset, u := range map[int64]Entry{
-		0: {}, 1: prefill, 2: {PhysicalOffset: -1, Size: 1}, 3: {PhysicalOffset: math.MaxInt64, Size: 1},
+		0: {}, 1: prefillEntry, 2: {PhysicalOffset: -1, Size: 1}, 3: {PhysicalOffset: math.MaxInt64, Size: 1},
 		-1: entryAt(0), math.MaxInt64: entryAt(0), math.MaxInt64 / EntryBytes: entryAt(0),
 	} {
 		if err := q.Put(offset, u); !errors.Is(err, errInvalid) {
@@ -113,7 +113,7 @@ func TestPut_PrefillsBeforeANonZeroFirstOffset(t *testing.T) {
 			t.Errorf("first entry %d: first file %s", first, name)
 		}
 		for n := base; n < first; n++ {
-			if u, err := q.at(n); err != nil || !u.IsPrefill() {
+			if u, err := q.readEntry(n); err != nil || !u.IsPrefill() {
 				t.Errorf("first entry %d: offset %d holds %+v (%v)", first, n, u, err)
 			}
 		}
@@ -134,7 +134,7 @@ func TestPut_IsNotSkippedAfterPrefillEntries(t *testing.T) {
 		if q.Min() != 8 || q.Max() != 8 || q.MaxPhysical() != 0 {
 			t.Fatalf("[%d, %d), MaxPhysical %d", q.Min(), q.Max(), q.MaxPhysical())
 		}
-		o.Clean = !o.Clean
+		o.CleanShutdown = !o.CleanShutdown
 		q = reopen(t, q, o)
 	}
 	put(t, q, 8, 20)
@@ -157,7 +157,7 @@ func TestSkip_FillsAGap(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 3)
-	if err := q.Skip(7); err != nil {
+	if err := q.SkipTo(7); err != nil {
 		t.Fatal(err)
 	}
 	put(t, q, 7, 9)
@@ -173,7 +173,7 @@ func TestSkip_FillsAGap(t *testing.T) {
 		q = reopen(t, q, o)
 	}
 	for _, bad := range []int64{8, 15, math.MaxInt64} {
-		if err := q.Skip(bad); !errors.Is(err, errInvalid) {
+		if err := q.SkipTo(bad); !errors.Is(err, errInvalid) {
 			t.Errorf("skip to %d: %v", bad, err)
 		}
 	}
@@ -184,7 +184,7 @@ func TestSkip_AdvancesMinOfAnEmptyQueue(t *testing.T) {
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 3)
 	corrected(t, q, 1000)
-	if err := q.Skip(6); err != nil {
+	if err := q.SkipTo(6); err != nil {
 		t.Fatal(err)
 	}
 	wantRange(t, q, 6, 6)
@@ -289,7 +289,7 @@ func TestQueue_RejectsWritesAfterClose(t *testing.T) {
 	q.Close()
 	results := map[string]error{
 		"put":      q.Put(3, entryAt(3)),
-		"skip":     q.Skip(4),
+		"skip":     q.SkipTo(4),
 		"reset":    q.Reset(9),
 		"truncate": q.TruncateAt(1),
 	}
@@ -307,7 +307,7 @@ func TestOpen_RejectsInvalidOptions(t *testing.T) {
 	for name, change := range map[string]func(*Options){
 		"file size":         func(o *Options) { o.Files.FileBytes = 2001 },
 		"no file size":      func(o *Options) { o.Files.FileBytes = 0 },
-		"transient buffers": func(o *Options) { o.Files.Transient = new(segment.Pool) },
+		"transient buffers": func(o *Options) { o.Files.TransientPool = new(segment.Pool) },
 	} {
 		o := onDisk(5)
 		change(&o)

@@ -16,22 +16,22 @@ type Options struct {
 	// Files configures the files of each queue. FileBytes must be a multiple of EntryBytes, and
 	// Transient must be nil.
 	Files segment.Options
-	// Clean reports that the store was shut down cleanly, so all entries in the files are durable.
-	Clean bool
-	// SearchEnd lets loading pass over the durable entries with a binary search. The caller must
+	// CleanShutdown reports that the store was shut down cleanly, so all entries in the files are durable.
+	CleanShutdown bool
+	// BinarySearchEnd lets loading pass over the durable entries with a binary search. The caller must
 	// check the result: a search can pass the end if stale entries follow it, as RocketMQ may leave
 	// them.
-	SearchEnd bool
-	// Durable is the log offset below which all queue entries are known to be durable after an
+	BinarySearchEnd bool
+	// DurableLogEnd is the log offset below which all queue entries are known to be durable after an
 	// unclean shutdown. Loading trusts those entries and validates the later ones.
-	Durable int64
-	Logger  *slog.Logger
+	DurableLogEnd int64
+	Logger        *slog.Logger
 
 	// MaxMapped is the number of queues that may keep their files open and mapped; the others are
 	// buffered. If it is not positive, or extension files are enabled, all queues stay mapped. So
-	// do the queues of the topic AlwaysMapped. Buffering requires Files.SyncLater.
-	MaxMapped    int
-	AlwaysMapped string
+	// do the queues of the topic AlwaysMappedTopic. Buffering requires Files.DeferMetadataSync.
+	MaxMapped         int
+	AlwaysMappedTopic string
 	// MaxMappedInProcess, if positive, is like MaxMapped for all tables of the process together.
 	MaxMappedInProcess int
 
@@ -52,7 +52,7 @@ func (o *Options) check() error {
 	case o.Files.FileBytes <= 0 || o.Files.FileBytes%EntryBytes != 0:
 		return fmt.Errorf("consume queue file size is %d bytes; it must be a positive multiple of %d",
 			o.Files.FileBytes, EntryBytes)
-	case o.Files.Transient != nil:
+	case o.Files.TransientPool != nil:
 		return errors.New("consume queues cannot use the transient buffer pool; Options.Files.Transient must be nil")
 	}
 	return nil
@@ -66,25 +66,25 @@ type Queue struct {
 	files *segment.Queue // safe for concurrent use
 
 	firstPhysical int64 // log offset in the first entry when the queue was loaded; immutable
-	discard       bool  // makes makeWritable empty the queue
+	needsRebuild  bool  // makes makeWritable empty the queue
 	extDisabled   bool  // the extension cannot be opened, or the queue is closed; guarded by ext.mu
 
 	mayBuffer bool        // immutable; the queue can change between mapped and buffered
 	buffered  atomic.Bool // written with Table.syncMu, putMu and writeMu held
-	used      atomic.Bool // see Table.rebalance
+	used      atomic.Bool // see Table.rebalanceMappings
 
 	// The files and the fields below are changed by Put if the queue is mapped, with putMu held,
 	// and by writeBuffer if it is buffered, with writeMu held. Everything else holds both; see
 	// lockFiles.
-	putMu      sync.Mutex
-	writeMu    sync.Mutex // acquired after putMu
-	closed     bool
-	needsErase bool  // stale bytes may follow the last entry in the files
-	eraseErr   error // last error from eraseStale, or the first that may have lost writes
-	rewrites   int64 // counts changes other than appends, which a concurrent syncfs may have missed
+	putMu        sync.Mutex
+	writeMu      sync.Mutex // acquired after putMu
+	closed       bool
+	needsErase   bool  // stale bytes may follow the last entry in the files
+	eraseErr     error // last error from eraseStale, or the first that may have lost writes
+	rewriteCount int64 // counts changes other than appends, which a concurrent syncfs may have missed
 
-	buffer buffer
-	ahead  *readAhead // guarded by putMu; nil if empty; see readSequential
+	buffer         buffer
+	readAheadBatch *readAhead // guarded by putMu; nil if empty; see readSequential
 
 	// These fields are the bounds of the queue. They are written with putMu held, except that
 	// CorrectMin raises q.min without the lock.
@@ -94,9 +94,9 @@ type Queue struct {
 
 	minCorrectedFor atomic.Int64 // minPhysical of the last successful CorrectMin
 
-	syncMu    sync.Mutex // acquired before putMu
-	syncErr   error      // first sync failure; guarded by syncMu
-	droppedTo int64      // guarded by syncMu; byte position that dropOld has reached
+	syncMu        sync.Mutex // acquired before putMu
+	syncErr       error      // first sync failure; guarded by syncMu
+	evictedToByte int64      // guarded by syncMu; byte position that evictOldEntries has reached
 
 	ext extension
 
@@ -136,8 +136,8 @@ func (q *Queue) MaxPhysical() int64 { return q.maxPhysical.Load() }
 // 0 if it had none. Recovery uses it to detect deleted topics.
 func (q *Queue) FirstPhysical() int64 { return q.firstPhysical }
 
-// Discard makes [Table.Settle] empty the queue, so that it is rebuilt from the log.
-func (q *Queue) Discard() { q.discard = true }
+// MarkForRebuild makes [Table.MakeWritable] empty the queue, so that it is rebuilt from the log.
+func (q *Queue) MarkForRebuild() { q.needsRebuild = true }
 
 // Files returns the number of files in the queue and its open extension, including deleted files
 // that readers hold. In a mapped queue, each file in use costs a mapping.
@@ -180,7 +180,7 @@ func (q *Queue) Destroy(now time.Time) error {
 	}
 	q.raiseMin(q.max.Load()) // readers now see an empty queue
 	q.discardBuffer()
-	if err := q.held.dropAll(q.files, now); err != nil {
+	if err := q.held.deleteAll(q.files, now); err != nil {
 		return fmt.Errorf("destroy consume queue %s: %w", q.dir, err)
 	}
 	return removeDirIfEmpty(q.dir, q.opt.Files.Disk)

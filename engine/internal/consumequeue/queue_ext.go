@@ -23,9 +23,9 @@ type extension struct {
 	mu   sync.Mutex               // serializes opening and closing
 }
 
-// useExt returns the queue's extension, opening it if necessary. It returns nil if the queue has no
+// ensureExt returns the queue's extension, opening it if necessary. It returns nil if the queue has no
 // extension or the extension cannot be opened.
-func (q *Queue) useExt() *extFiles {
+func (q *Queue) ensureExt() *extFiles {
 	if q.opt.ExtRoot == "" {
 		return nil
 	}
@@ -59,12 +59,12 @@ func (q *Queue) openExt() (*extFiles, error) {
 	o := *q.opt
 	o.Files.FileBytes = o.ExtFileBytes
 	o.Files.Allocate = segment.Sparse
-	o.Files.Lazy = false
+	o.Files.LazyOpen = false
 	// Nothing rebuilds an extension file that another process removes. An open descriptor keeps
 	// such a file usable.
 	o.Files.CloseFullFiles = false
 	// If the queue refers to no extension entry, highestAddress is 0, and all are discarded.
-	_, highestAddress, _, err := q.addressBounds()
+	_, highestAddress, _, err := q.extAddressBounds()
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +74,7 @@ func (q *Queue) openExt() (*extFiles, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := x.resume(highestAddress); err != nil {
+	if err := x.resumeAfter(highestAddress); err != nil {
 		x.Close()
 		return nil, err
 	}
@@ -102,10 +102,10 @@ func (q *Queue) PutExtended(offset int64, e Entry, storeMs int64) error {
 	return q.put(offset, e, &ExtEntry{TagsCode: e.TagsCode, StoreTimestamp: storeMs})
 }
 
-// extend appends an extension entry and returns the value for the queue entry's tags code field:
+// appendExt appends an extension entry and returns the value for the queue entry's tags code field:
 // the extension address, or the real tags code if the append failed.
-func (q *Queue) extend(e *ExtEntry) (tagsCode int64) {
-	x := q.useExt()
+func (q *Queue) appendExt(e *ExtEntry) (tagsCode int64) {
+	x := q.ensureExt()
 	if x == nil { // the queue has no extension, or cannot open it
 		return e.TagsCode
 	}
@@ -116,13 +116,13 @@ func (q *Queue) extend(e *ExtEntry) (tagsCode int64) {
 	return address
 }
 
-// Extended returns the extension entry whose address is tagsCode. It returns false if there is no
+// ReadExt returns the extension entry whose address is tagsCode. It returns false if there is no
 // such entry, in which case the caller must get the real tags code from the record.
-func (q *Queue) Extended(tagsCode int64) (ExtEntry, bool) {
+func (q *Queue) ReadExt(tagsCode int64) (ExtEntry, bool) {
 	if !IsExtAddress(tagsCode) {
 		return ExtEntry{}, false
 	}
-	x := q.useExt()
+	x := q.ensureExt()
 	if x == nil {
 		return ExtEntry{}, false
 	}
@@ -135,14 +135,14 @@ func (q *Queue) trimExt(now time.Time) error {
 	if q.opt.ExtRoot == "" {
 		return nil
 	}
-	lowestAddress, _, hasAddresses, err := q.addressBounds()
+	lowestAddress, _, hasAddresses, err := q.extAddressBounds()
 	if err != nil {
 		return err
 	}
 	if !hasAddresses {
 		return nil
 	}
-	x := q.useExt()
+	x := q.ensureExt()
 	if x == nil {
 		return nil
 	}
@@ -153,7 +153,7 @@ func (q *Queue) trimExt(now time.Time) error {
 // destroyExt deletes the extension's files, even if the extension has not been opened yet.
 // It also removes the topic's extension directory if that is then empty.
 func (q *Queue) destroyExt(now time.Time) error {
-	x := q.useExt()
+	x := q.ensureExt()
 	if x == nil {
 		return nil
 	}
@@ -162,10 +162,10 @@ func (q *Queue) destroyExt(now time.Time) error {
 	return errors.Join(err, removeDirIfEmpty(topicDir, q.opt.Files.Disk))
 }
 
-// resume prepares the extension files for appending. It removes the entries after lastAddress, the
+// resumeAfter prepares the extension files for appending. It removes the entries after lastAddress, the
 // highest address that the queue refers to. If the queue refers to none, lastAddress is 0, and all
 // entries are removed.
-func (x *extFiles) resume(lastAddress int64) error {
+func (x *extFiles) resumeAfter(lastAddress int64) error {
 	_, found := x.Get(lastAddress, nil)
 	lastEntryLost := IsExtAddress(lastAddress) && !found
 	if !lastEntryLost {

@@ -18,12 +18,12 @@ func (q *Queue) Read(offset int64) (Entry, bool) {
 	if offset < q.min.Load() || offset >= q.max.Load() {
 		return Entry{}, false
 	}
-	e, err := q.at(offset)
+	e, err := q.readEntry(offset)
 	return e, err == nil && e.IsMessage()
 }
 
-// at reads the entry at an offset below Max, even if the entry has expired.
-func (q *Queue) at(offset int64) (Entry, error) {
+// readEntry reads the entry at an offset below Max, even if the entry has expired.
+func (q *Queue) readEntry(offset int64) (Entry, error) {
 	e, f, err := q.locate(offset)
 	if f == nil { // the entry is in memory or does not exist
 		return e, err
@@ -127,9 +127,9 @@ func (q *Queue) entries(from int64, limit int, copied bool) (Entries, error) {
 	q.markUsed()
 	count := min(end-from, int64(limit))
 	if copied {
-		return q.copyOf(from, from+min(count, pageBytes/EntryBytes))
+		return q.copyRange(from, from+min(count, pageBytes/EntryBytes))
 	}
-	return q.spanOf(from, from+count, asMapping)
+	return q.readRangeAs(from, from+count, asMapping)
 }
 
 // fileEnd returns the queue offset at which the file for the given queue offset ends.
@@ -138,16 +138,16 @@ func (q *Queue) fileEnd(offset int64) int64 {
 	return offset - offset%perFile + perFile
 }
 
-// copyOf returns a copy of the entries at the queue offsets [from, to), or fewer if their file ends
+// copyRange returns a copy of the entries at the queue offsets [from, to), or fewer if their file ends
 // earlier. If the range starts in the file and continues in the buffer, it joins the two parts.
-func (q *Queue) copyOf(from, to int64) (Entries, error) {
+func (q *Queue) copyRange(from, to int64) (Entries, error) {
 	to = min(to, q.fileEnd(from))
-	result, err := q.spanOf(from, to, asCopy)
+	result, err := q.readRangeAs(from, to, asCopy)
 	if err != nil {
 		return Entries{}, err
 	}
 	for from+int64(result.Len()) < to {
-		more, err := q.spanOf(from+int64(result.Len()), to, asCopy)
+		more, err := q.readRangeAs(from+int64(result.Len()), to, asCopy)
 		if err != nil || more.Len() == 0 {
 			break // the next call reports the error
 		}
@@ -156,14 +156,16 @@ func (q *Queue) copyOf(from, to int64) (Entries, error) {
 	return result, nil
 }
 
-// span returns a view of the entries at the queue offsets [from, to), or fewer if their file ends
+// readRange returns a view of the entries at the queue offsets [from, to), or fewer if their file ends
 // earlier. The range must not extend past the end of the queue.
-func (q *Queue) span(from, to int64) (Entries, error) { return q.spanOf(from, to, q.buffered.Load()) }
+func (q *Queue) readRange(from, to int64) (Entries, error) {
+	return q.readRangeAs(from, to, q.buffered.Load())
+}
 
-// spanOf returns the entries at the queue offsets [from, to), either from the buffer or from one
+// readRangeAs returns the entries at the queue offsets [from, to), either from the buffer or from one
 // file. It returns fewer if that source ends earlier. A file is read with pread if copied is set.
-// Otherwise its mapping is used, and the pages are faulted in before spanOf returns.
-func (q *Queue) spanOf(from, to int64, copied bool) (Entries, error) {
+// Otherwise its mapping is used, and the pages are faulted in before readRangeAs returns.
+func (q *Queue) readRangeAs(from, to int64, copied bool) (Entries, error) {
 	wantBytes := (to - from) * EntryBytes
 	if unwritten := q.unwrittenFrom(from); unwritten != nil {
 		unwritten = unwritten[:min(int64(len(unwritten)), wantBytes)]
@@ -206,9 +208,9 @@ func (q *Queue) CheckLength(offset int64) error {
 	return nil
 }
 
-// Place returns the path of the file for the entry at a queue offset, and the entry's byte position
+// FilePosition returns the path of the file for the entry at a queue offset, and the entry's byte position
 // in that file.
-func (q *Queue) Place(offset int64) (path string, position int64) {
+func (q *Queue) FilePosition(offset int64) (path string, position int64) {
 	position = offset * EntryBytes % q.opt.Files.FileBytes
 	return filepath.Join(q.dir, segment.FileName(offset*EntryBytes-position)), position
 }
@@ -238,13 +240,13 @@ func (e *Entries) Revoked() bool { return e.view.Revoked() }
 // be released as well; see [segment.View].
 func (e *Entries) Release() { e.view.Release() }
 
-// lastMessage returns the last entry before the given queue offset that refers to a message. It
+// lastMessageBefore returns the last entry before the given queue offset that refers to a message. It
 // skips invalid entries and placeholders. It returns a zero entry and false if there is no such
 // message, or if it first reaches a deleted or unreadable file.
-func (q *Queue) lastMessage(end int64) (offset int64, e Entry, ok bool) {
+func (q *Queue) lastMessageBefore(end int64) (offset int64, e Entry, ok bool) {
 	c := q.cursor()
 	defer c.close()
-	if e, err := c.at(end - 1); end > 0 && err == nil && e.IsMessage() {
+	if e, err := c.readEntry(end - 1); end > 0 && err == nil && e.IsMessage() {
 		return end - 1, e, true // fast path that touches only one page
 	}
 	for end > 0 { // search backward, one file at a time
@@ -253,7 +255,7 @@ func (q *Queue) lastMessage(end int64) (offset int64, e Entry, ok bool) {
 			break
 		}
 		fileStart := f.Base() / EntryBytes
-		entries, err := q.span(fileStart, end)
+		entries, err := q.readRange(fileStart, end)
 		if err != nil {
 			break
 		}
@@ -269,26 +271,26 @@ func (q *Queue) lastMessage(end int64) (offset int64, e Entry, ok bool) {
 	return 0, Entry{}, false
 }
 
-// firstMessage returns the first queue offset in [from, to) whose entry is not a placeholder. If
+// skipPlaceholders returns the first queue offset in [from, to) whose entry is not a placeholder. If
 // there is none, or a file cannot be read, it returns the end of that range.
-func (q *Queue) firstMessage(from, to int64) int64 {
+func (q *Queue) skipPlaceholders(from, to int64) int64 {
 	c := q.cursor()
 	defer c.close()
-	return c.firstMessage(from, to)
+	return c.skipPlaceholders(from, to)
 }
 
-// firstMessage returns the first queue offset in [from, to) whose entry is not a placeholder. It
+// skipPlaceholders returns the first queue offset in [from, to) whose entry is not a placeholder. It
 // returns the end of that range if there is none, or if a file cannot be read.
-func (c *cursor) firstMessage(from, to int64) int64 {
+func (c *cursor) skipPlaceholders(from, to int64) int64 {
 	q := c.q
 	if from >= to {
 		return to
 	}
-	if e, err := c.at(from); err == nil && e.IsMessage() {
+	if e, err := c.readEntry(from); err == nil && e.IsMessage() {
 		return from // fast path that touches only one page
 	}
 	for from < to {
-		entries, err := q.span(from, to)
+		entries, err := q.readRange(from, to)
 		if err != nil {
 			return to
 		}

@@ -22,7 +22,7 @@ func bytesRead(t *testing.T) (n int64) {
 func TestColdQueue_IsReadByThePageWithoutAMapping(t *testing.T) {
 	const entries = 60_000
 	root, o := t.TempDir(), onDisk(300_000)
-	o.MaxMapped, o.Files.SyncLater = 1, true
+	o.MaxMapped, o.Files.DeferMetadataSync = 1, true
 	table, err := OpenTable(root, o)
 	if err != nil {
 		t.Fatal(err)

@@ -26,16 +26,16 @@ func (q *Queue) recover() error {
 		return err
 	}
 	q.buffer.first, q.buffer.last = result.first, result.last
-	q.needsErase = !q.opt.Clean && !result.restIsZero // a crash may leave stale entries after the end
-	endQueueOffset := result.end / EntryBytes
-	foundFirstAndLast := result.first.ok() && result.last.ok()
+	q.needsErase = !q.opt.CleanShutdown && !result.restIsZero // a crash may leave stale entries after the end
+	endQueueOffset := result.endByte / EntryBytes
+	foundFirstAndLast := result.first.isMessage() && result.last.isMessage()
 	if skippedFiles && !foundFirstAndLast { // they may be in the files that were not scanned
 		return q.recoverBounds(files[0].Base()/EntryBytes, endQueueOffset)
 	}
 	q.firstPhysical = result.first.entry.PhysicalOffset
 	q.max.Store(endQueueOffset)
 	q.maxPhysical.Store(result.last.entry.End())
-	if result.first.ok() {
+	if result.first.isMessage() {
 		q.min.Store(result.first.offset)
 	} else {
 		q.min.Store(endQueueOffset) // the queue has no messages
@@ -52,8 +52,8 @@ func (q *Queue) scanForEnd(files []*segment.File) (result scanState, skippedFile
 	if firstBroken >= 0 {
 		files = files[:firstBroken+1]
 	}
-	durableLogEnd := q.opt.Durable
-	if q.opt.Clean {
+	durableLogEnd := q.opt.DurableLogEnd
+	if q.opt.CleanShutdown {
 		durableLogEnd = allDurable
 	}
 	startFile, err := lastTrustedFile(files, durableLogEnd)
@@ -67,7 +67,7 @@ func (q *Queue) scanForEnd(files []*segment.File) (result scanState, skippedFile
 	}
 	// Within the scanned files, a binary search may pass over the durable entries.
 	var skipBelow int64 // log offset; 0 makes the scan read every entry
-	if q.opt.SearchEnd && q.opt.limitsMappings() {
+	if q.opt.BinarySearchEnd && q.opt.limitsMappings() {
 		skipBelow = durableLogEnd
 	}
 	result, err = scan(files, startFile, skipBelow, q.opt.Logger)
@@ -93,26 +93,26 @@ func (q *Queue) recoverBounds(start, end int64) error {
 	q.min.Store(start) // setBounds searches for the first message from here
 	q.setBounds(end)
 	// In a queue without a readable first message, firstPhysical stays 0.
-	if e, err := q.at(q.min.Load()); err == nil {
+	if e, err := q.readEntry(q.min.Load()); err == nil {
 		q.firstPhysical = e.PhysicalOffset
 	}
 	return nil
 }
 
-// settle makes a loaded queue writable by durably deleting the files after its end. The rest of the
+// makeWritable makes a loaded queue writable by durably deleting the files after its end. The rest of the
 // last file is zeroed later, by eraseStale. A queue that needs a rebuild is emptied instead.
-func (q *Queue) settle() error {
-	if q.discard {
+func (q *Queue) makeWritable() error {
+	if q.needsRebuild {
 		return q.reset(0)
 	}
 	endByte := q.max.Load() * EntryBytes
 	if err := q.files.Truncate(endByte); err != nil {
 		return fmt.Errorf("truncate consume queue %s at byte %d: %w", q.dir, endByte, err)
 	}
-	if !q.opt.Clean {
-		// After a crash, the entries of the records past Options.Durable may exist
+	if !q.opt.CleanShutdown {
+		// After a crash, the entries of the records past Options.DurableLogEnd may exist
 		// only in the page cache. The next sync must include them.
-		firstUnsynced := q.EndBelow(q.opt.Durable)
+		firstUnsynced := q.LengthAtLogEnd(q.opt.DurableLogEnd)
 		q.files.MarkUnsynced(firstUnsynced * EntryBytes)
 	}
 	return nil
@@ -145,7 +145,7 @@ func (q *Queue) eraseStale() error {
 
 // eraseUnwritten durably zeroes f from its write position on.
 func (q *Queue) eraseUnwritten(f *segment.File) error {
-	if err := f.Erase(f.Wrote(), checkWholeRange, &q.opt.Files); err != nil {
+	if err := f.Erase(f.WritePosition(), checkWholeRange, &q.opt.Files); err != nil {
 		return err
 	}
 	if q.eraseErr != nil { // an earlier, failed attempt may have left zeros that are not durable
@@ -158,15 +158,15 @@ func (q *Queue) eraseUnwritten(f *segment.File) error {
 // MaxPhysical from the last remaining message, and moves Min past any leading placeholders.
 func (q *Queue) setBounds(end int64) {
 	q.max.Store(end)
-	_, lastEntry, _ := q.lastMessage(end) // without a message, the zero entry makes MaxPhysical 0
+	_, lastEntry, _ := q.lastMessageBefore(end) // without a message, the zero entry makes MaxPhysical 0
 	q.maxPhysical.Store(lastEntry.End())
 	searchFrom := min(q.min.Load(), end)
-	q.min.Store(q.firstMessage(searchFrom, end))
+	q.min.Store(q.skipPlaceholders(searchFrom, end))
 }
 
-// TruncateTo durably removes the entries whose records extend past a log offset. Recovery calls it
+// TruncateToLogEnd durably removes the entries whose records extend past a log offset. Recovery calls it
 // after truncating the commit log. Pre-fill entries before the first message are kept.
-func (q *Queue) TruncateTo(logEnd int64) error {
+func (q *Queue) TruncateToLogEnd(logEnd int64) error {
 	q.lockFiles()
 	defer q.unlockFiles()
 	if q.maxPhysical.Load() <= logEnd {
@@ -180,7 +180,7 @@ func (q *Queue) TruncateTo(logEnd int64) error {
 	}
 	newEnd := q.max.Load()
 	for { // walk backward to the last message that ends within the log
-		offset, e, ok := q.lastMessage(newEnd)
+		offset, e, ok := q.lastMessageBefore(newEnd)
 		if !ok { // no message remains
 			return q.truncate(newEnd)
 		}

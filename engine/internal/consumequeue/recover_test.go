@@ -55,10 +55,10 @@ func TestOpen_AcceptsAnEmptyLastFile(t *testing.T) {
 	bothWays(t, func(t *testing.T, clean bool) {
 		for empty := 1; empty <= 3; empty++ {
 			o, _ := onHeap(4)
-			o.Clean = clean
+			o.CleanShutdown = clean
 			q := openQueue(t, writeFiles(t, 4, 0, 1+empty, entriesOf(0, 4)), o)
 			wantRange(t, q, 0, 4)
-			if err := q.TruncateTo(300); err != nil {
+			if err := q.TruncateToLogEnd(300); err != nil {
 				t.Fatal(err)
 			}
 			wantRange(t, q, 0, 3)
@@ -73,7 +73,7 @@ func TestOpen_FindsTheEndAtAnyOffset(t *testing.T) {
 		const perFile, base = 4, 8
 		for n := int64(0); n <= 3*perFile; n++ {
 			o, _ := onHeap(perFile)
-			o.Clean = clean
+			o.CleanShutdown = clean
 			q := openQueue(t, writeFiles(t, perFile, base, 3, entriesOf(base, base+n)), o)
 			wantRange(t, q, base, base+n)
 			if want := max(n+base, 0) * recordBytes; n > 0 && q.MaxPhysical() != want {
@@ -98,7 +98,7 @@ func TestOpen_EndsQueueAtAnInvalidEntry(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var log logBook
 			o, _ := onHeap(4)
-			o.Clean = false
+			o.CleanShutdown = false
 			o.logTo(&log)
 			entries := entriesOf(0, 16)
 			entries[7] = bad
@@ -120,7 +120,7 @@ func TestOpen_EndsQueueAtAnInvalidEntry(t *testing.T) {
 // is filled.
 func TestOpen_StaleEntriesDoNotReappear(t *testing.T) {
 	o, _ := onHeap(8)
-	o.Clean = false
+	o.CleanShutdown = false
 	entries := entriesOf(0, 8)
 	entries[4] = Entry{}
 	q := openQueue(t, writeFiles(t, 8, 0, 1, entries), o)
@@ -192,11 +192,11 @@ func TestTruncateTo_RemovesEntriesPastTheLog(t *testing.T) {
 		put(t, q, 0, 50)
 		end := int64(50)
 		for round := range int64(2) {
-			o.Clean = clean
+			o.CleanShutdown = clean
 			q = reopen(t, q, o)
 			// The log has lost its last 20 records and half of the one before them.
 			end -= 20
-			if err := q.TruncateTo(end*recordBytes + recordBytes/2); err != nil {
+			if err := q.TruncateToLogEnd(end*recordBytes + recordBytes/2); err != nil {
 				t.Fatal(err)
 			}
 			wantRange(t, q, 0, end)
@@ -231,7 +231,7 @@ func TestTruncateTo_WorksAtAnyOffset(t *testing.T) {
 			o, _ := onHeap(perFile)
 			q := openQueue(t, t.TempDir(), o)
 			put(t, q, 0, 12)
-			if err := q.TruncateTo(n * recordBytes); err != nil {
+			if err := q.TruncateToLogEnd(n * recordBytes); err != nil {
 				t.Fatal(err)
 			}
 			kept := min(n, 12)
@@ -252,7 +252,7 @@ func TestTruncateTo_KeepsTheFirstOffset(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 8, 20)
-	if err := q.TruncateTo(0); err != nil {
+	if err := q.TruncateToLogEnd(0); err != nil {
 		t.Fatal(err)
 	}
 	wantRange(t, q, 8, 8)
@@ -263,11 +263,11 @@ func TestTruncateTo_RemovesTrailingPrefillEntries(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 3)
-	if err := q.Skip(7); err != nil {
+	if err := q.SkipTo(7); err != nil {
 		t.Fatal(err)
 	}
 	put(t, q, 7, 9)
-	if err := q.TruncateTo(650); err != nil {
+	if err := q.TruncateToLogEnd(650); err != nil {
 		t.Fatal(err)
 	}
 	wantRange(t, q, 0, 3)
@@ -309,14 +309,14 @@ func TestTruncation_IsDurable(t *testing.T) {
 	if _, err := q.Sync(0); err != nil {
 		t.Fatal(err)
 	}
-	if err := q.TruncateTo(300); err != nil {
+	if err := q.TruncateToLogEnd(300); err != nil {
 		t.Fatal(err)
 	}
 	after := filepath.Join(t.TempDir(), "after")
 	if err := heap.CrashClone(dir, after, nil); err != nil {
 		t.Fatal(err)
 	}
-	o.Clean = false
+	o.CleanShutdown = false
 	wantRange(t, openQueue(t, after, o), 0, 3)
 }
 
@@ -360,7 +360,7 @@ func TestQueue_SurvivesPowerFailures(t *testing.T) {
 			rng := rand.New(rand.NewPCG(seed, 1))
 			o, heap := onHeap([]int64{5, 20, 40, 300}[rng.IntN(4)])
 			heap.LoseNames = true
-			o.Clean = false
+			o.CleanShutdown = false
 			dir := filepath.Join(t.TempDir(), "0")
 			if err := os.Mkdir(dir, 0o755); err != nil {
 				t.Fatal(err)
@@ -431,7 +431,7 @@ func TestUncleanOpen_MarksRecentEntriesUnsynced(t *testing.T) {
 	}
 	put(t, q, 6, 10)
 	q.Close() // written to the page cache only
-	o.Clean, o.Durable = false, entryAt(5).End()
+	o.CleanShutdown, o.DurableLogEnd = false, entryAt(5).End()
 	q = openQueue(t, dir, o)
 	if n, err := q.Sync(0); n != 4*EntryBytes || err != nil {
 		t.Errorf("%d bytes were left to sync (%v), want those of 4 entries", n, err)
@@ -447,7 +447,7 @@ func TestUncleanOpen_MarksRecentEntriesUnsynced(t *testing.T) {
 // unnoticed, whereas corruption in a later file ends the queue.
 func TestUncleanOpen_TrustsDurableFiles(t *testing.T) {
 	o := onDisk(4)
-	o.Clean, o.Durable = false, entryAt(6).End()
+	o.CleanShutdown, o.DurableLogEnd = false, entryAt(6).End()
 	entries := entriesOf(0, 11)
 	entries[2] = Entry{}
 	dir := writeFiles(t, 4, 0, 3, entries)
@@ -473,11 +473,11 @@ func TestEndBelow_CountsEntriesBelowALogOffset(t *testing.T) {
 		{0, 4}, {entryAt(4).End() - 1, 4}, {entryAt(4).End(), 5}, {entryAt(7).End(), 8}, {entryAt(8).End() + 1, 9},
 		{entryAt(12).End(), 13}, {entryAt(13).End(), 14}, {math.MaxInt64, 14},
 	} {
-		if got := q.EndBelow(c.physical); got != c.want {
+		if got := q.LengthAtLogEnd(c.physical); got != c.want {
 			t.Errorf("below %d: got %d, want %d", c.physical, got, c.want)
 		}
 	}
-	gap := []Entry{entryAt(0), entryAt(1), prefill, prefill, prefill, prefill, entryAt(6), entryAt(7)}
+	gap := []Entry{entryAt(0), entryAt(1), prefillEntry, prefillEntry, prefillEntry, prefillEntry, entryAt(6), entryAt(7)}
 	q = openQueue(t, writeFiles(t, 4, 0, 2, gap), onDisk(4))
 	cases := []struct{ physical, want int64 }{
 		{entryAt(0).End(), 1},
@@ -487,12 +487,12 @@ func TestEndBelow_CountsEntriesBelowALogOffset(t *testing.T) {
 		{entryAt(7).End(), 8},
 	}
 	for _, c := range cases {
-		if got := q.EndBelow(c.physical); got != c.want {
+		if got := q.LengthAtLogEnd(c.physical); got != c.want {
 			t.Errorf("with a gap, below %d: got %d, want %d", c.physical, got, c.want)
 		}
 	}
-	if q := openQueue(t, t.TempDir(), onDisk(4)); q.EndBelow(math.MaxInt64) != 0 {
-		t.Errorf("an empty queue has %d", q.EndBelow(math.MaxInt64))
+	if q := openQueue(t, t.TempDir(), onDisk(4)); q.LengthAtLogEnd(math.MaxInt64) != 0 {
+		t.Errorf("an empty queue has %d", q.LengthAtLogEnd(math.MaxInt64))
 	}
 }
 
@@ -568,7 +568,7 @@ func TestSum_IgnoresQueuesCreatedLater(t *testing.T) {
 		{entryAt(52).End(), 53},
 	}
 	for _, c := range cases {
-		if got := late.EndBelow(c.physical); got != c.want {
+		if got := late.LengthAtLogEnd(c.physical); got != c.want {
 			t.Errorf("below %d: got %d, want %d", c.physical, got, c.want)
 		}
 	}

@@ -57,7 +57,7 @@ func (t *Table) Detach(topic string) {
 	t.mu.Lock()
 	queues := t.queues[topic]
 	delete(t.queues, topic)
-	t.added = slices.DeleteFunc(t.added, ofTopic)
+	t.unsorted = slices.DeleteFunc(t.unsorted, ofTopic)
 	t.mu.Unlock()
 	// Clone, because callers of All may still use the old slice.
 	t.sorted = slices.DeleteFunc(slices.Clone(t.sorted), ofTopic)

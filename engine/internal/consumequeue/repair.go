@@ -42,7 +42,7 @@ func (q *Queue) Holes(searchRange Hole) (holes []Hole, err error) {
 	next := max(searchRange.From, q.Min())
 	end := min(searchRange.To, q.Max())
 	for next < end {
-		entries, err := q.span(next, end)
+		entries, err := q.readRange(next, end)
 		if err != nil {
 			return nil, fmt.Errorf("scan consume queue %s for lost entries: %w", q.dir, err)
 		}
@@ -62,12 +62,12 @@ func (q *Queue) Holes(searchRange Hole) (holes []Hole, err error) {
 	return holes, nil
 }
 
-// Fill gives up on the lost entries in h: it writes placeholders over those that are still invalid,
+// FillWithPlaceholders gives up on the lost entries in h: it writes placeholders over those that are still invalid,
 // and returns their number. The caller must first have restored every entry whose record is still
 // in the log.
-func (q *Queue) Fill(h Hole) (filled int, err error) {
+func (q *Queue) FillWithPlaceholders(h Hole) (filled int, err error) {
 	for offset := h.From; offset < h.To; offset++ {
-		e, readErr := q.at(offset)
+		e, readErr := q.readEntry(offset)
 		intact := readErr == nil && e.Valid()
 		deleted := errors.Is(readErr, ErrNotFound) && offset < q.min.Load()
 		if intact || deleted {
@@ -79,7 +79,7 @@ func (q *Queue) Fill(h Hole) (filled int, err error) {
 		if err := cmp.Or(readErr, lengthErr); err != nil {
 			return filled, fmt.Errorf("fill entry %d of consume queue %s: %w", offset, q.dir, err)
 		}
-		if err := q.Replace(offset, prefill); err != nil {
+		if err := q.Replace(offset, prefillEntry); err != nil {
 			return filled, err
 		}
 		filled++
@@ -95,7 +95,7 @@ func (q *Queue) FillExpired() error {
 	if len(files) == 0 {
 		return nil
 	}
-	firstUnsynced := (files[0].Base() + files[0].Flushed()) / EntryBytes
-	_, err := q.Fill(Hole{From: firstUnsynced, To: q.min.Load()})
+	firstUnsynced := (files[0].Base() + files[0].FlushedPosition()) / EntryBytes
+	_, err := q.FillWithPlaceholders(Hole{From: firstUnsynced, To: q.min.Load()})
 	return err
 }

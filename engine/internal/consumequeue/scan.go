@@ -13,8 +13,8 @@ import (
 
 // A scanState holds the result of scanning a queue's files during recovery, without mapping them.
 type scanState struct {
-	end    int64 // byte offset in the queue after the last valid entry
-	logEnd int64 // log offset after the last entry's record
+	endByte int64 // byte offset in the queue after the last valid entry
+	logEnd  int64 // log offset after the last entry's record
 	// These are the first and the last message that the scan found.
 	first, last message
 	// restIsZero reports that the file is known to contain only zeros after the last valid entry.
@@ -27,8 +27,8 @@ type message struct {
 	entry  Entry
 }
 
-// ok reports whether m is a real message, as opposed to an invalid or pre-fill entry.
-func (m message) ok() bool { return m.entry.IsMessage() }
+// isMessage reports whether m is a real message, as opposed to an invalid or pre-fill entry.
+func (m message) isMessage() bool { return m.entry.IsMessage() }
 
 // allDurable is the durable log offset after a clean shutdown, when every entry is durable.
 const allDurable = math.MaxInt64
@@ -61,16 +61,16 @@ func lastTrustedFile(files []*segment.File, durableLogEnd int64) (int, error) {
 // are not read.
 func scan(files []*segment.File, startFile int, skipBelow int64, logger *slog.Logger) (s scanState, err error) {
 	for i, f := range files[startFile:] {
-		if err := s.walk(f, skipBelow); err != nil {
+		if err := s.scanFile(f, skipBelow); err != nil {
 			return s, err
 		}
-		if s.end == f.End() { // the whole file is valid
+		if s.endByte == f.End() { // the whole file is valid
 			continue
 		}
 		laterFiles := files[startFile+i+1:]
 		if slices.ContainsFunc(laterFiles, isInUse) {
 			logger.Warn("a consume queue is corrupt; the entries after this position will be rebuilt from the commit log",
-				"file", f.Path(), "position", s.end-f.Base(), "lastFile", files[len(files)-1].Path())
+				"file", f.Path(), "position", s.endByte-f.Base(), "lastFile", files[len(files)-1].Path())
 		}
 		break
 	}
@@ -88,40 +88,40 @@ func isInUse(f *segment.File) bool {
 const (
 	searchPieceBytes = pageBytes / EntryBytes * EntryBytes
 	firstPieceBytes  = 4 * searchPieceBytes
-	pieceBytes       = 4 * firstPieceBytes
+	maxPieceBytes    = 4 * firstPieceBytes
 )
 
-var pieces = sync.Pool{New: func() any { return new([pieceBytes]byte) }}
+var pieces = sync.Pool{New: func() any { return new([maxPieceBytes]byte) }}
 
-// walk reads f, the next file of the queue, in pieces of growing size. It advances the scan to
+// scanFile reads f, the next file of the queue, in pieces of growing size. It advances the scan to
 // the first entry that is invalid or not in log order, or else to the end of f.
 //
 // Entries that point below the log offset skipBelow need no check. As soon as the scan has found
 // its first message, it jumps over them with one binary search.
-func (s *scanState) walk(f *segment.File, skipBelow int64) error {
-	buf := pieces.Get().(*[pieceBytes]byte)
+func (s *scanState) scanFile(f *segment.File, skipBelow int64) error {
+	buf := pieces.Get().(*[maxPieceBytes]byte)
 	defer pieces.Put(buf)
-	s.end = f.Base()
+	s.endByte = f.Base()
 	s.restIsZero = true // stays true if valid entries fill the file
 	readBytes := int64(firstPieceBytes)
 	shouldSkip := s.logEnd < skipBelow
 	if shouldSkip {
 		readBytes = searchPieceBytes
 	}
-	for s.end < f.End() {
-		piece := buf[:min(readBytes, f.End()-s.end)]
-		if err := peek(f, piece, s.end-f.Base()); err != nil {
+	for s.endByte < f.End() {
+		piece := buf[:min(readBytes, f.End()-s.endByte)]
+		if err := peek(f, piece, s.endByte-f.Base()); err != nil {
 			return err
 		}
-		rejected := s.accept(piece) // advances s.end
-		if len(rejected) > 0 {      // the queue ends in this piece
-			readToFileEnd := s.end+int64(len(rejected)) == f.End()
+		rejected := s.acceptEntries(piece) // advances s.endByte
+		if len(rejected) > 0 {             // the queue ends in this piece
+			readToFileEnd := s.endByte+int64(len(rejected)) == f.End()
 			s.restIsZero = readToFileEnd && bytes.Count(rejected, []byte{0}) == len(rejected)
 			return nil
 		}
-		readBytes = min(2*readBytes, pieceBytes)
-		if shouldSkip && s.first.ok() {
-			if err := s.skip(f, skipBelow); err != nil {
+		readBytes = min(2*readBytes, maxPieceBytes)
+		if shouldSkip && s.first.isMessage() {
+			if err := s.skipDurable(f, skipBelow); err != nil {
 				return err
 			}
 			shouldSkip = false
@@ -131,12 +131,12 @@ func (s *scanState) walk(f *segment.File, skipBelow int64) error {
 	return nil
 }
 
-// skip advances the scan over the entries of f that point below logOffset, without reading them
-// all. It does a binary search whose lower bound is the scan position s.end, and stops when at most
+// skipDurable advances the scan over the entries of f that point below logOffset, without reading them
+// all. It does a binary search whose lower bound is the scan position s.endByte, and stops when at most
 // a page remains. Corruption in the skipped entries is found and repaired when they are read.
-func (s *scanState) skip(f *segment.File, logOffset int64) error {
-	for upperByte := f.End(); upperByte-s.end > searchPieceBytes; {
-		midByte := s.end + wholeEntries((upperByte-s.end)/2)
+func (s *scanState) skipDurable(f *segment.File, logOffset int64) error {
+	for upperByte := f.End(); upperByte-s.endByte > searchPieceBytes; {
+		midByte := s.endByte + roundDownToEntry((upperByte-s.endByte)/2)
 		skipped, err := s.trySkipPast(f, midByte, logOffset)
 		if err != nil {
 			return err
@@ -159,8 +159,8 @@ func (s *scanState) trySkipPast(f *segment.File, atByte, logOffset int64) (skipp
 		return false, err
 	}
 	trial := *s
-	trial.end = atByte
-	rejected := trial.accept(twoEntries[:])
+	trial.endByte = atByte
+	rejected := trial.acceptEntries(twoEntries[:])
 	secondQueueOffset := atByte/EntryBytes + 1
 	secondIsMessage := trial.last.offset == secondQueueOffset
 	if len(rejected) > 0 || !secondIsMessage || trial.logEnd > logOffset {
@@ -170,9 +170,9 @@ func (s *scanState) trySkipPast(f *segment.File, atByte, logOffset int64) (skipp
 	return true, nil
 }
 
-// accept advances the scan over the entries in piece, and records the first and last message. It
+// acceptEntries advances the scan over the entries in piece, and records the first and last message. It
 // stops at an entry that is invalid or not in log order, and returns the bytes from there on.
-func (s *scanState) accept(piece []byte) (rest []byte) {
+func (s *scanState) acceptEntries(piece []byte) (rest []byte) {
 	for ; len(piece) >= EntryBytes; piece = piece[EntryBytes:] {
 		e := DecodeEntry(piece)
 		if !e.IsPrefill() { // a placeholder is always accepted, but is not a message
@@ -180,12 +180,12 @@ func (s *scanState) accept(piece []byte) (rest []byte) {
 				break
 			}
 			s.logEnd = e.End()
-			s.last = message{offset: s.end / EntryBytes, entry: e}
-			if !s.first.ok() {
+			s.last = message{offset: s.endByte / EntryBytes, entry: e}
+			if !s.first.isMessage() {
 				s.first = s.last
 			}
 		}
-		s.end += EntryBytes
+		s.endByte += EntryBytes
 	}
 	return piece
 }
@@ -202,11 +202,11 @@ func peekEntry(f *segment.File) (Entry, error) {
 // peek reads entries from f into p without mapping the file. Entries that extend past the end of
 // the file are returned as zeros.
 func peek(f *segment.File, p []byte, pos int64) error {
-	n, err := f.Peek(p, pos)
+	n, err := f.ReadWithoutMapping(p, pos)
 	if err != nil {
 		return fmt.Errorf("read consume queue entries (byte position %d, length %d) from %s: got %d bytes: %w",
 			pos, len(p), f.Path(), n, err)
 	}
-	clear(p[wholeEntries(int64(n)):])
+	clear(p[roundDownToEntry(int64(n)):])
 	return nil
 }

@@ -28,10 +28,10 @@ type TimeSearch struct {
 	StoreTime func(offset int64, e Entry) (ms int64, err error)
 }
 
-// run returns the log offsets [from, to) of run i. A run is a part of the log in which store times
+// runBounds returns the log offsets [from, to) of run i. A run is a part of the log in which store times
 // never decrease, and s.ClockJumps holds the boundaries between runs. For example, the boundaries
 // {100, 250} give the runs [0, 100), [100, 250) and [250, math.MaxInt64).
-func (s *TimeSearch) run(i int) (from, to int64) {
+func (s *TimeSearch) runBounds(i int) (from, to int64) {
 	to = math.MaxInt64
 	if i > 0 {
 		from = s.ClockJumps[i-1]
@@ -42,9 +42,9 @@ func (s *TimeSearch) run(i int) (from, to int64) {
 	return from, to
 }
 
-// isBefore reports whether a binary search must continue after a message with the store time ms. If
+// isBeforeTarget reports whether a binary search must continue after a message with the store time ms. If
 // that time equals s.Ms, only a search for the last such message (Upper) must.
-func (s *TimeSearch) isBefore(ms int64) bool {
+func (s *TimeSearch) isBeforeTarget(ms int64) bool {
 	if s.Bound == Upper {
 		return ms <= s.Ms
 	}
@@ -65,7 +65,7 @@ func (q *Queue) SearchByTime(s TimeSearch) (int64, error) {
 		if s.Bound == Upper {
 			runIndex = len(s.ClockJumps) - i // start with the last run
 		}
-		logFrom, logTo := s.run(runIndex)
+		logFrom, logTo := s.runBounds(runIndex)
 		offset, found, err := q.searchRun(lo, hi, logFrom, logTo, &s)
 		if err != nil {
 			return 0, fmt.Errorf("search consume queue %s: %w", q.dir, err)
@@ -100,7 +100,7 @@ func (q *Queue) searchRun(lo, hi, logFrom, logTo int64, s *TimeSearch) (offset i
 		if err != nil {
 			return false, err
 		}
-		return s.isBefore(ms), nil
+		return s.isBeforeTarget(ms), nil
 	}
 	lastBefore, firstAfter, err := c.search(lo, hi, isBefore)
 	if err != nil {
@@ -112,9 +112,9 @@ func (q *Queue) searchRun(lo, hi, logFrom, logTo int64, s *TimeSearch) (offset i
 	return firstAfter.offset, inRun(firstAfter.entry), nil
 }
 
-// MinIn returns the queue offset of the first entry whose record is still in the commit log, given
+// MinUnexpired returns the queue offset of the first entry whose record is still in the commit log, given
 // that the log starts at minPhysical. It advances Min to that entry if necessary.
-func (q *Queue) MinIn(minPhysical int64) int64 {
+func (q *Queue) MinUnexpired(minPhysical int64) int64 {
 	if q.minCorrectedFor.Load() >= minPhysical { // Min is already up to date
 		return q.min.Load()
 	}
@@ -144,7 +144,7 @@ func (q *Queue) firstUnexpired(lo, hi, logStart int64) (int64, error) {
 	}
 	c := q.cursor()
 	defer c.close()
-	if e, err := c.at(lo); err == nil && e.IsMessage() && e.PhysicalOffset >= logStart {
+	if e, err := c.readEntry(lo); err == nil && e.IsMessage() && e.PhysicalOffset >= logStart {
 		return lo, nil // the usual case: nothing has expired
 	}
 	lastExpired, firstLive, err := c.searchExpired(lo, hi, logStart)
@@ -154,7 +154,7 @@ func (q *Queue) firstUnexpired(lo, hi, logStart int64) (int64, error) {
 	// Placeholders and corrupt entries may lie between lastExpired and firstLive. A corrupt entry
 	// counts as unexpired, because its record may still exist.
 	afterExpired := max(lastExpired+1, lo) // lastExpired is -1 if nothing has expired
-	return c.firstMessage(afterExpired, firstLive), nil
+	return c.skipPlaceholders(afterExpired, firstLive), nil
 }
 
 // searchExpired finds the boundary between expired and live entries among the queue offsets [lo,
@@ -193,7 +193,7 @@ func (c *cursor) searchExpired(lo, hi, logStart int64) (lastExpired, firstLive i
 // an expired placeholder.
 func (c *cursor) messageBefore(offset int64) (Entry, error) {
 	for at := offset - 1; at >= 0; at-- {
-		e, err := c.at(at)
+		e, err := c.readEntry(at)
 		expiredPlaceholder := e.IsPrefill() && at < c.q.min.Load()
 		if errors.Is(err, ErrNotFound) || expiredPlaceholder {
 			break
@@ -208,12 +208,12 @@ func (c *cursor) messageBefore(offset int64) (Entry, error) {
 	return Entry{}, nil
 }
 
-// Gap tells where in the log the records could be that belong to a series of placeholder entries.
+// PlaceholderRange tells where in the log the records could be that belong to a series of placeholder entries.
 // offset is the queue offset of one of them, and nextOffset is the queue offset after the series.
 //
 // logFrom is the end of the previous message's record, or 0 if there is none. logTo is the start of
 // the next message's record, or math.MaxInt64 if no message directly follows the series.
-func (q *Queue) Gap(offset int64) (nextOffset, logFrom, logTo int64, err error) {
+func (q *Queue) PlaceholderRange(offset int64) (nextOffset, logFrom, logTo int64, err error) {
 	c := q.cursor()
 	defer c.close()
 	previous, err := c.messageBefore(offset)
@@ -221,7 +221,7 @@ func (q *Queue) Gap(offset int64) (nextOffset, logFrom, logTo int64, err error) 
 		return 0, 0, 0, err
 	}
 	for nextOffset = offset + 1; nextOffset < q.max.Load(); nextOffset++ {
-		e, err := c.at(nextOffset)
+		e, err := c.readEntry(nextOffset)
 		if err != nil && !errors.Is(err, ErrNotFound) {
 			return 0, 0, 0, err
 		}
@@ -270,7 +270,7 @@ func (c *cursor) search(lo, hi int64, predicate entryPredicate) (lastTrue, first
 // offset is the end of the range.
 func (c *cursor) probe(from, to int64, predicate entryPredicate) (probed message, isTrue bool, err error) {
 	for offset := from; offset < to; offset++ {
-		e, err := c.at(offset)
+		e, err := c.readEntry(offset)
 		expired := offset < c.q.min.Load() // checked after the read, during which it may expire
 		if expired || errors.Is(err, ErrNotFound) {
 			continue
@@ -290,14 +290,14 @@ func (c *cursor) probe(from, to int64, predicate entryPredicate) (probed message
 	return message{offset: to}, false, nil
 }
 
-// addressBounds returns the lowest and highest address in the extension files that the unexpired
+// extAddressBounds returns the lowest and highest address in the extension files that the unexpired
 // entries refer to. Extension data outside that range can be deleted. ok is false if none of those
 // entries has an address.
-func (q *Queue) addressBounds() (lowest, highest int64, ok bool, err error) {
+func (q *Queue) extAddressBounds() (lowest, highest int64, ok bool, err error) {
 	from, end := q.min.Load(), q.max.Load()
 	// Addresses increase along the queue, so the first one is the lowest.
 	for ; from < end && !ok; from++ {
-		lowest, ok, err = q.addressAt(from)
+		lowest, ok, err = q.extAddressAt(from)
 		if err != nil {
 			return 0, 0, false, err
 		}
@@ -310,7 +310,7 @@ func (q *Queue) addressBounds() (lowest, highest int64, ok bool, err error) {
 	highest = lowest
 	addressesSeen := 0
 	for offset := end - 1; offset >= from && addressesSeen < 2; offset-- {
-		address, found, err := q.addressAt(offset)
+		address, found, err := q.extAddressAt(offset)
 		if err != nil {
 			return 0, 0, false, err
 		}
@@ -322,9 +322,9 @@ func (q *Queue) addressBounds() (lowest, highest int64, ok bool, err error) {
 	return lowest, highest, true, nil
 }
 
-// addressAt returns the extension address in the entry at a queue offset, if it has one.
-func (q *Queue) addressAt(offset int64) (address int64, ok bool, err error) {
-	e, err := q.at(offset)
+// extAddressAt returns the extension address in the entry at a queue offset, if it has one.
+func (q *Queue) extAddressAt(offset int64) (address int64, ok bool, err error) {
+	e, err := q.readEntry(offset)
 	if errors.Is(err, ErrNotFound) { // the entry's file has been deleted
 		return 0, false, nil
 	}

@@ -162,7 +162,7 @@ func TestAddressBounds_CoversOnlyLiveEntries(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 3)
-	if _, _, ok, err := q.addressBounds(); ok || err != nil {
+	if _, _, ok, err := q.extAddressBounds(); ok || err != nil {
 		t.Error("found extension addresses in a queue that has none")
 	}
 	for n := int64(3); n < 12; n++ {
@@ -175,7 +175,7 @@ func TestAddressBounds_CoversOnlyLiveEntries(t *testing.T) {
 		}
 	}
 	corrected(t, q, 5*recordBytes)
-	lowest, highest, ok, err := q.addressBounds()
+	lowest, highest, ok, err := q.extAddressBounds()
 	if !ok || lowest != extAddress(60) || highest != extAddress(100) || err != nil {
 		t.Errorf("%d, %d, %v (%v)", lowest, highest, ok, err)
 	}

@@ -49,7 +49,7 @@ func (q *Queue) sync(leastPages int) (syncedBytes int64, err error) {
 		defer func() { // syncing opens files, which a buffered queue must not keep open
 			q.writeMu.Lock()
 			defer q.writeMu.Unlock()
-			err = errors.Join(err, q.unmap())
+			err = errors.Join(err, q.unmapIfBuffered())
 		}()
 	}
 	if leastPages <= Everything {
@@ -58,7 +58,7 @@ func (q *Queue) sync(leastPages int) (syncedBytes int64, err error) {
 		}
 	}
 	for _, f := range unsyncedFiles(q.files) {
-		if !fileSyncDue(f.Flushed(), f.ReadPosition(), f.Size(), int64(leastPages)) {
+		if !fileSyncDue(f.FlushedPosition(), f.ReadPosition(), f.Size(), int64(leastPages)) {
 			continue
 		}
 		if ext := q.ext.open.Load(); ext != nil { // before f, whose entries refer to the extension
@@ -76,7 +76,7 @@ func (q *Queue) sync(leastPages int) (syncedBytes int64, err error) {
 			return syncedBytes, fmt.Errorf("consume queue: %w", err)
 		}
 	}
-	q.dropOld(syncedBytes)
+	q.evictOldEntries(syncedBytes)
 	return syncedBytes, nil
 }
 
@@ -91,7 +91,7 @@ func (q *Queue) checkIntact(f *segment.File) error {
 	if openErr != nil {
 		return openErr
 	}
-	if !q.opt.usage.writeFailed.Load() {
+	if !q.opt.usage.syncfsFailed.Load() {
 		return nil
 	}
 	// The file system has reported a write error in an unknown file. A sync of f could succeed even
@@ -102,8 +102,8 @@ func (q *Queue) checkIntact(f *segment.File) error {
 
 // verifyUnsynced returns an error if an unsynced entry of f is unreadable or invalid.
 func verifyUnsynced(f *segment.File) error {
-	from := f.Flushed()
-	entries := make([]byte, f.Wrote()-from)
+	from := f.FlushedPosition()
+	entries := make([]byte, f.WritePosition()-from)
 	if _, err := f.ReadAt(entries, from); err != nil {
 		return err
 	}
@@ -131,13 +131,13 @@ func (q *Queue) finishErase() error {
 	return q.eraseStale()
 }
 
-// unsynced reports whether the files have entries that are not durable.
-func (q *Queue) unsynced() bool { return q.syncDue(Everything) }
+// hasUnsynced reports whether the files have entries that are not durable.
+func (q *Queue) hasUnsynced() bool { return q.syncDue(Everything) }
 
 // syncDue reports whether Sync would sync a file.
 func (q *Queue) syncDue(leastPages int) bool {
 	for _, f := range unsyncedFiles(q.files) {
-		if fileSyncDue(f.Flushed(), f.Wrote(), f.Size(), int64(leastPages)) {
+		if fileSyncDue(f.FlushedPosition(), f.WritePosition(), f.Size(), int64(leastPages)) {
 			return true
 		}
 	}
@@ -148,7 +148,7 @@ func (q *Queue) syncDue(leastPages int) bool {
 func unsyncedFiles(list *segment.Queue) []*segment.File {
 	files := list.Files()
 	i := len(files)
-	for i > 0 && files[i-1].Flushed() < files[i-1].Size() {
+	for i > 0 && files[i-1].FlushedPosition() < files[i-1].Size() {
 		i--
 	}
 	return files[i:]

@@ -40,14 +40,14 @@ func (t *Table) Sync(leastPages int, truncated func(q NamedQueue, err error)) (s
 	})
 	bufferedToSync := buffered[:0]
 	for _, q := range buffered {
-		if everything && q.unsynced() {
+		if everything && q.hasUnsynced() {
 			bufferedToSync = append(bufferedToSync, q)
 		}
 	}
 	// One sync of the whole file system can replace very many separate ones. It is not used after
 	// a write error, because only separate syncs show which queues were affected.
-	if t.tooManyToSync(bufferedToSync) && !t.opt.usage.writeFailed.Load() {
-		synced, bufferedToSync = t.syncTogether(bufferedToSync)
+	if t.prefersFileSystemSync(bufferedToSync) && !t.opt.usage.syncfsFailed.Load() {
+		synced, bufferedToSync = t.syncFileSystem(bufferedToSync)
 	}
 
 	// Sync the remaining queues separately. Even a clean queue may have stale entries to erase.
@@ -66,7 +66,7 @@ func (t *Table) Sync(leastPages int, truncated func(q NamedQueue, err error)) (s
 	}
 	err = errors.Join(writeErr, cleanErr, dirtyErr, rootErr)
 	if everything && err == nil {
-		t.opt.usage.writeFailed.Store(false) // every queue has proved to be intact
+		t.opt.usage.syncfsFailed.Store(false) // every queue has proved to be intact
 	}
 	return synced + syncedSeparately.Load(), err
 }
@@ -115,18 +115,18 @@ func (t *Table) Failure() error {
 	return nil
 }
 
-// Recoverable reports whether the records below logStart can be deleted without the risk that a
+// CanDeleteLogBelow reports whether the records below logStart can be deleted without the risk that a
 // crash makes a queue forget its next offset. Recovery gets that offset either from the queue's
 // synced files or from its last record in the log. The caller must flush the log, so that the
 // remaining records are durable.
-func (t *Table) Recoverable(logStart int64) bool {
+func (t *Table) CanDeleteLogBelow(logStart int64) bool {
 	t.syncMu.Lock()
 	defer t.syncMu.Unlock()
 	for _, q := range t.All() {
 		if q.MaxPhysical() > logStart {
 			continue // the queue's last record stays in the log
 		}
-		if _, entries := q.buffer.unwritten(); len(entries) > 0 || q.unsynced() {
+		if _, entries := q.buffer.unwritten(); len(entries) > 0 || q.hasUnsynced() {
 			return false
 		}
 	}
@@ -136,28 +136,28 @@ func (t *Table) Recoverable(logStart int64) bool {
 // maxSeparateSyncs is the number of queues that a slow disk can sync in a few seconds.
 const maxSeparateSyncs = 8192
 
-// tooManyToSync reports whether one sync of the file system should replace the separate syncs of
+// prefersFileSystemSync reports whether one sync of the file system should replace the separate syncs of
 // the buffered (unmapped) queues. A file system sync cannot be paced, and also writes unrelated
 // dirty data. It pays off only for very many queues, or for many new files, which need up to four
 // syncs each. MaxMapped also serves as the limit on new files.
-func (t *Table) tooManyToSync(queues []*NamedQueue) bool {
+func (t *Table) prefersFileSystemSync(queues []*NamedQueue) bool {
 	newFiles := 0
 	for _, q := range queues {
-		if f := q.files.Last(); f != nil && !f.NameSynced() {
+		if f := q.files.Last(); f != nil && !f.MetadataSynced() {
 			newFiles++
 		}
 	}
 	return newFiles > t.opt.MaxMapped || len(queues) > maxSeparateSyncs
 }
 
-// syncTogether makes the files of buffered queues durable with one sync of the file system. It
+// syncFileSystem makes the files of buffered queues durable with one sync of the file system. It
 // returns the number of bytes synced, and the queues that still need a sync of their own, for
 // example because they are on another file system. The caller must hold syncMu.
 //
 // The sync also fails for a write error in another program's file, and the kernel does not say
 // which file failed. All queues are then left to their own syncs, which fail only if they are
 // affected.
-func (t *Table) syncTogether(queues []*NamedQueue) (synced int64, stillUnsynced []*NamedQueue) {
+func (t *Table) syncFileSystem(queues []*NamedQueue) (synced int64, stillUnsynced []*NamedQueue) {
 	device, _, err := fsutil.DeviceAndSize(t.root)
 	if err != nil {
 		return 0, queues // without the device, it is unknown which files the sync would cover
@@ -174,9 +174,9 @@ func (t *Table) syncTogether(queues []*NamedQueue) (synced int64, stillUnsynced 
 	states := make([]state, len(queues))
 	for i, q := range queues {
 		q.writeMu.Lock()
-		states[i] = state{queue: q, rewritesBefore: q.rewrites}
+		states[i] = state{queue: q, rewritesBefore: q.rewriteCount}
 		if last := q.files.Last(); last != nil {
-			states[i].endBefore = last.Base() + last.Wrote()
+			states[i].endBefore = last.Base() + last.WritePosition()
 		}
 		q.writeMu.Unlock()
 	}
@@ -202,14 +202,14 @@ func (t *Table) trySyncfs() bool {
 	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
 		t.opt.Logger.Warn("the file system reports a write error in some file, which may belong to another program; syncing each consume queue separately",
 			"err", err)
-		t.opt.usage.writeFailed.Store(true)
+		t.opt.usage.syncfsFailed.Store(true)
 	}
 	return err == nil
 }
 
 // markSynced is called after a sync of the whole file system on device. It records that the queue
 // is now durable up to queueEndByte, and returns the number of newly durable bytes. queueEndByte
-// and rewritesBeforeSync are the queue's end and q.rewrites from before that sync.
+// and rewritesBeforeSync are the queue's end and q.rewriteCount from before that sync.
 //
 // ok is false if the queue still needs a sync of its own.
 func (q *Queue) markSynced(queueEndByte, rewritesBeforeSync int64, device uint64) (syncedBytes int64, ok bool) {
@@ -219,11 +219,11 @@ func (q *Queue) markSynced(queueEndByte, rewritesBeforeSync int64, device uint64
 	defer q.writeMu.Unlock()
 	failedEarlier := q.syncErr != nil || segment.WritesLost(q.eraseErr)
 	// A rewrite is any change other than an append. The sync may have missed a new one.
-	if failedEarlier || q.rewrites != rewritesBeforeSync {
+	if failedEarlier || q.rewriteCount != rewritesBeforeSync {
 		return 0, false
 	}
 	for _, f := range unsyncedFiles(q.files) {
-		fromPos, toPos := f.Flushed(), min(queueEndByte-f.Base(), f.Size())
+		fromPos, toPos := f.FlushedPosition(), min(queueEndByte-f.Base(), f.Size())
 		if toPos <= fromPos {
 			continue
 		}

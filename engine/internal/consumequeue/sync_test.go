@@ -29,7 +29,7 @@ func TestSync_MakesEntriesDurable(t *testing.T) {
 		if err := heap.CrashClone(dir, after, nil); err != nil {
 			t.Fatal(err)
 		}
-		o.Clean = false
+		o.CleanShutdown = false
 		wantRange(t, openQueue(t, after, o), 0, n)
 	}
 	if n, err := q.Sync(0); err != nil || n != EntryBytes {
@@ -93,7 +93,7 @@ func TestSync_FailureIsPermanent(t *testing.T) {
 // name durable. That failure must also count as a failed sync of the queue.
 func TestSync_FailsAfterAFailedNameSync(t *testing.T) {
 	o, heap := onHeap(4)
-	o.Files.SyncLater = true
+	o.Files.DeferMetadataSync = true
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 8)
 	broken := errors.New("input/output error")
@@ -150,7 +150,7 @@ func (d *heldDisk) SyncDir(dir string) error {
 func TestSync_FailsDuringAFailingNameSync(t *testing.T) {
 	o, heap := onHeap(4)
 	d := newHeldDisk(heap)
-	o.Files.SyncLater, o.Files.Disk = true, d
+	o.Files.DeferMetadataSync, o.Files.Disk = true, d
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 8)
 	broken := errors.New("input/output error")
@@ -176,7 +176,7 @@ func TestSync_FailsDuringAFailingNameSync(t *testing.T) {
 func TestSync_CanBeRetriedAfterAMissingDirectory(t *testing.T) {
 	for _, extended := range []bool{false, true} {
 		o, heap := onHeap(4)
-		o.Files.SyncLater = true
+		o.Files.DeferMetadataSync = true
 		if extended {
 			o.ExtRoot, o.ExtFileBytes = t.TempDir(), 1000
 		}
@@ -198,7 +198,7 @@ func TestSync_CanBeRetriedAfterAMissingDirectory(t *testing.T) {
 // Running out of file descriptors loses no data, and the next Sync makes the file name durable.
 func TestSync_CanBeRetriedAfterRunningOutOfDescriptors(t *testing.T) {
 	o, heap := onHeap(4)
-	o.Files.SyncLater = true
+	o.Files.DeferMetadataSync = true
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 8)
 	heap.Fail(syscall.EMFILE, 1, mmaptest.OpSyncDir)
@@ -215,7 +215,7 @@ func TestSync_CanBeRetriedAfterRunningOutOfDescriptors(t *testing.T) {
 func TestSync_IgnoresConcurrentDeletion(t *testing.T) {
 	o := onDisk(4)
 	d := newHeldDisk(o.Files.Disk)
-	o.Files.SyncLater, o.Files.Disk = true, d
+	o.Files.DeferMetadataSync, o.Files.Disk = true, d
 	q := openQueue(t, filepath.Join(t.TempDir(), "t", "0"), o)
 	put(t, q, 0, 6)
 	var none error

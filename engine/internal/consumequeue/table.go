@@ -26,15 +26,15 @@ type Table struct {
 	// removals holds the topics between Detach and Remove; guarded by changeMu.
 	removals map[string]*removal
 
-	mu     sync.RWMutex
-	queues map[string]map[int32]*Queue // by topic and queue id; written under changeMu and mu
-	added  []NamedQueue                // queues that are not in sorted yet; guarded by mu
+	mu       sync.RWMutex
+	queues   map[string]map[int32]*Queue // by topic and queue id; written under changeMu and mu
+	unsorted []NamedQueue                // queues that are not in sorted yet; guarded by mu
 
 	sortMu sync.Mutex   // acquired before mu
 	sorted []NamedQueue // last result of All; guarded by sortMu
 
-	paced  atomic.Bool  // the store is in service; see eachPaced and syncPaced
-	logEnd func() int64 // see FlusherOptions.Appended; set before pacingEnabled
+	pacingEnabled atomic.Bool  // the store is in service; see eachPaced and syncPaced
+	logEnd        func() int64 // see FlusherOptions.Appended; set before pacingEnabled
 
 	syncMu sync.Mutex // serializes Sync and rebalanceMappings
 	// rootDir is the descriptor for syncing the file system, if queues may be buffered.
@@ -68,7 +68,7 @@ func (t *Table) insert(q NamedQueue) {
 		t.queues[q.Topic] = make(map[int32]*Queue)
 	}
 	t.queues[q.Topic][q.ID] = q.Queue
-	t.added = append(t.added, q)
+	t.unsorted = append(t.unsorted, q)
 }
 
 // Get returns the queue for a topic and queue id, or nil if it does not exist.
@@ -121,7 +121,7 @@ func (t *Table) createMapped(q *Queue) error {
 	if err := q.load(); err != nil {
 		return err // load has closed the queue
 	}
-	if err := q.settle(); err != nil {
+	if err := q.makeWritable(); err != nil {
 		q.Close()
 		return err
 	}
@@ -142,8 +142,8 @@ func (t *Table) All() []NamedQueue {
 	t.sortMu.Lock()
 	defer t.sortMu.Unlock()
 	t.mu.Lock()
-	added := t.added
-	t.added = nil
+	added := t.unsorted
+	t.unsorted = nil
 	t.mu.Unlock()
 	if len(added) > 0 { // sort without t.mu, so that Get and GetOrCreate are not blocked
 		all := slices.Concat(t.sorted, added)
@@ -178,9 +178,9 @@ func (t *Table) MaxPhysical() int64 {
 	return largest
 }
 
-// TruncateTo calls [Queue.TruncateTo] on all queues. It is for recovery only.
-func (t *Table) TruncateTo(physical int64) error {
-	return eachParallel(t.All(), func(q *NamedQueue) error { return q.TruncateTo(physical) })
+// TruncateToLogEnd calls [Queue.TruncateToLogEnd] on all queues. It is for recovery only.
+func (t *Table) TruncateToLogEnd(physical int64) error {
+	return eachParallel(t.All(), func(q *NamedQueue) error { return q.TruncateToLogEnd(physical) })
 }
 
 // Reap calls [Queue.Reap] on all queues, including those of deleted topics.

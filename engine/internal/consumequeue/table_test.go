@@ -182,7 +182,7 @@ func TestLoadTable_LoadsManyQueues(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		o.Clean = clean
+		o.CleanShutdown = clean
 		table := openTable(t, root, o)
 		all := table.All()
 		if len(all) != topics*ids {
@@ -202,7 +202,7 @@ func TestLoadTable_MapsAndSyncsNothing(t *testing.T) {
 	const queues = 50
 	bothWays(t, func(t *testing.T, clean bool) {
 		o, heap := onHeap(5)
-		o.Clean = clean
+		o.CleanShutdown = clean
 		root := t.TempDir()
 		table := openTable(t, root, o)
 		for id := range int32(queues) {
@@ -211,13 +211,13 @@ func TestLoadTable_MapsAndSyncsNothing(t *testing.T) {
 		sum := table.Sum(entryAt(7).End())
 		table.Close()
 		before := len(heap.Trace())
-		o.Durable = entryAt(7).End()
+		o.DurableLogEnd = entryAt(7).End()
 		table, err := OpenTable(root, o) // bypass openTable's invariant check
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer table.Close()
-		if err := errors.Join(table.TruncateTo(entryAt(7).End()), table.CorrectMin(0)); err != nil {
+		if err := errors.Join(table.TruncateToLogEnd(entryAt(7).End()), table.CorrectMin(0)); err != nil {
 			t.Error(err)
 		}
 		if n, err := table.Sync(0, nil); n != 0 || err != nil {
@@ -304,7 +304,7 @@ func TestTable_AppliesOperationsToAllQueues(t *testing.T) {
 	if want := int64(7+8+9+10+11+12+13+14+15+16) * EntryBytes; n >= want || n < want-16*EntryBytes {
 		t.Errorf("%d bytes synced of %d, one queue failed", n, want)
 	}
-	if err := table.TruncateTo(9 * recordBytes); err != nil {
+	if err := table.TruncateToLogEnd(9 * recordBytes); err != nil {
 		t.Fatal(err)
 	}
 	for _, e := range table.All() {

@@ -25,7 +25,7 @@ type Queues struct {
 	Delays   message.DelayLevels
 	Logger   *slog.Logger
 
-	saves         int64
+	saveCount     int64
 	lastDelivered commitlog.Position
 }
 
@@ -85,13 +85,13 @@ func (d *Queues) Entry(level int, offset int64) (schedule.Entry, bool) {
 // deliverAtMs returns the delivery time of a delayed message. That is normally the TagsCode of its
 // queue entry, or of the extension entry to which the queue entry points.
 func (d *Queues) deliverAtMs(q *consumequeue.Queue, entry consumequeue.Entry) int64 {
-	if ext, extended := q.Extended(entry.TagsCode); extended {
+	if ext, extended := q.ReadExt(entry.TagsCode); extended {
 		entry.TagsCode = ext.TagsCode
 	}
 	// RocketMQ 4.9 may have written a 32-bit tag hash instead. A real time in ms is far larger.
 	isTagHash := entry.TagsCode <= math.MaxInt32
 	if isTagHash {
-		return d.dueMs(entry)
+		return d.dueMsFromRecord(entry)
 	}
 	return entry.TagsCode
 }
@@ -110,19 +110,19 @@ func (d *Queues) isLost(q *consumequeue.Queue, level int, offset int64) bool {
 		return false
 	}
 	defer entries.Release()
-	if logio.IsMissing(q, &entries, offset, entries.At(0)) {
+	if logio.IsEntryLost(q, &entries, offset, entries.At(0)) {
 		// Restore requests the rebuild. Its error is meant for a consumer, and there is none here.
-		_ = logio.Restore(d.Dispatch, message.ScheduleTopic, queueID(level), offset)
+		_ = logio.RequestRebuild(d.Dispatch, message.ScheduleTopic, queueID(level), offset)
 	}
 	return entries.At(0).IsPrefill()
 }
 
-// dueMs computes the delivery time from the record, for a queue entry that holds a tag hash instead
+// dueMsFromRecord computes the delivery time from the record, for a queue entry that holds a tag hash instead
 // of a time. RocketMQ 4.9 writes such entries during recovery, before it has loaded its delay
 // levels, and then delivers the messages immediately.
-func (d *Queues) dueMs(entry consumequeue.Entry) int64 {
+func (d *Queues) dueMsFromRecord(entry consumequeue.Entry) int64 {
 	var rec message.Record
-	view, err := d.Reader.At(&rec, entry.PhysicalOffset, logio.UnknownSize)
+	view, err := d.Reader.ReadRecord(&rec, entry.PhysicalOffset, logio.UnknownSize)
 	if err != nil {
 		// Read as a time, the hash is long past. The message is thus due at once, and Deliver
 		// handles the unreadable record.
@@ -136,7 +136,7 @@ func (d *Queues) dueMs(entry consumequeue.Entry) int64 {
 // message cannot be read.
 func (d *Queues) StoredMs(entry schedule.Entry) int64 {
 	var rec message.Record
-	view, err := d.Reader.At(&rec, entry.PhysicalOffset, logio.UnknownSize)
+	view, err := d.Reader.ReadRecord(&rec, entry.PhysicalOffset, logio.UnknownSize)
 	if err != nil {
 		return 0
 	}
@@ -147,7 +147,7 @@ func (d *Queues) StoredMs(entry schedule.Entry) int64 {
 // Sync implements schedule.Store. With synchronous flush, it waits until the last delivered message
 // is on disk.
 func (d *Queues) Sync() error {
-	if !d.Writer.Durable {
+	if !d.Writer.SyncFlush {
 		return nil
 	}
 	return d.Writer.AwaitDurable(logio.NoContext, d.lastDelivered)
@@ -159,8 +159,8 @@ func (d *Queues) Save(offsets map[int]int64, nowMs int64) error {
 	if err := d.Log.Flush(); err != nil { // unlike Store.Flush, this works during Close
 		return logio.Classify(err)
 	}
-	d.saves++
-	return d.Dir.SaveDelayOffsets(storedir.DelayOffsets(offsets), d.saves, nowMs)
+	d.saveCount++
+	return d.Dir.SaveDelayOffsets(storedir.DelayOffsets(offsets), d.saveCount, nowMs)
 }
 
 // LogEnd implements schedule.Store.

@@ -15,7 +15,7 @@ import (
 func (d *Queues) WarnChangedLevels(delivery *schedule.Service, delayLevels string) {
 	for _, waiting := range delivery.Waiting(0, math.MaxInt64) { // in the whole log
 		var rec message.Record
-		view, err := d.Reader.At(&rec, waiting.First.PhysicalOffset, logio.UnknownSize)
+		view, err := d.Reader.ReadRecord(&rec, waiting.First.PhysicalOffset, logio.UnknownSize)
 		if err != nil {
 			continue // delivery reports the error when the message is due
 		}
@@ -39,7 +39,7 @@ func (d *Queues) WarnTimers() {
 	if first == next { // the queue is empty or does not exist
 		return
 	}
-	delivered, err := d.Dir.DeliveredTimers()
+	delivered, err := d.Dir.TimersDeliveredBefore()
 	if err != nil { // continue, and count all messages as pending
 		d.Logger.Warn("cannot read which timer messages RocketMQ has delivered", "err", err)
 	}

@@ -14,11 +14,11 @@ import (
 
 // A job is a decoded record together with everything that is needed to dispatch it.
 type job struct {
-	record message.Record
-	queued bool                // belongs in a queue, unless its topic has been deleted
-	light  bool                // also belongs in light queues
-	queue  *consumequeue.Queue // nil if the queue did not exist when the record was read
-	entry  consumequeue.Entry
+	record          message.Record
+	needsQueueEntry bool                // belongs in a queue, unless its topic has been deleted
+	hasLightQueues  bool                // also belongs in light queues
+	queue           *consumequeue.Queue // nil if the queue did not exist when the record was read
+	entry           consumequeue.Entry
 	// extended reports that an entry must also be written to the queue's extension file (RocketMQ's
 	// ConsumeQueueExt). It is never set for a light message queue (LMQ).
 	extended bool
@@ -61,18 +61,18 @@ type batchReader struct {
 	// deliveryTimes maps the log offsets of delayed messages to their delivery times. A time in
 	// this map overrides the one computed from the delay level. The map is usually nil.
 	deliveryTimes map[int64]int64
-	// queuesFrom is the log offset below which records are already in their queues.
-	queuesFrom int64
-	// indexFrom is the log offset below which records are already in the index. The reader saves
+	// queuedBelow is the log offset below which records are already in their queues.
+	queuedBelow int64
+	// indexedBelow is the log offset below which records are already in the index. The reader saves
 	// time by not hashing the keys of those records. If the hashes are needed after all,
 	// index.Set.Add computes them.
-	indexFrom int64
+	indexedBelow int64
 
 	queueCache commitlog.QueueMap[*consumequeue.Queue] // cache of queue lookups
 	readAhead  *segment.ReadAhead                      // nil if the reader does not scan the log
 }
 
-// skipQueues is the queuesFrom of a batchReader that needs neither queues nor queue entries.
+// skipQueues is the queuedBelow of a batchReader that needs neither queues nor queue entries.
 const skipQueues = math.MaxInt64
 
 // maxCachedQueues limits the size of batchReader.queueCache. Once the cache holds
@@ -81,8 +81,8 @@ const skipQueues = math.MaxInt64
 const maxCachedQueues = 1024
 
 const (
-	jobsAhead  = 16 // records whose index slots are prefetched together
-	fetchAhead = 4  // how many records ahead of the decoder to prefetch
+	prefetchGroupSize = 16 // records whose index slots are prefetched together
+	prefetchDistance  = 4  // how many records ahead of the decoder to prefetch
 )
 
 // read fills the batch b with records from the commit log range [from, limit), and sets b.next to
@@ -104,21 +104,21 @@ func (r *batchReader) read(b *batch, from, limit int64) {
 // range starts with skipped corrupt data or end-of-file padding, it only advances b.next. If the
 // first record extends past limit, it reads nothing. The caller must release b.view.
 func (r *batchReader) fill(b *batch, limit int64) (err error) {
-	if skipped, ok := r.log.Skipped().At(b.from); ok { // the first corrupt range at or after b.from
+	if skipped, ok := r.log.SkippedRanges().AtOrAfter(b.from); ok { // the first corrupt range at or after b.from
 		if skipped.Contains(b.from) {
 			b.next = skipped.To
 			return nil
 		}
 		limit = min(limit, skipped.From) // stop before the next corrupt range
 	}
-	view, fileEnd, err := r.log.Readable(b.from, limit)
+	view, fileEnd, err := r.log.ViewRange(b.from, limit)
 	if err != nil {
 		return err
 	}
 	b.view = view
 	loadedTo := limit
 	if r.readAhead != nil {
-		loadedTo = r.log.Load(r.readAhead, b.from, limit)
+		loadedTo = r.log.ReadAhead(r.readAhead, b.from, limit)
 	}
 	defer mmap.Recover(&err, mmap.GuardFaults())
 
@@ -186,7 +186,7 @@ func (r *batchReader) decode(data []byte, offset, end int64, jobs []job) ([]job,
 			return jobs[:n], &message.CheckError{Defect: message.DefectPosition, Got: got, Want: offset}
 		}
 		size := job.record.Size
-		prefetchRecord(data, fetchAhead*size, size) // assumes that the next records have this size
+		prefetchRecord(data, prefetchDistance*size, size) // assumes that the next records have this size
 		r.prepare(job)
 		data = data[size:]
 		offset += int64(size)
@@ -216,10 +216,10 @@ func (r *batchReader) prepare(job *job) {
 	rec := &job.record
 	properties := rec.Properties.DispatchValues()
 	job.extended = r.extended
-	alreadyInQueue := rec.PhysicalOffset < r.queuesFrom
-	job.queued = message.TransactionOf(rec.SysFlag).Queued() && !alreadyInQueue
-	job.light = job.queued && properties.Light != nil && message.UsesLightQueues(rec.Topic)
-	if job.queued {
+	alreadyInQueue := rec.PhysicalOffset < r.queuedBelow
+	job.needsQueueEntry = message.TransactionOf(rec.SysFlag).Queued() && !alreadyInQueue
+	job.hasLightQueues = job.needsQueueEntry && properties.Light != nil && message.UsesLightQueues(rec.Topic)
+	if job.needsQueueEntry {
 		job.queue = r.queueOf(rec)
 		job.entry = consumequeue.Entry{
 			PhysicalOffset: rec.PhysicalOffset,
@@ -245,9 +245,9 @@ func (r *batchReader) prepare(job *job) {
 	if r.indexTags {
 		keys.Tags = properties.Tags
 	}
-	keys.Unprepare() // the job is reused
-	if rec.PhysicalOffset >= r.indexFrom {
-		r.index.Prepare(keys)
+	keys.ClearHashes() // the job is reused
+	if rec.PhysicalOffset >= r.indexedBelow {
+		r.index.HashKeys(keys)
 	}
 }
 
@@ -256,7 +256,7 @@ func (r *batchReader) queueOf(rec *message.Record) *consumequeue.Queue {
 	if r.queueCache.Len() >= maxCachedQueues { // with so many queues, the cache gains nothing
 		return r.queues.Get(string(rec.Topic), rec.QueueID)
 	}
-	cached := r.queueCache.OfBytes(rec.Topic, rec.QueueID)
+	cached := r.queueCache.GetOrAddBytes(rec.Topic, rec.QueueID)
 	if *cached == nil {
 		*cached = r.queues.Get(string(rec.Topic), rec.QueueID)
 	}

@@ -17,15 +17,15 @@ const (
 	stepReplayBytes = 2 * stepBytes // more than dispatch, so that a pass ends under any load
 )
 
-// catchUp works on the repair of the quarantined queues and index. One attempt to repair them all
+// repairStep works on the repair of the quarantined queues and index. One attempt to repair them all
 // is called a pass. Each call does a bounded part of a pass, and the next call resumes from the
 // state in d.quarantine.pass. A new pass starts when the retry delay has expired.
 //
 // It returns the number of records read, and at least 1 if the pass is not finished. The caller
 // holds mu.
-func (d *Dispatcher) catchUp(now time.Time) (records int) {
+func (d *Dispatcher) repairStep(now time.Time) (records int) {
 	qt := d.quarantine
-	if len(qt.members) == 0 || qt.untilPass(now) > 0 {
+	if len(qt.members) == 0 || qt.untilNextPass(now) > 0 {
 		return 0
 	}
 	began := time.Now()
@@ -35,7 +35,7 @@ func (d *Dispatcher) catchUp(now time.Time) (records int) {
 	p := qt.pass
 	p.operationsLeft = stepOperations
 	// Phase 1: restore the files and find the lost entries.
-	p.unexamined = p.work(p.unexamined, d.examine)
+	p.unexamined = p.runPhase(p.unexamined, d.examineStep)
 	if len(p.unexamined) > 0 {
 		return 1
 	}
@@ -43,7 +43,7 @@ func (d *Dispatcher) catchUp(now time.Time) (records int) {
 	records = d.replayLog(p)
 	// Phase 3: once the replay has caught up, write placeholders for the entries still lost.
 	if p.replayedTo >= d.nextOffset.Load() {
-		p.unfilled = p.work(p.unfilled, d.fill)
+		p.unfilled = p.runPhase(p.unfilled, d.fillStep)
 	}
 	// The pass ends when no repair is active any more, or when all have finished phase 3.
 	if unfinished := len(p.active) > 0 && len(p.unfilled) > 0; unfinished {
@@ -60,11 +60,11 @@ func (d *Dispatcher) catchUp(now time.Time) (records int) {
 // Corrupt records are skipped. After any other read error, all of p's repairs fail, and are retried
 // later.
 func (d *Dispatcher) replayLog(p *pass) (records int) {
-	savedQueuesFrom := d.queuesFrom
-	d.queuesFrom = 0
+	savedQueuesFrom := d.queuedBelow
+	d.queuedBelow = 0
 	d.replaying = true // overwrite queue entries that disagree with the log
 	defer func() {
-		d.queuesFrom = savedQueuesFrom
+		d.queuedBelow = savedQueuesFrom
 		d.replaying = false
 	}()
 	dispatchedTo := d.nextOffset.Load()
@@ -72,17 +72,17 @@ func (d *Dispatcher) replayLog(p *pass) (records int) {
 	stepEnd := min(dispatchedTo, p.replayedTo+stepReplayBytes)
 	for p.replayedTo < stepEnd && len(p.active) > 0 {
 		d.read(d.batch, p.replayedTo, dispatchedTo)
-		err := d.replay(d.batch)
+		err := d.replayBatch(d.batch)
 		if corrupt, ok := errors.AsType[*commitlog.CorruptionError](err); ok {
 			d.batch.next, err = d.skipCorruption(corrupt, dispatchedTo)
 		}
 		if err != nil {
 			for _, m := range p.active {
-				d.quarantine.fail(m, m.missingFrom, err)
+				d.quarantine.failRepair(m, m.missingFrom, err)
 			}
 		}
 		if d.log.IsOld(d.batch.next) { // keep old records from filling the page cache
-			d.log.DropBehind(p.replayedTo, min(d.batch.next, d.log.Flushed()))
+			d.log.DropScanned(p.replayedTo, min(d.batch.next, d.log.Flushed()))
 		}
 		records += max(len(d.batch.jobs), 1) // padding or a skipped range counts as one record
 		p.replayedTo = d.batch.next
@@ -107,17 +107,17 @@ func (d *Dispatcher) skipCorruption(corrupt *commitlog.CorruptionError, limit in
 // indexAsLost lists the corrupt log range [from, to) under LostKey, because its real keys are
 // unknown. It does nothing unless the index is being repaired and is missing that range.
 func (d *Dispatcher) indexAsLost(from, to int64) {
-	m := d.quarantine.pass.active[indexKey]
+	m := d.quarantine.pass.active[indexMemberKey]
 	indexNeedsRange := m != nil && m.missingFrom < to && from > d.index.EndPhysical()
 	if !indexNeedsRange {
 		return
 	}
 	storeMs := d.index.EndMs() // a substitute, because the real store time is unreadable
 	if storeMs == 0 {          // the index is empty
-		storeMs = d.storeMs.Load()
+		storeMs = d.lastStoreMs.Load()
 	}
 	if err := d.index.Put(message.KeyHash("", LostKey), from, storeMs); err != nil {
-		d.quarantine.fail(m, from, err)
+		d.quarantine.failRepair(m, from, err)
 	}
 }
 
@@ -126,7 +126,7 @@ func (d *Dispatcher) beginPass() {
 	qt := d.quarantine
 	members := make(map[commitlog.QueueKey]*member, len(qt.members))
 	for key, m := range qt.members {
-		if d.fence != nil && d.fence.topic == key.Topic {
+		if d.deletionFence != nil && d.deletionFence.topic == key.Topic {
 			continue // the topic is being deleted
 		}
 		if m.inspection != nil { // an earlier attempt checked the files, which may have changed since
@@ -135,13 +135,13 @@ func (d *Dispatcher) beginPass() {
 		members[key] = m
 	}
 	qt.pass = newPass(members)
-	qt.hurried = false
+	qt.skipRetryDelay = false
 }
 
-// examine does the next step of repairing the files of a quarantined queue or index. Once it
+// examineStep does the next step of repairing the files of a quarantined queue or index. Once it
 // reports done, either m has failed, or m.missingFrom is the log offset at which its replay starts.
-func (d *Dispatcher) examine(m *member) (done bool) {
-	if m.key == indexKey {
+func (d *Dispatcher) examineStep(m *member) (done bool) {
+	if m.key == indexMemberKey {
 		d.examineIndex(m)
 		return true
 	}
@@ -152,11 +152,11 @@ func (d *Dispatcher) examine(m *member) (done bool) {
 // from which records must be indexed again.
 func (d *Dispatcher) examineIndex(m *member) {
 	// Under the quarantine's lock, Indexed sees the deletion and the new m.missingFrom together.
-	d.quarantine.change(func() {
+	d.quarantine.updateMembers(func() {
 		filesBefore := len(d.index.Files())
 		intactTo := d.index.Repair()
 		lostFiles := len(d.index.Files()) != filesBefore
-		m.missingFrom = d.resumeAt(m, intactTo, lostFiles)
+		m.missingFrom = d.replayStart(m, intactTo, lostFiles)
 	})
 	m.examined = true
 }
@@ -177,7 +177,7 @@ func (d *Dispatcher) examineQueue(m *member) (done bool) {
 		qt.pass.operationsLeft--
 		inspectionDone, err := m.inspection.Step()
 		if err != nil { // any entry may be lost, so the next attempt replays the whole log
-			qt.fail(m, d.log.Min(), err)
+			qt.failRepair(m, d.log.MinOffset(), err)
 			return true
 		}
 		if !inspectionDone {
@@ -186,16 +186,16 @@ func (d *Dispatcher) examineQueue(m *member) (done bool) {
 		intactTo = m.inspection.ReplayFrom()
 		lostEntries = m.inspection.HasHoles()
 	}
-	missingFrom := d.resumeAt(m, intactTo, lostEntries)
+	missingFrom := d.replayStart(m, intactTo, lostEntries)
 	qt.set(m, missingFrom, m.reason)
 	m.examined = true
 	return true
 }
 
-// resumeAt returns the log offset from which records must be replayed into the quarantined queue or
+// replayStart returns the log offset from which records must be replayed into the quarantined queue or
 // index m. A check of m's files has found them intact up to the log offset intactTo. lostData
 // reports whether that check found lost entries or files.
-func (d *Dispatcher) resumeAt(m *member, intactTo int64, lostData bool) int64 {
+func (d *Dispatcher) replayStart(m *member, intactTo int64, lostData bool) int64 {
 	// A retry normally resumes where the previous attempt failed. Going back to intactTo could
 	// reread a long part of the log that has no records for m.
 	from := m.missingFrom
@@ -203,13 +203,13 @@ func (d *Dispatcher) resumeAt(m *member, intactTo int64, lostData bool) int64 {
 	if lostData || firstCheck {
 		from = min(from, intactTo)
 	}
-	return max(from, d.log.Min())
+	return max(from, d.log.MinOffset())
 }
 
-// replay writes each record of a batch to any quarantined queue or index that is missing it. It
+// replayBatch writes each record of a batch to any quarantined queue or index that is missing it. It
 // then releases the batch's mapped bytes. It returns an error if the batch is empty because the log
 // could not be read.
-func (d *Dispatcher) replay(b *batch) (err error) {
+func (d *Dispatcher) replayBatch(b *batch) (err error) {
 	defer b.view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	for i := range b.jobs {
@@ -232,40 +232,40 @@ func (d *Dispatcher) replay(b *batch) (err error) {
 func (d *Dispatcher) replayRecord(job *job) {
 	rec := &job.record
 	p := d.quarantine.pass
-	if m := p.memberMissing(indexKey, rec.PhysicalOffset); m != nil {
+	if m := p.memberNeeding(indexMemberKey, rec.PhysicalOffset); m != nil {
 		if err := d.index.Add(&job.keys); err != nil {
-			d.quarantine.fail(m, rec.PhysicalOffset, err)
+			d.quarantine.failRepair(m, rec.PhysicalOffset, err)
 		}
 	}
-	if job.queued && !d.isDeleted(rec) {
+	if job.needsQueueEntry && !d.isDeleted(rec) {
 		key := commitlog.QueueKey{Topic: string(rec.Topic), ID: rec.QueueID}
-		if m := p.memberMissing(key, rec.PhysicalOffset); m != nil {
-			if err := d.enqueueAndAnnounce(job); err != nil {
-				d.quarantine.fail(m, rec.PhysicalOffset, err)
+		if m := p.memberNeeding(key, rec.PhysicalOffset); m != nil {
+			if err := d.enqueueAndNotify(job); err != nil {
+				d.quarantine.failRepair(m, rec.PhysicalOffset, err)
 			}
 		}
 	}
-	if job.light {
+	if job.hasLightQueues {
 		for position := range rec.LightPositions() {
 			key := commitlog.QueueKey{Topic: string(position.Topic), ID: position.QueueID}
-			m := p.memberMissing(key, rec.PhysicalOffset)
+			m := p.memberNeeding(key, rec.PhysicalOffset)
 			if m == nil {
 				continue
 			}
 			if err := d.enqueueLight(job, position); err != nil {
-				d.quarantine.fail(m, rec.PhysicalOffset, err)
+				d.quarantine.failRepair(m, rec.PhysicalOffset, err)
 			}
 		}
 	}
 }
 
-// fill is the last phase of a queue's repair. Some lost entries cannot be rebuilt, because their
+// fillStep is the last phase of a queue's repair. Some lost entries cannot be rebuilt, because their
 // records are deleted or corrupt. It replaces them with placeholders, so that readers can get
 // past them.
 //
 // Each call does a small part of the work, and keeps its progress in m.inspection. done is true
 // when no work remains, or after a failure.
-func (d *Dispatcher) fill(m *member) (done bool) {
+func (d *Dispatcher) fillStep(m *member) (done bool) {
 	queue := d.queues.Get(m.key.Topic, m.key.ID)
 	if m.inspection == nil {
 		return true // m is the index, or a queue that did not exist
@@ -282,7 +282,7 @@ func (d *Dispatcher) fill(m *member) (done bool) {
 		done = true
 	}
 	if err != nil {
-		d.quarantine.fail(m, d.log.Min(), err) // the next pass replays the whole log
+		d.quarantine.failRepair(m, d.log.MinOffset(), err) // the next pass replays the whole log
 		return true
 	}
 	return done
@@ -293,12 +293,12 @@ func (d *Dispatcher) fill(m *member) (done bool) {
 func (d *Dispatcher) fillHole(m *member, queue *consumequeue.Queue, hole consumequeue.Hole) error {
 	// The search started at m.missingFrom. That offset may come from a corrupt queue entry, so the
 	// records could lie before it.
-	if m.missingFrom > d.log.Min() {
+	if m.missingFrom > d.log.MinOffset() {
 		return fmt.Errorf("cannot rebuild the queue entry at queue offset %d: its record was not found at or after "+
 			"commit log offset %d; the next attempt searches the whole log", hole.From, m.missingFrom)
 	}
-	filled, err := queue.Fill(hole)
-	if filled > 0 { // even a failed Fill may have written some
+	filled, err := queue.FillWithPlaceholders(hole)
+	if filled > 0 { // even a failed FillWithPlaceholders may have written some
 		m.hasPlaceholders = true
 		d.logger.Warn("messages are missing from both the consume queue and the commit log",
 			"topic", m.key.Topic, "queue", m.key.ID, "from", hole.From, "to", hole.To, "messages", filled)
@@ -316,7 +316,7 @@ func (d *Dispatcher) finishFilling(m *member, queue *consumequeue.Queue) error {
 	if !m.hasPlaceholders {
 		return nil
 	}
-	_, err := queue.CorrectMin(d.log.Min())
+	_, err := queue.CorrectMin(d.log.MinOffset())
 	return err
 }
 
@@ -344,10 +344,10 @@ func (d *Dispatcher) repairHoles(checkAllQueues bool) {
 			continue
 		}
 		if err := checkNoHoles(q.Queue); err != nil {
-			d.quarantine.add(commitlog.QueueKey{Topic: q.Topic, ID: q.ID}, d.log.Min(), err)
+			d.quarantine.add(commitlog.QueueKey{Topic: q.Topic, ID: q.ID}, d.log.MinOffset(), err)
 		}
 	}
 	now := time.Now()
-	for d.catchUp(now) > 0 { // until the pass has ended
+	for d.repairStep(now) > 0 { // until the pass has ended
 	}
 }

@@ -100,4 +100,4 @@ func (c *clockJumps) save(logMin int64) error {
 func (d *Dispatcher) ClockJumps() []int64 { return d.jumps.list() }
 
 // SaveClockJumps durably saves the list of log offsets at which the store time decreases.
-func (d *Dispatcher) SaveClockJumps() error { return d.jumps.save(d.log.Min()) }
+func (d *Dispatcher) SaveClockJumps() error { return d.jumps.save(d.log.MinOffset()) }

@@ -28,8 +28,8 @@ func (d *Dispatcher) recoveryErr() error {
 	}
 	// Without replication, any record may have been readable. With replication, only those that
 	// were already in a queue count.
-	replicated := d.confirmed.Load() != notReplicated
-	if dispatchedTo < d.queuedAtOpen || !replicated {
+	replicated := d.confirmedOffset.Load() != notReplicated
+	if dispatchedTo < d.queuedEndAtOpen || !replicated {
 		return errRecovering
 	}
 	return nil
@@ -76,7 +76,7 @@ func (d *Dispatcher) CheckIndex(version int64) error {
 func (d *Dispatcher) CheckQueue(topic string, id int32, offset int64) error {
 	failure := d.Failure()
 	reason := cmp.Or(failure, d.recoveryErr()) // the first fault that affects all queues, if any
-	if reason == nil && !d.quarantine.hasQueues() {
+	if reason == nil && !d.quarantine.hasAnyQueue() {
 		return nil
 	}
 	var queueEnd int64 // 0 if the queue does not exist

@@ -17,10 +17,10 @@ type fence struct {
 	from  int64 // log offset of the deletion
 }
 
-// stops reports whether rec belongs to the topic that is being deleted, and was written after the
+// blocks reports whether rec belongs to the topic that is being deleted, and was written after the
 // deletion began. Such a record must stay out of the topic's old queues. f is nil if no deletion is
 // in progress.
-func (f *fence) stops(rec *message.Record) bool {
+func (f *fence) blocks(rec *message.Record) bool {
 	return f != nil && rec.PhysicalOffset >= f.from && rec.Topic.Is(f.topic)
 }
 
@@ -34,19 +34,19 @@ func (d *Dispatcher) DeleteTopic(topic string) error {
 	d.mu.Lock()
 	logEnd, nextOffsets := d.log.QueueOffsets(topic)
 	// The fence keeps new records out of the old queues while mu is released for the disk write.
-	d.fence = &fence{topic: topic, from: logEnd}
+	d.deletionFence = &fence{topic: topic, from: logEnd}
 	d.mu.Unlock()
 
-	err := d.recordDeletion(topic, storedir.DeletedTopic{Before: logEnd, Next: nextOffsets})
+	err := d.recordDeletion(topic, storedir.DeletedTopic{BeforeOffset: logEnd, NextQueueOffsets: nextOffsets})
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.fence = nil // whether or not the deletion was saved
+	d.deletionFence = nil // whether or not the deletion was saved
 	if err != nil {
 		return err
 	}
 	d.queueCache.DropTopic(topic)
-	d.quarantine.forget(topic, logEnd, d.nextOffset.Load())
+	d.quarantine.forgetTopic(topic, logEnd, d.nextOffset.Load())
 	d.queues.Detach(topic)
 	for id, offset := range nextOffsets {
 		d.waiters.markDeleted(topic, id, offset)
@@ -57,18 +57,18 @@ func (d *Dispatcher) DeleteTopic(topic string) error {
 // recordDeletion durably adds a topic to the list of deleted topics. The caller holds deletedMu.
 func (d *Dispatcher) recordDeletion(topic string, deletion storedir.DeletedTopic) error {
 	_, delayQueueOffsets := d.log.QueueOffsets(message.ScheduleTopic)
-	topicHasQueues := len(deletion.Next) > 0
+	topicHasQueues := len(deletion.NextQueueOffsets) > 0
 	mayHaveDelayedMessages := len(delayQueueOffsets) > 0
 	if !topicHasQueues && !mayHaveDelayedMessages {
 		return nil // neither recovery nor a delayed message can bring the topic back
 	}
-	// The deletion hides the topic's records below the log offset deletion.Before, so the log must
+	// The deletion hides the topic's records below the log offset deletion.BeforeOffset, so the log must
 	// be durable up to there. Otherwise a power failure could shorten the log, and new records of
 	// the topic would be written below that offset and be hidden too.
 	if err := d.log.Flush(); err != nil {
 		return err
 	}
-	deletedTopics := d.deleted.Clone()
+	deletedTopics := d.deletedTopics.Clone()
 	deletedTopics[topic] = deletion
 	return d.saveDeletions(deletedTopics)
 }
@@ -79,8 +79,8 @@ func (d *Dispatcher) RemoveQueues(topic string) error {
 	err := d.queues.Remove(topic, time.Now())
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.deletions.Add(1)   // failed removals count too
-	d.quarantine.hurry() // new records of the topic may be waiting for the removal
+	d.deletionCount.Add(1)  // failed removals count too
+	d.quarantine.retryNow() // new records of the topic may be waiting for the removal
 	return err
 }
 
@@ -89,16 +89,16 @@ func (d *Dispatcher) RemoveQueues(topic string) error {
 func (d *Dispatcher) PruneDeletions() error {
 	d.deletedMu.Lock()
 	defer d.deletedMu.Unlock()
-	logMin := d.log.Min()
+	logMin := d.log.MinOffset()
 	topicsWithFiles := d.queues.Detached()
-	remaining := maps.Clone(d.deleted)
+	remaining := maps.Clone(d.deletedTopics)
 	for topic, deletion := range remaining {
-		recordsExpired := deletion.Last() <= logMin
+		recordsExpired := deletion.MaxDeletedBefore() <= logMin
 		if recordsExpired && !slices.Contains(topicsWithFiles, topic) {
 			delete(remaining, topic)
 		}
 	}
-	if len(remaining) == len(d.deleted) && !d.unsaved {
+	if len(remaining) == len(d.deletedTopics) && !d.deletionsUnsaved {
 		return nil
 	}
 	return d.saveDeletions(remaining)
@@ -112,9 +112,9 @@ func TruncateDeletions(dir storedir.Layout, deleted storedir.DeletedTopics, end 
 	lowered := deleted.Clone()
 	changed := false
 	for topic, deletion := range lowered {
-		if deletion.Last() > end {
+		if deletion.MaxDeletedBefore() > end {
 			changed = true
-			deletion.Before = min(deletion.Before, end)
+			deletion.BeforeOffset = min(deletion.BeforeOffset, end)
 			for id, before := range deletion.QueueBefore {
 				deletion.QueueBefore[id] = min(before, end)
 			}
@@ -131,7 +131,7 @@ func TruncateDeletions(dir storedir.Layout, deleted storedir.DeletedTopics, end 
 func (d *Dispatcher) Deletions() storedir.DeletedTopics {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.deleted
+	return d.deletedTopics
 }
 
 // WithDeletions calls f with the list of deleted topics, and returns its error. DeleteTopic blocks
@@ -139,7 +139,7 @@ func (d *Dispatcher) Deletions() storedir.DeletedTopics {
 func (d *Dispatcher) WithDeletions(f func(storedir.DeletedTopics) error) error {
 	d.deletedMu.Lock()
 	defer d.deletedMu.Unlock()
-	return f(d.deleted)
+	return f(d.deletedTopics)
 }
 
 // SetDeletions replaces the list of deleted topics. If the parameter "saved" is false, the next
@@ -147,8 +147,8 @@ func (d *Dispatcher) WithDeletions(f func(storedir.DeletedTopics) error) error {
 func (d *Dispatcher) SetDeletions(deleted storedir.DeletedTopics, saved bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.deleted = deleted
-	d.unsaved = !saved
+	d.deletedTopics = deleted
+	d.deletionsUnsaved = !saved
 }
 
 // saveDeletions writes a new list of deleted topics to disk and then makes it the current list. The
@@ -166,10 +166,10 @@ func (d *Dispatcher) saveDeletions(deleted storedir.DeletedTopics) error {
 // each deleted topic that has received no message since. Before that, it calls TruncateDeletions
 // with end, the end offset of the recovered log.
 func (d *Dispatcher) RecoverDeletions(end int64) (err error) {
-	if d.deleted, err = TruncateDeletions(d.dir, d.deleted, end); err != nil {
+	if d.deletedTopics, err = TruncateDeletions(d.dir, d.deletedTopics, end); err != nil {
 		return err
 	}
-	if len(d.deleted) == 0 {
+	if len(d.deletedTopics) == 0 {
 		return nil
 	}
 	topicEnds := make(map[string]int64) // by topic, the log offset after its last queued record
@@ -177,8 +177,8 @@ func (d *Dispatcher) RecoverDeletions(end int64) (err error) {
 		topicEnds[q.Topic] = max(topicEnds[q.Topic], q.MaxPhysical())
 	}
 	var errs []error
-	for topic, deletion := range d.deleted {
-		if topicEnd, ok := topicEnds[topic]; ok && topicEnd <= deletion.Before {
+	for topic, deletion := range d.deletedTopics {
+		if topicEnd, ok := topicEnds[topic]; ok && topicEnd <= deletion.BeforeOffset {
 			errs = append(errs, d.queues.Delete(topic, time.Now()))
 		}
 	}
@@ -187,8 +187,8 @@ func (d *Dispatcher) RecoverDeletions(end int64) (err error) {
 
 // isDeleted reports whether a record was written before its topic was deleted.
 func (d *Dispatcher) isDeleted(rec *message.Record) bool {
-	if len(d.deleted) == 0 {
+	if len(d.deletedTopics) == 0 {
 		return false
 	}
-	return rec.PhysicalOffset < d.deleted[string(rec.Topic)].BeforeIn(rec.QueueID)
+	return rec.PhysicalOffset < d.deletedTopics[string(rec.Topic)].QueueDeletedBefore(rec.QueueID)
 }

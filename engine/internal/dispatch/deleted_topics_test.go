@@ -42,7 +42,7 @@ func TestDeleteTopic_ChangesNothingIfItCannotBeSaved(t *testing.T) {
 	f := newFixture(t)
 	first := f.put("a")
 	f.step()
-	f.obstruct(f.dir.Config())
+	f.obstruct(f.dir.ConfigDir())
 	if err := f.DeleteTopic("a"); err == nil {
 		t.Fatal("DeleteTopic has succeeded without a config directory")
 	}

@@ -104,8 +104,8 @@ type Dispatcher struct {
 	// until dispatch reaches recoveryEnd, which may be after Open has returned.
 	recovering  bool
 	recoveryEnd int64 // log offset; constant after Open
-	// queuedAtOpen is the log offset after the last record that any queue had before recovery.
-	queuedAtOpen int64
+	// queuedEndAtOpen is the log offset after the last record that any queue had before recovery.
+	queuedEndAtOpen int64
 	// replaying is true while the log is being replayed into quarantined queues. In this mode, a
 	// queue entry that disagrees with the log is overwritten, and the entries after it are kept.
 	replaying      bool
@@ -119,23 +119,23 @@ type Dispatcher struct {
 
 	// mu is held while records are dispatched and while a topic's queues are detached, so that no
 	// record is written to a deleted queue. Other goroutines never hold it during I/O.
-	mu      sync.Mutex
-	deleted storedir.DeletedTopics // see deletedMu
-	unsaved bool                   // guarded like deletedTopics
-	fence   *fence                 // guarded by mu; nil unless a deletion is being saved
-	batch   *batch                 // guarded by mu; reused by each Step
+	mu               sync.Mutex
+	deletedTopics    storedir.DeletedTopics // see deletedMu
+	deletionsUnsaved bool                   // guarded like deletedTopics
+	deletionFence    *fence                 // guarded by mu; nil unless a deletion is being saved
+	batch            *batch                 // guarded by mu; reused by each Step
 
 	// These count the records that were dispatched while the store was opening, and those that were
 	// left undispatched. Neither changes afterward.
 	recordsAtOpen, backlogAtOpen int64
 
-	confirmed atomic.Int64 // log offset; see Confirm
+	confirmedOffset atomic.Int64 // log offset; see Confirm
 
 	// These fields are written with mu held and may be read without it.
-	nextOffset atomic.Int64 // log offset of the next record to dispatch
-	storeMs    atomic.Int64 // store time of the last dispatched record
-	records    atomic.Int64 // number of dispatched records
-	deletions  atomic.Int64 // number of topic deletions, including failed ones
+	nextOffset    atomic.Int64 // log offset of the next record to dispatch
+	lastStoreMs   atomic.Int64 // store time of the last dispatched record
+	recordCount   atomic.Int64 // number of dispatched records
+	deletionCount atomic.Int64 // number of topic deletions, including failed ones
 }
 
 // New returns a dispatcher and loads its saved state, without changing any file. The clockJumpsLost
@@ -154,33 +154,33 @@ func New(c Config) (d *Dispatcher, clockJumpsLost bool, err error) {
 			deliveryTimes: c.DeliveryTimes,
 			readAhead:     new(segment.ReadAhead),
 		},
-		waiters:        c.Waiters,
-		waker:          c.Waker,
-		dir:            c.Dir,
-		logger:         c.Logger,
-		onArrived:      c.OnArrived,
-		durableOnly:    c.DurableOnly,
-		queuedAtOpen:   c.Queues.MaxPhysical(),
-		entriesPerFile: c.EntriesPerFile,
-		quarantine:     newQuarantine(c.Logger, c.Waker),
-		jumps:          jumps,
-		batch:          newBatch(jobsAhead),
+		waiters:         c.Waiters,
+		waker:           c.Waker,
+		dir:             c.Dir,
+		logger:          c.Logger,
+		onArrived:       c.OnArrived,
+		durableOnly:     c.DurableOnly,
+		queuedEndAtOpen: c.Queues.MaxPhysical(),
+		entriesPerFile:  c.EntriesPerFile,
+		quarantine:      newQuarantine(c.Logger, c.Waker),
+		jumps:           jumps,
+		batch:           newBatch(prefetchGroupSize),
 	}
-	if d.deleted, err = c.Dir.LoadDeletedTopics(); err != nil {
+	if d.deletedTopics, err = c.Dir.LoadDeletedTopics(); err != nil {
 		return nil, false, err
 	}
 	return d, !loaded, nil
 }
 
 // Records returns the number of records dispatched so far, including those of Rebuild.
-func (d *Dispatcher) Records() int64 { return d.records.Load() }
+func (d *Dispatcher) Records() int64 { return d.recordCount.Load() }
 
 // Confirm allows records to be dispatched up to the given log offset. A replicated store uses it to
 // hide records until they are replicated. An offset lower than an earlier one is ignored.
 func (d *Dispatcher) Confirm(offset int64) {
 	for {
-		old := d.confirmed.Load()
-		if offset <= old || d.confirmed.CompareAndSwap(old, offset) {
+		old := d.confirmedOffset.Load()
+		if offset <= old || d.confirmedOffset.CompareAndSwap(old, offset) {
 			break
 		}
 	}
@@ -189,31 +189,31 @@ func (d *Dispatcher) Confirm(offset int64) {
 
 // Confirmed returns the log offset up to which replication allows records to be dispatched. It
 // returns math.MaxInt64 if the log is not replicated.
-func (d *Dispatcher) Confirmed() int64 { return d.confirmed.Load() }
+func (d *Dispatcher) Confirmed() int64 { return d.confirmedOffset.Load() }
 
 // Name implements service.Service.
 func (d *Dispatcher) Name() string { return "dispatch" }
 
-// limit returns the log offset up to which records may be dispatched.
-func (d *Dispatcher) limit() int64 {
+// dispatchableEnd returns the log offset up to which records may be dispatched.
+func (d *Dispatcher) dispatchableEnd() int64 {
 	if d.durableOnly {
-		return min(d.log.Flushed(), d.confirmed.Load())
+		return min(d.log.Flushed(), d.confirmedOffset.Load())
 	}
-	return min(d.log.Committed(), d.confirmed.Load())
+	return min(d.log.Committed(), d.confirmedOffset.Load())
 }
 
 // Step dispatches new records, up to about stepBytes of them. It then continues the repair of any
 // quarantined queues. It returns the number of records processed, counting end-of-file padding or a
 // skipped corrupt range as one record.
 func (d *Dispatcher) Step(now time.Time) (records int, err error) {
-	from, limit := d.nextOffset.Load(), d.limit()
-	if from >= limit && d.quarantine.count.Load() == 0 && !d.recovering {
+	from, limit := d.nextOffset.Load(), d.dispatchableEnd()
+	if from >= limit && d.quarantine.memberCount.Load() == 0 && !d.recovering {
 		return 0, nil
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	records, err = d.dispatchRange(from, limit)
-	records += d.catchUp(now)
+	records += d.repairStep(now)
 	return records, err
 }
 
@@ -251,10 +251,10 @@ func (d *Dispatcher) Idle() time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	switch {
-	case d.nextOffset.Load() < d.limit() || d.recovering:
+	case d.nextOffset.Load() < d.dispatchableEnd() || d.recovering:
 		return 0
 	case len(d.quarantine.members) > 0:
-		return d.quarantine.untilPass(time.Now())
+		return d.quarantine.untilNextPass(time.Now())
 	}
 	return service.Forever
 }
@@ -266,12 +266,12 @@ func (d *Dispatcher) dispatchBatch(b *batch) (records int, err error) {
 	defer b.view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	// While one group of records is written, the CPU loads the index slots of the next group.
-	d.prefetch(b.jobs[:min(jobsAhead, len(b.jobs))])
-	for from := 0; from < len(b.jobs); from += jobsAhead {
-		to := min(from+jobsAhead, len(b.jobs))
-		nextGroupEnd := min(to+jobsAhead, len(b.jobs))
-		d.prefetch(b.jobs[to:nextGroupEnd])
-		n, err := d.dispatchAll(b.jobs[from:to])
+	d.prefetchSlots(b.jobs[:min(prefetchGroupSize, len(b.jobs))])
+	for from := 0; from < len(b.jobs); from += prefetchGroupSize {
+		to := min(from+prefetchGroupSize, len(b.jobs))
+		nextGroupEnd := min(to+prefetchGroupSize, len(b.jobs))
+		d.prefetchSlots(b.jobs[to:nextGroupEnd])
+		n, err := d.dispatchGroup(b.jobs[from:to])
 		records += n
 		if err != nil {
 			return records, err
@@ -284,8 +284,8 @@ func (d *Dispatcher) dispatchBatch(b *batch) (records int, err error) {
 	return max(records, 1), nil
 }
 
-// prefetch prefetches the index slots that the jobs will update.
-func (d *Dispatcher) prefetch(jobs []job) {
+// prefetchSlots prefetches the index slots that the jobs will update.
+func (d *Dispatcher) prefetchSlots(jobs []job) {
 	if d.index == nil {
 		return
 	}
@@ -294,11 +294,11 @@ func (d *Dispatcher) prefetch(jobs []job) {
 	}
 }
 
-// dispatchAll dispatches consecutive records, advances the dispatch offset past them and returns
+// dispatchGroup dispatches consecutive records, advances the dispatch offset past them and returns
 // their number. It records a clock jump wherever the store time decreases.
-func (d *Dispatcher) dispatchAll(jobs []job) (dispatched int, err error) {
+func (d *Dispatcher) dispatchGroup(jobs []job) (dispatched int, err error) {
 	offset := d.nextOffset.Load()
-	previousMs := d.storeMs.Load()
+	previousMs := d.lastStoreMs.Load()
 	for ; dispatched < len(jobs); dispatched++ {
 		job := &jobs[dispatched]
 		if job.record.StoreTimestamp < previousMs {
@@ -312,8 +312,8 @@ func (d *Dispatcher) dispatchAll(jobs []job) (dispatched int, err error) {
 		offset += int64(job.record.Size)
 	}
 	if dispatched > 0 { // once per group, because each atomic store waits for all earlier memory writes
-		d.records.Add(int64(dispatched))
-		d.storeMs.Store(jobs[dispatched-1].record.StoreTimestamp)
+		d.recordCount.Add(int64(dispatched))
+		d.lastStoreMs.Store(jobs[dispatched-1].record.StoreTimestamp)
 		d.nextOffset.Store(offset)
 	}
 	return dispatched, err
@@ -324,26 +324,26 @@ func (d *Dispatcher) dispatchAll(jobs []job) (dispatched int, err error) {
 func (d *Dispatcher) Progress() consumequeue.Dispatched {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return consumequeue.Dispatched{Offset: d.Offset(), StoreMs: d.storeMs.Load(), Deletions: d.deletions.Load()}
+	return consumequeue.Dispatched{Offset: d.CompleteBelow(), StoreMs: d.lastStoreMs.Load(), Deletions: d.deletionCount.Load()}
 }
 
-// Offset returns the log offset below which every record is in its consume queue.
-func (d *Dispatcher) Offset() int64 {
+// CompleteBelow returns the log offset below which every record is in its consume queue.
+func (d *Dispatcher) CompleteBelow() int64 {
 	return min(d.quarantine.completeBelow.Load(), d.nextOffset.Load())
 }
 
-// Next returns the log offset of the next record to dispatch. It can be beyond CompleteBelow
+// NextOffset returns the log offset of the next record to dispatch. It can be beyond CompleteBelow
 // while a queue is quarantined.
-func (d *Dispatcher) Next() int64 { return d.nextOffset.Load() }
+func (d *Dispatcher) NextOffset() int64 { return d.nextOffset.Load() }
 
-// Backlog returns the number of bytes that only wait for the dispatcher. That excludes unconfirmed
+// BacklogBytes returns the number of bytes that only wait for the dispatcher. That excludes unconfirmed
 // records, and those that a quarantined queue or index is missing.
-func (d *Dispatcher) Backlog() int64 { return d.limit() - d.nextOffset.Load() }
+func (d *Dispatcher) BacklogBytes() int64 { return d.dispatchableEnd() - d.nextOffset.Load() }
 
-// Blocked reports whether the records below a log offset cannot all be dispatched until a queue is
+// BlockedBefore reports whether the records below a log offset cannot all be dispatched until a queue is
 // repaired or replication confirms them.
-func (d *Dispatcher) Blocked(offset int64) bool {
-	return min(d.quarantine.completeBelow.Load(), d.confirmed.Load()) < offset
+func (d *Dispatcher) BlockedBefore(offset int64) bool {
+	return min(d.quarantine.completeBelow.Load(), d.confirmedOffset.Load()) < offset
 }
 
 // Indexed reports how much of the log is indexed. Every record below the log offset completeBelow
@@ -354,7 +354,7 @@ func (d *Dispatcher) Indexed() (completeBelow, lastIndexed int64) {
 	d.quarantine.mu.Lock()
 	defer d.quarantine.mu.Unlock()
 	completeBelow = d.nextOffset.Load() // read before EndPhysical, because the index may grow
-	if m := d.quarantine.members[indexKey]; m != nil {
+	if m := d.quarantine.members[indexMemberKey]; m != nil {
 		completeBelow = m.missingFrom // the index is quarantined
 	}
 	return completeBelow, d.index.EndPhysical()
@@ -373,8 +373,8 @@ func (d *Dispatcher) Finish() error {
 	_, _ = d.queues.Sync(consumequeue.Everything, d.QuarantineAfterSync)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.quarantine.hurry()
-	for d.catchUp(time.Now()) > 0 { // run one repair attempt to its end
+	d.quarantine.retryNow()
+	for d.repairStep(time.Now()) > 0 { // run one repair attempt to its end
 	}
 	if err := d.Failure(); err != nil {
 		return err
@@ -385,8 +385,8 @@ func (d *Dispatcher) Finish() error {
 // checkQueuesComplete returns an error wrapping ErrBehind if a record of the log is not in its
 // queue. It ignores records that replication has not confirmed. The caller holds mu.
 func (d *Dispatcher) checkQueuesComplete() error {
-	completeBelow := d.Offset()
-	confirmedEnd := min(d.log.Committed(), d.confirmed.Load())
+	completeBelow := d.CompleteBelow()
+	confirmedEnd := min(d.log.Committed(), d.confirmedOffset.Load())
 	if completeBelow >= confirmedEnd {
 		return nil
 	}
@@ -399,7 +399,7 @@ func (d *Dispatcher) checkQueuesComplete() error {
 	err := fmt.Errorf("%w: the consume queues are complete up to commit log offset %d, but should reach offset %d",
 		ErrBehind, completeBelow, confirmedEnd)
 	for key, m := range d.quarantine.members { // add the error of any one quarantined queue
-		if key != indexKey {
+		if key != indexMemberKey {
 			return errors.Join(err, m.reason)
 		}
 	}

@@ -41,7 +41,7 @@ func TestStep_IndexesTagsOnlyIfConfigured(t *testing.T) {
 	f.put("a", message.PropertyTags, "red")
 	f.step()
 	f.config.IndexTags = true
-	f.restart(Plan{From: f.Offset()})
+	f.restart(Plan{From: f.CompleteBelow()})
 	indexed := f.put("a", message.PropertyTags, "red")
 	f.step()
 	f.wantIndexed(message.TagsIndexHash([]byte("a"), []byte("red")), indexed)
@@ -115,7 +115,7 @@ func TestStep_StopsAtACorruptRecordUntilItIsReadable(t *testing.T) {
 				t.Fatal("Step has passed a corrupt record")
 			}
 			wantWoken()
-			f.wantNumber("Offset", f.Offset(), corrupt)
+			f.wantNumber("Offset", f.CompleteBelow(), corrupt)
 			f.wantErr(f.CheckQueue("a", 0, 0), nil)
 			f.wantErr(f.CheckQueue("b", 0, 0), ErrStopped)
 			f.wantErr(f.CheckIndex(f.IndexVersion()), ErrStopped)

@@ -18,12 +18,12 @@ func (d *Dispatcher) dispatch(job *job) error {
 	// key.
 	if d.index != nil && !d.quarantine.hasIndex() {
 		if err := d.index.Add(&job.keys); err != nil {
-			d.quarantine.add(indexKey, rec.PhysicalOffset, err)
+			d.quarantine.add(indexMemberKey, rec.PhysicalOffset, err)
 		}
 	}
-	queued := job.queued && !d.isDeleted(rec)
-	if queued && d.quarantine.has(rec.Topic, rec.QueueID) {
-		d.quarantine.missed.Add(1)
+	queued := job.needsQueueEntry && !d.isDeleted(rec)
+	if queued && d.quarantine.hasQueue(rec.Topic, rec.QueueID) {
+		d.quarantine.missedMessages.Add(1)
 		queued = false
 	}
 	if queued {
@@ -35,31 +35,31 @@ func (d *Dispatcher) dispatch(job *job) error {
 			queued = false
 		}
 	}
-	if job.light {
+	if job.hasLightQueues {
 		if err := d.dispatchLight(job); err != nil {
 			return err
 		}
 	}
 	if queued {
-		d.announce(rec)
+		d.notifyReaders(rec)
 	}
 	return nil
 }
 
-// announce tells the readers of a record's queue that it has arrived.
-func (d *Dispatcher) announce(rec *message.Record) {
+// notifyReaders tells the readers of a record's queue that it has arrived.
+func (d *Dispatcher) notifyReaders(rec *message.Record) {
 	d.waiters.notify(rec.Topic, rec.QueueID)
 	if d.onArrived != nil {
 		d.onArrived(rec.Topic, rec.QueueID, rec.QueueOffset)
 	}
 }
 
-// enqueueAndAnnounce writes the queue entry of a record and wakes the queue's readers.
-func (d *Dispatcher) enqueueAndAnnounce(job *job) error {
+// enqueueAndNotify writes the queue entry of a record and wakes the queue's readers.
+func (d *Dispatcher) enqueueAndNotify(job *job) error {
 	if err := d.enqueue(job); err != nil {
 		return err
 	}
-	d.announce(&job.record)
+	d.notifyReaders(&job.record)
 	return nil
 }
 
@@ -71,7 +71,7 @@ func (d *Dispatcher) repairing() bool { return d.recovering || d.replaying }
 // the disk is full during recovery.
 func (d *Dispatcher) dispatchLight(job *job) error {
 	for position := range job.record.LightPositions() {
-		if d.quarantine.has(position.Topic, position.QueueID) {
+		if d.quarantine.hasQueue(position.Topic, position.QueueID) {
 			continue
 		}
 		if err := d.enqueueLight(job, position); err != nil {
@@ -104,7 +104,7 @@ func (d *Dispatcher) enqueueLight(job *job, position message.QueuePosition) (err
 		return nil
 	}
 	lightJob.record.QueueOffset = offset
-	return d.enqueueAndAnnounce(&lightJob)
+	return d.enqueueAndNotify(&lightJob)
 }
 
 // lightOffset chooses the queue offset for the entry e in the light message queue q (RocketMQ's
@@ -121,7 +121,7 @@ func (d *Dispatcher) lightOffset(
 	switch {
 	case lastRecordEnd == 0: // the first entry of the queue
 		return stated, true
-	case d.repairing() && lastRecordEnd <= d.log.Min() && stated > q.Max():
+	case d.repairing() && lastRecordEnd <= d.log.MinOffset() && stated > q.Max():
 		// All entries have expired. The gap before stated may be due to expired records too.
 		return stated, true
 	case e.End() > lastRecordEnd: // a new entry
@@ -139,7 +139,7 @@ func (d *Dispatcher) lightOffset(
 // record with a corrupt queue offset is appended at the end of its queue.
 func (d *Dispatcher) enqueue(job *job) (err error) {
 	rec := &job.record
-	if d.fence.stops(rec) {
+	if d.deletionFence.blocks(rec) {
 		return consumequeue.ErrDeleting
 	}
 	for { // each round removes one cause of a rejection
@@ -199,7 +199,7 @@ func (d *Dispatcher) resolveRejection(job *job, rejection error) error {
 // resolveConflict handles a queue that already has a different entry at the queue offset of the
 // job's record. It changes the job or the queue, so that the caller can retry the write.
 func (d *Dispatcher) resolveConflict(job *job, existing consumequeue.Entry) error {
-	if job.accepts(existing) { // the existing entry is correct too
+	if job.isCorrectEntry(existing) { // the existing entry is correct too
 		job.entry = existing
 		return nil
 	}
@@ -218,21 +218,21 @@ func (d *Dispatcher) resolveConflict(job *job, existing consumequeue.Entry) erro
 // so a longer gap may need several calls.
 func (d *Dispatcher) skipTo(queue *consumequeue.Queue, offset int64) error {
 	oneFileAhead := queue.Max() + d.entriesPerFile
-	if offset > oneFileAhead && queue.MaxPhysical() <= d.log.Min() {
+	if offset > oneFileAhead && queue.MaxPhysical() <= d.log.MinOffset() {
 		// The gap is long, and all of the queue's records have expired, so restart the queue at
 		// offset. That costs several syncs, which is too much for a short gap.
 		return queue.Reset(offset)
 	}
-	return queue.Skip(min(offset, oneFileAhead))
+	return queue.SkipTo(min(offset, oneFileAhead))
 }
 
-// accepts reports whether e is a correct queue entry for the job's record. For a delayed message,
+// isCorrectEntry reports whether e is a correct queue entry for the job's record. For a delayed message,
 // the entry may hold a different delivery time than the job, because the configured delays may have
 // changed since it was written.
-func (j *job) accepts(e consumequeue.Entry) bool {
+func (j *job) isCorrectEntry(e consumequeue.Entry) bool {
 	tagsCode := e.TagsCode
 	// The field may instead be the address of an extension entry, which then holds the tags code.
-	if ext, ok := j.queue.Extended(tagsCode); ok && ext.StoreTimestamp == j.record.StoreTimestamp {
+	if ext, ok := j.queue.ReadExt(tagsCode); ok && ext.StoreTimestamp == j.record.StoreTimestamp {
 		tagsCode = ext.TagsCode
 	}
 	return e.SameRecord(j.entry) && j.record.IsTagsCode(tagsCode)

@@ -49,13 +49,13 @@ func (fastDisk) SyncDir(string) error    { return nil }
 
 func fileOptions(fileBytes int64) segment.Options {
 	return segment.Options{
-		FileBytes: fileBytes,
-		Allocate:  segment.Sparse,
-		Populate:  segment.PopulateNone,
-		Advise:    segment.AdviseNormal,
-		Mapper:    mmap.OS,
-		Disk:      fastDisk{},
-		Optional:  segment.NewOptionalCalls(nil),
+		FileBytes:     fileBytes,
+		Allocate:      segment.Sparse,
+		Populate:      segment.PopulateNone,
+		Advise:        segment.AdviseNormal,
+		Mapper:        mmap.OS,
+		Disk:          fastDisk{},
+		OptionalCalls: segment.NewOptionalCalls(nil),
 	}
 }
 
@@ -75,16 +75,16 @@ func newFixture(t *testing.T) *fixture {
 }
 
 func (f *fixture) openLog() {
-	f.must(os.Mkdir(f.config.Dir.CommitLog(), 0o755))
-	log, err := commitlog.Open(f.config.Dir.CommitLog(), commitlog.Options{
+	f.must(os.Mkdir(f.config.Dir.CommitLogDir(), 0o755))
+	log, err := commitlog.Open(f.config.Dir.CommitLogDir(), commitlog.Options{
 		Files:              fileOptions(logFileBytes),
 		SyncPath:           segment.SyncMsync,
 		FlushInterval:      time.Hour,
 		AppendStallTimeout: time.Hour,
 		ColdRead:           segment.ColdFault,
 		ColdAfterBytes:     1 << 30,
-		UnflushedFiles:     func() int64 { return 1000 },
-		Reader:             f.config.Waker,
+		MaxUnflushedFiles:  func() int64 { return 1000 },
+		DispatchWaker:      f.config.Waker,
 		Logger:             quiet,
 	})
 	f.must(err)
@@ -93,16 +93,16 @@ func (f *fixture) openLog() {
 }
 
 func (f *fixture) openQueues() {
-	o := consumequeue.Options{Files: fileOptions(entriesPerFile * consumequeue.EntryBytes), Clean: true, Logger: quiet}
-	queues, err := consumequeue.LoadTable(f.config.Dir.ConsumeQueue(), o)
+	o := consumequeue.Options{Files: fileOptions(entriesPerFile * consumequeue.EntryBytes), CleanShutdown: true, Logger: quiet}
+	queues, err := consumequeue.LoadTable(f.config.Dir.ConsumeQueueDir(), o)
 	f.must(err)
 	f.t.Cleanup(queues.Close)
-	f.must(queues.Settle())
+	f.must(queues.MakeWritable())
 	f.config.Queues = queues
 }
 
 func (f *fixture) openIndex() {
-	set, err := index.Load(f.config.Dir.Index(), index.Options{
+	set, err := index.Load(f.config.Dir.IndexDir(), index.Options{
 		Slots:  7,
 		Items:  100,
 		Files:  fileOptions(0),
@@ -188,7 +188,7 @@ const (
 
 // flip inverts the lowest bit of a byte in the first log file. A second call restores it.
 func (f *fixture) flip(offset int64) {
-	file, err := os.OpenFile(filepath.Join(f.dir.CommitLog(), segment.FileName(0)), os.O_RDWR, 0)
+	file, err := os.OpenFile(filepath.Join(f.dir.CommitLogDir(), segment.FileName(0)), os.O_RDWR, 0)
 	f.must(err)
 	defer file.Close()
 	var b [1]byte
@@ -285,7 +285,7 @@ func (f *fixture) wantNumber(what string, got, want int64) {
 // wantComplete checks that the whole log is dispatched and nothing is quarantined.
 func (f *fixture) wantComplete() {
 	f.t.Helper()
-	f.wantNumber("Offset", f.Offset(), f.log.Committed())
+	f.wantNumber("Offset", f.CompleteBelow(), f.log.Committed())
 	f.wantErr(f.Failure(), nil)
 	if reasons := f.Quarantined(10); len(reasons) > 0 {
 		f.t.Errorf("still quarantined: %v", reasons)

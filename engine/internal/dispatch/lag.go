@@ -16,8 +16,8 @@ func (d *Dispatcher) Lag(now time.Time) Lag {
 	appendedSinceOpen := d.log.Snapshot().Appends
 	logEnd := d.log.Committed()
 	// A message that was skipped because its queue is quarantined still counts as lag.
-	dispatchedSinceOpen := d.records.Load() - d.recordsAtOpen - d.quarantine.missed.Load()
-	dispatchedTo := d.Offset()
+	dispatchedSinceOpen := d.recordCount.Load() - d.recordsAtOpen - d.quarantine.missedMessages.Load()
+	dispatchedTo := d.CompleteBelow()
 	if dispatchedTo >= logEnd {
 		return Lag{}
 	}

@@ -30,7 +30,7 @@ func (d *Dispatcher) isMisnumbered(job *job, rejection error) bool {
 	}
 	// Trust even a suspect offset if the queue's next record continues from it. That happens when
 	// RocketMQ has lost a queue's last entries and assigns their offsets again.
-	return suspect && !d.isContinued(rec)
+	return suspect && !d.nextRecordFollows(rec)
 }
 
 // minRecordBytes is a lower bound on the size of a record.
@@ -41,17 +41,17 @@ const minRecordBytes = 64
 func (d *Dispatcher) hasSamePosition(offset int64, rec *message.Record) bool {
 	var other message.Record
 	const unknownSize = 0
-	view, err := d.log.Record(&other, offset, unknownSize)
+	view, err := d.log.ReadRecord(&other, offset, unknownSize)
 	defer view.Release()
 	return err == nil && sameQueue(&other, rec) && other.QueueOffset == rec.QueueOffset
 }
 
-// isContinued finds the next record in the log that belongs to the queue of rec, and reports
+// nextRecordFollows finds the next record in the log that belongs to the queue of rec, and reports
 // whether its queue offset directly follows that of rec. It returns false if there is no such
 // record or the log cannot be read.
-func (d *Dispatcher) isContinued(rec *message.Record) bool {
-	reader := batchReader{log: d.log, queuesFrom: skipQueues, readAhead: new(segment.ReadAhead)}
-	b := newBatch(rebuildRecords)
+func (d *Dispatcher) nextRecordFollows(rec *message.Record) bool {
+	reader := batchReader{log: d.log, queuedBelow: skipQueues, readAhead: new(segment.ReadAhead)}
+	b := newBatch(rebuildBatchRecords)
 	defer b.view.Release()
 	var ignoredFault error // after a memory fault in the mapped log, the result is false
 	defer mmap.Recover(&ignoredFault, mmap.GuardFaults())

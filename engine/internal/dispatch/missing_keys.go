@@ -21,14 +21,14 @@ const (
 // It examines at most a few thousand records, within keySearchBytes. If none of them has a key, a
 // file is unlikely to be missing. If one of them cannot be read, it is assumed to have keys.
 func HasKeysBetween(log *commitlog.Log, set *index.Set, indexTags bool, from, to int64, firstHash int32) bool {
-	reader := batchReader{log: log, index: set, indexTags: indexTags, queuesFrom: skipQueues}
+	reader := batchReader{log: log, index: set, indexTags: indexTags, queuedBelow: skipQueues}
 	reader.readAhead = new(segment.ReadAhead)
 	// The record at "from" does not count, because it is the last one in the earlier file.
 	hasUnindexedKeys := func(j job) bool { return j.record.PhysicalOffset != from && j.keys.HasKeys() }
-	at := max(from, log.Min())
+	at := max(from, log.MinOffset())
 	end := min(to, at+keySearchBytes)
 	for n := 0; n < keySearchBatches && at < end; n++ {
-		b := newBatch(jobsAhead)
+		b := newBatch(prefetchGroupSize)
 		reader.read(b, at, to)
 		found := slices.ContainsFunc(b.jobs, hasUnindexedKeys)
 		b.view.Release()
@@ -40,7 +40,7 @@ func HasKeysBetween(log *commitlog.Log, set *index.Set, indexTags bool, from, to
 		}
 		at = b.next
 	}
-	if to < log.Min() { // the later file's first record has expired
+	if to < log.MinOffset() { // the later file's first record has expired
 		return false
 	}
 	// The keys of one record can span files. If the later file does not start with the first key
@@ -57,10 +57,10 @@ func HasKeysBetween(log *commitlog.Log, set *index.Set, indexTags bool, from, to
 // or skipped record needs no keys, so the result is true. For any other unreadable record, it is
 // false.
 func KeepsAllKeys(log *commitlog.Log, set *index.Set, indexTags bool, lastIndexed int64) bool {
-	if lastIndexed < log.Min() || log.Skipped().Overlap(lastIndexed, lastIndexed+1) {
+	if lastIndexed < log.MinOffset() || log.SkippedRanges().Overlaps(lastIndexed, lastIndexed+1) {
 		return true // expired, or skipped as corrupt
 	}
-	reader := batchReader{log: log, index: set, indexTags: indexTags, queuesFrom: skipQueues}
+	reader := batchReader{log: log, index: set, indexTags: indexTags, queuedBelow: skipQueues}
 	b := newBatch(1)
 	reader.read(b, lastIndexed, log.Appended()) // nothing is committed yet at this stage of recovery
 	defer b.view.Release()

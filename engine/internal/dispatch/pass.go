@@ -16,18 +16,18 @@ type pass struct {
 	unfilled   []*member                      // likewise for the last phase
 
 	replayedTo     int64 // log offset that the replay has reached
-	maySkip        bool  // active has changed since the last skipUnneeded
+	activeChanged  bool  // active has changed since the last skipUnneeded
 	operationsLeft int   // file operations left in the current Step
 }
 
 func newPass(members map[commitlog.QueueKey]*member) *pass {
 	list := slices.Collect(maps.Values(members))
-	return &pass{active: members, unexamined: list, unfilled: list, maySkip: true}
+	return &pass{active: members, unexamined: list, unfilled: list, activeChanged: true}
 }
 
-// memberMissing returns the queue or index with the given key, if p is repairing it and it may be
+// memberNeeding returns the queue or index with the given key, if p is repairing it and it may be
 // missing the record at the given log offset. Otherwise it returns nil.
-func (p *pass) memberMissing(key commitlog.QueueKey, offset int64) *member {
+func (p *pass) memberNeeding(key commitlog.QueueKey, offset int64) *member {
 	m := p.active[key]
 	if m == nil || offset < m.missingFrom {
 		return nil
@@ -38,16 +38,16 @@ func (p *pass) memberMissing(key commitlog.QueueKey, offset int64) *member {
 // drop excludes a queue or the index from the rest of this repair attempt.
 func (p *pass) drop(key commitlog.QueueKey) {
 	delete(p.active, key)
-	p.maySkip = true
+	p.activeChanged = true
 }
 
-// work runs one phase of a repair on the pending members, which are quarantined queues or the
+// runPhase runs one phase of a repair on the pending members, which are quarantined queues or the
 // index. It calls step for the first member until step reports done, and then continues with the
 // next.
 //
 // step decrements the budget p.operationsLeft. When that reaches 0, runPhase returns the
 // unfinished members, which the caller passes in again later.
-func (p *pass) work(pending []*member, step func(*member) (done bool)) []*member {
+func (p *pass) runPhase(pending []*member, step func(*member) (done bool)) []*member {
 	for len(pending) > 0 && p.operationsLeft > 0 {
 		done := true // skip a member whose repair has failed or was canceled
 		if p.active[pending[0].key] != nil {
@@ -63,7 +63,7 @@ func (p *pass) work(pending []*member, step func(*member) (done bool)) []*member
 // skipUnneeded advances p.replayedTo to the first record that a queue or index under repair may be
 // missing, but not past the log offset limit.
 func (p *pass) skipUnneeded(limit int64) {
-	if !p.maySkip {
+	if !p.activeChanged {
 		return
 	}
 	firstNeeded := limit
@@ -71,5 +71,5 @@ func (p *pass) skipUnneeded(limit int64) {
 		firstNeeded = min(firstNeeded, m.missingFrom)
 	}
 	p.replayedTo = max(p.replayedTo, firstNeeded)
-	p.maySkip = false
+	p.activeChanged = false
 }

@@ -34,8 +34,8 @@ type member struct {
 // allQueuesComplete is the value of quarantine.completeBelow while no queue is quarantined.
 const allQueuesComplete = math.MaxInt64
 
-// indexKey represents the index in the map of quarantined queues.
-var indexKey = commitlog.QueueKey{ID: -1}
+// indexMemberKey represents the index in the map of quarantined queues.
+var indexMemberKey = commitlog.QueueKey{ID: -1}
 
 // A quarantine is the set of consume queues that could not be written. It can also contain the
 // index. The dispatcher skips each member until it has been repaired from the commit log.
@@ -47,19 +47,19 @@ type quarantine struct {
 	members map[commitlog.QueueKey]*member // writing needs mu and Dispatcher.mu, reading either
 
 	// These fields are guarded by Dispatcher.mu.
-	pass    *pass     // nil between passes
-	passAt  time.Time // start time of the next pass
-	hurried bool      // the next pass does not wait for passAt
+	pass           *pass     // nil between passes
+	nextPassAt     time.Time // start time of the next pass
+	skipRetryDelay bool      // the next pass does not wait for nextPassAt
 
 	indexRepairs int64 // number of times that the index was released; guarded by mu
 
-	// missed counts the messages that were not dispatched because their queue was quarantined. It
+	// missedMessages counts the messages that were not dispatched because their queue was quarantined. It
 	// returns to 0 when no queue is quarantined.
-	missed atomic.Int64
+	missedMessages atomic.Int64
 
 	// The remaining fields summarize the quarantined set and can be read without a lock. They are
 	// updated by publishSummary.
-	count         atomic.Int64 // number of members
+	memberCount   atomic.Int64 // number of members
 	completeBelow atomic.Int64 // lowest log offset that a queue may be missing, or allQueuesComplete
 	// indexVersion is 0 while the index is a member, and otherwise 1 plus indexRepairs.
 	indexVersion atomic.Int64
@@ -72,32 +72,32 @@ func newQuarantine(logger *slog.Logger, waker *service.Waker) *quarantine {
 	return qt
 }
 
-// change calls f, which modifies the quarantined set, with mu held. It then recomputes the summary
+// updateMembers calls f, which modifies the quarantined set, with mu held. It then recomputes the summary
 // fields.
-func (qt *quarantine) change(f func()) {
+func (qt *quarantine) updateMembers(f func()) {
 	qt.mu.Lock()
 	defer qt.mu.Unlock()
 	f()
 	completeBelow := int64(allQueuesComplete)
 	for key, m := range qt.members {
-		if key != indexKey {
+		if key != indexMemberKey {
 			completeBelow = min(completeBelow, m.missingFrom)
 		}
 	}
-	qt.summarize(completeBelow)
+	qt.publishSummary(completeBelow)
 }
 
-// summarize publishes the state of the quarantine in atomic fields, for readers that take no lock.
+// publishSummary publishes the state of the quarantine in atomic fields, for readers that take no lock.
 // completeBelow is the lowest log offset that a queue may be missing, or allQueuesComplete. The
 // caller holds mu.
-func (qt *quarantine) summarize(completeBelow int64) {
+func (qt *quarantine) publishSummary(completeBelow int64) {
 	if completeBelow == allQueuesComplete {
-		qt.missed.Store(0)
+		qt.missedMessages.Store(0)
 	}
-	qt.count.Store(int64(len(qt.members)))
+	qt.memberCount.Store(int64(len(qt.members)))
 	qt.completeBelow.Store(completeBelow)
 	// Each repair gives the index a new version, so that a search can detect a concurrent repair.
-	if qt.members[indexKey] != nil {
+	if qt.members[indexMemberKey] != nil {
 		qt.indexVersion.Store(indexIncomplete)
 	} else if qt.indexVersion.Load() == indexIncomplete { // the index has just left quarantine
 		qt.indexRepairs++
@@ -116,23 +116,25 @@ func (qt *quarantine) set(m *member, missingFrom int64, reason error) {
 	// completeBelow is the minimum of missingFrom over all queues. It is only lowered here, because
 	// raising it needs a scan of possibly thousands of queues. endPass recomputes it.
 	completeBelow := qt.completeBelow.Load()
-	if m.key != indexKey {
+	if m.key != indexMemberKey {
 		completeBelow = min(completeBelow, missingFrom)
 	}
-	qt.summarize(completeBelow)
+	qt.publishSummary(completeBelow)
 }
 
-// has reports whether a queue is quarantined. The caller holds Dispatcher.mu.
-func (qt *quarantine) has(topic []byte, id int32) bool {
+// hasQueue reports whether a queue is quarantined. The caller holds Dispatcher.mu.
+func (qt *quarantine) hasQueue(topic []byte, id int32) bool {
 	// A key literal avoids copying the topic.
-	return qt.count.Load() > 0 && qt.members[commitlog.QueueKey{Topic: string(topic), ID: id}] != nil
+	return qt.memberCount.Load() > 0 && qt.members[commitlog.QueueKey{Topic: string(topic), ID: id}] != nil
 }
 
 // hasIndex reports whether the index is quarantined. The caller holds Dispatcher.mu.
-func (qt *quarantine) hasIndex() bool { return qt.count.Load() > 0 && qt.members[indexKey] != nil }
+func (qt *quarantine) hasIndex() bool {
+	return qt.memberCount.Load() > 0 && qt.members[indexMemberKey] != nil
+}
 
-// hasQueues reports whether any queue is quarantined. It takes no lock.
-func (qt *quarantine) hasQueues() bool { return qt.completeBelow.Load() != allQueuesComplete }
+// hasAnyQueue reports whether any queue is quarantined. It takes no lock.
+func (qt *quarantine) hasAnyQueue() bool { return qt.completeBelow.Load() != allQueuesComplete }
 
 // add quarantines a queue or the index, unless it is already quarantined. missingFrom is the log
 // offset of the first record that it may be missing; the repair lowers it if older data is lost.
@@ -141,11 +143,11 @@ func (qt *quarantine) add(key commitlog.QueueKey, missingFrom int64, reason erro
 		return
 	}
 	kind := "index"
-	if key != indexKey {
+	if key != indexMemberKey {
 		kind = "consume queue"
 	}
 	// Log only the first queue, because a full disk can fail thousands of them.
-	firstOfKind := key == indexKey || !qt.hasQueues()
+	firstOfKind := key == indexMemberKey || !qt.hasAnyQueue()
 	if firstOfKind && !errors.Is(reason, consumequeue.ErrDeleting) { // a deletion is not a fault
 		qt.logger.Warn("the "+kind+" cannot be written and is quarantined; other queues are not affected, and the write is retried every second",
 			"topic", key.Topic, "queue", key.ID, "offset", missingFrom, "err", reason)
@@ -154,12 +156,12 @@ func (qt *quarantine) add(key commitlog.QueueKey, missingFrom int64, reason erro
 	qt.waker.WakeIfIdle()
 }
 
-// forget cancels the repair of a deleted topic's queues. The topic was deleted at the log offset
+// forgetTopic cancels the repair of a deleted topic's queues. The topic was deleted at the log offset
 // deletedAt, and the dispatcher has reached the log offset dispatchedTo.
-func (qt *quarantine) forget(topic string, deletedAt, dispatchedTo int64) {
-	qt.change(func() {
+func (qt *quarantine) forgetTopic(topic string, deletedAt, dispatchedTo int64) {
+	qt.updateMembers(func() {
 		for key, m := range qt.members {
-			if key == indexKey || key.Topic != topic {
+			if key == indexMemberKey || key.Topic != topic {
 				continue
 			}
 			if qt.pass != nil {
@@ -198,11 +200,11 @@ func (qt *quarantine) reasons(limit int) map[string]string {
 		return nil
 	}
 	reasons := make(map[string]string)
-	if m := qt.members[indexKey]; m != nil && limit > 0 {
+	if m := qt.members[indexMemberKey]; m != nil && limit > 0 {
 		reasons["index"] = m.reason.Error()
 	}
 	for key, m := range qt.members {
-		if key != indexKey && len(reasons) < limit {
+		if key != indexMemberKey && len(reasons) < limit {
 			reasons[fmt.Sprintf("%s/%d", key.Topic, key.ID)] = m.reason.Error()
 		}
 	}
@@ -225,25 +227,25 @@ func (d *Dispatcher) QuarantineIfTruncated(q *consumequeue.Queue, topic string, 
 	}
 }
 
-// hurry makes the next repair attempt start without the usual retry delay. The caller holds
+// retryNow makes the next repair attempt start without the usual retry delay. The caller holds
 // Dispatcher.mu.
-func (qt *quarantine) hurry() {
-	qt.hurried = true
+func (qt *quarantine) retryNow() {
+	qt.skipRetryDelay = true
 	qt.waker.WakeIfIdle()
 }
 
-// untilPass returns the time until the next repair attempt. The result is 0 or negative if an
+// untilNextPass returns the time until the next repair attempt. The result is 0 or negative if an
 // attempt is running or due. The caller holds Dispatcher.mu.
-func (qt *quarantine) untilPass(now time.Time) time.Duration {
-	if qt.pass != nil || qt.hurried {
+func (qt *quarantine) untilNextPass(now time.Time) time.Duration {
+	if qt.pass != nil || qt.skipRetryDelay {
 		return 0
 	}
-	return qt.passAt.Sub(now)
+	return qt.nextPassAt.Sub(now)
 }
 
-// fail ends the current repair attempt for the queue or index m, which stays in quarantine. The
+// failRepair ends the current repair attempt for the queue or index m, which stays in quarantine. The
 // next attempt resumes at the log offset missingFrom.
-func (qt *quarantine) fail(m *member, missingFrom int64, reason error) {
+func (qt *quarantine) failRepair(m *member, missingFrom int64, reason error) {
 	qt.set(m, missingFrom, reason)
 	qt.pass.drop(m.key)
 }
@@ -251,12 +253,12 @@ func (qt *quarantine) fail(m *member, missingFrom int64, reason error) {
 // endPass ends a repair attempt and schedules the next one. Each queue or index that did not fail
 // during the attempt is now complete and is released from quarantine.
 func (qt *quarantine) endPass(now time.Time) {
-	qt.change(func() {
+	qt.updateMembers(func() {
 		for key := range qt.pass.active { // the members that did not fail
 			delete(qt.members, key)
 		}
 		qt.pass = nil
-		qt.passAt = now.Add(retryInterval)
+		qt.nextPassAt = now.Add(retryInterval)
 		if len(qt.members) == 0 {
 			qt.logger.Info("all consume queues and the index are complete again; nothing is quarantined")
 		}
@@ -273,11 +275,11 @@ func (d *Dispatcher) QuarantineAfterSync(q consumequeue.NamedQueue, reason error
 func (d *Dispatcher) QuarantineIndex(from int64, reason error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.quarantine.add(indexKey, from, reason)
+	d.quarantine.add(indexMemberKey, from, reason)
 }
 
 // IndexErr returns the reason why the index is quarantined, or nil if it is not.
-func (d *Dispatcher) IndexErr() error { return d.quarantine.reason(indexKey) }
+func (d *Dispatcher) IndexErr() error { return d.quarantine.reason(indexMemberKey) }
 
 // Quarantined returns the reasons for up to limit quarantined queues, keyed by "topic/id". A
 // quarantined index comes first, under the key "index".

@@ -10,7 +10,7 @@ import (
 
 func TestQuarantine_IsolatesAFailedQueueAndRetriesIt(t *testing.T) {
 	f := newFixture(t)
-	repair := f.obstruct(f.dir.ConsumeQueue(), "bad")
+	repair := f.obstruct(f.dir.ConsumeQueueDir(), "bad")
 	var good, bad []int64
 	for range 3 {
 		good = append(good, f.put("good"))
@@ -18,7 +18,7 @@ func TestQuarantine_IsolatesAFailedQueueAndRetriesIt(t *testing.T) {
 	}
 	f.step()
 	f.wantQueue("good", good...)
-	f.wantNumber("Offset", f.Offset(), bad[0])
+	f.wantNumber("Offset", f.CompleteBelow(), bad[0])
 	f.wantErr(f.CheckQueue("good", 0, 3), nil)
 	f.wantErr(f.CheckQueue("bad", 0, 0), ErrBehind)
 
@@ -36,7 +36,7 @@ func TestQuarantine_IsolatesAFailedQueueAndRetriesIt(t *testing.T) {
 func TestQuarantine_IsolatesAFailedIndexAndRetriesIt(t *testing.T) {
 	f := newFixture(t)
 	versionBefore := f.IndexVersion()
-	repair := f.obstruct(f.dir.Index())
+	repair := f.obstruct(f.dir.IndexDir())
 	first := f.put("a", message.PropertyKeys, "k")
 	second := f.put("a", message.PropertyKeys, "k")
 	f.step()
@@ -56,7 +56,7 @@ func TestCatchUp_RebuildsATruncatedQueueFile(t *testing.T) {
 	records := []int64{f.put("a"), f.put("a"), f.put("a")}
 	f.step()
 	q := f.queues.Get("a", 0)
-	path, _ := q.Place(1)
+	path, _ := q.FilePosition(1)
 	f.must(os.Truncate(path, consumequeue.EntryBytes))
 	f.QuarantineIfTruncated(q, "a", 0, 1)
 	f.step()
@@ -66,8 +66,8 @@ func TestCatchUp_RebuildsATruncatedQueueFile(t *testing.T) {
 
 func TestCatchUp_MarksACorruptRecordAsLost(t *testing.T) {
 	f := newFixture(t)
-	repairQueue := f.obstruct(f.dir.ConsumeQueue(), "a")
-	repairIndex := f.obstruct(f.dir.Index())
+	repairQueue := f.obstruct(f.dir.ConsumeQueueDir(), "a")
+	repairIndex := f.obstruct(f.dir.IndexDir())
 	first := f.put("a", message.PropertyKeys, "k")
 	corrupt := f.put("a", message.PropertyKeys, "k")
 	last := f.put("a", message.PropertyKeys, "k")
@@ -85,7 +85,7 @@ func TestCatchUp_MarksACorruptRecordAsLost(t *testing.T) {
 
 func TestFinish_RetriesAtOnceAndReportsAnIncompleteQueue(t *testing.T) {
 	f := newFixture(t)
-	repair := f.obstruct(f.dir.ConsumeQueue(), "a")
+	repair := f.obstruct(f.dir.ConsumeQueueDir(), "a")
 	record := f.put("a")
 	f.step()
 	f.wantErr(f.Finish(), ErrBehind)

@@ -28,18 +28,18 @@ type Plan struct {
 func (d *Dispatcher) Rebuild(p Plan) error {
 	end := d.log.Committed()
 	d.nextOffset.Store(p.From)
-	d.storeMs.Store(p.StoreMs)
-	d.queuesFrom = p.QueuesFrom
+	d.lastStoreMs.Store(p.StoreMs)
+	d.queuedBelow = p.QueuesFrom
 	d.recovering = true
 	d.recoveryEnd = end
-	d.confirmed.Store(notReplicated)
+	d.confirmedOffset.Store(notReplicated)
 	if p.Replicated {
-		d.confirmed.Store(p.Confirmed)
+		d.confirmedOffset.Store(p.Confirmed)
 	}
 	if d.index != nil {
-		d.indexFrom = d.index.EndPhysical()
+		d.indexedBelow = d.index.EndPhysical()
 	}
-	r := rebuild{dispatch: d, end: min(end, d.confirmed.Load()), progress: p.Progress}
+	r := rebuild{dispatcher: d, end: min(end, d.confirmedOffset.Load()), progress: p.Progress}
 	err := r.run()
 	if p.Replicated && errors.Is(err, errNoRecord) { // the confirmed offset is inside a record
 		err = nil
@@ -51,7 +51,7 @@ func (d *Dispatcher) Rebuild(p Plan) error {
 	} else if err != nil {
 		return err
 	}
-	d.recordsAtOpen = d.records.Load()
+	d.recordsAtOpen = d.recordCount.Load()
 	return nil
 }
 
@@ -64,8 +64,8 @@ func (d *Dispatcher) Rebuild(p Plan) error {
 //
 // It writes the same data in the same order as Dispatcher.Step.
 type rebuild struct {
-	dispatch *Dispatcher // only the reading goroutine uses its batchReader
-	end      int64       // log offset
+	dispatcher *Dispatcher // only the reading goroutine uses its batchReader
+	end        int64       // log offset
 	// progress is Plan.Progress. It is called on the goroutine that called run.
 	progress func(bytes int64) error
 
@@ -74,14 +74,14 @@ type rebuild struct {
 }
 
 const (
-	rebuildBatches = 4
-	rebuildRecords = 128 // records per batch
+	rebuildBatches      = 4
+	rebuildBatchRecords = 128 // records per batch
 )
 
 // run dispatches from the current dispatch offset to r.end, while a second goroutine reads the log.
 // After the first error, it stops that goroutine, drains its batches and returns the error.
 func (r *rebuild) run() (err error) {
-	d := r.dispatch
+	d := r.dispatcher
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.nextOffset.Load() >= r.end {
@@ -91,7 +91,7 @@ func (r *rebuild) run() (err error) {
 	r.free = make(chan *batch, rebuildBatches)
 	r.quit = make(chan struct{})
 	for range rebuildBatches {
-		r.free <- newBatch(rebuildRecords)
+		r.free <- newBatch(rebuildBatchRecords)
 	}
 	from := d.nextOffset.Load()
 	var reader sync.WaitGroup
@@ -101,7 +101,7 @@ func (r *rebuild) run() (err error) {
 			b.view.Release()
 			continue
 		}
-		if err = r.store(b); err != nil {
+		if err = r.dispatchAndReport(b); err != nil {
 			close(r.quit)
 		}
 		r.free <- b
@@ -132,15 +132,15 @@ func (r *rebuild) readAll(from int64) {
 
 // read reads a batch. Recovery has verified the log up to r.end, so an incomplete one is an error.
 func (r *rebuild) read(b *batch, from int64) {
-	r.dispatch.read(b, from, r.end)
+	r.dispatcher.read(b, from, r.end)
 	if b.incomplete() {
 		b.err = errNoRecord
 	}
 }
 
-// store dispatches a batch and reports the progress.
-func (r *rebuild) store(b *batch) error {
-	if _, err := r.dispatch.dispatchBatch(b); err != nil {
+// dispatchAndReport dispatches a batch and reports the progress.
+func (r *rebuild) dispatchAndReport(b *batch) error {
+	if _, err := r.dispatcher.dispatchBatch(b); err != nil {
 		return err
 	}
 	return r.progress(b.next - b.from)
@@ -150,7 +150,7 @@ func (r *rebuild) store(b *batch) error {
 // dispatched. Except during Rebuild, the caller must hold mu.
 func (d *Dispatcher) endRecoveryIfDone() {
 	if d.recovering && d.nextOffset.Load() >= d.recoveryEnd {
-		d.queuesFrom = 0
+		d.queuedBelow = 0
 		d.recovering = false
 	}
 }

@@ -56,7 +56,7 @@ func TestRebuild_NotesAClockJumpThatSurvivesARestart(t *testing.T) {
 	jump := f.put("a")
 	f.restart(Plan{From: jump, StoreMs: f.now.AddDate(1, 0, 0).UnixMilli()})
 	f.must(f.SaveClockJumps())
-	f.restart(Plan{From: f.Offset()})
+	f.restart(Plan{From: f.CompleteBelow()})
 	if got := f.ClockJumps(); !slices.Equal(got, []int64{jump}) {
 		t.Errorf("the clock jumps are at %v, want only %d", got, jump)
 	}

@@ -12,16 +12,16 @@ import (
 // wholeLogDispatched means that the queues already hold every entry that the log can supply.
 // Entries that are still missing are then treated as lost.
 func (d *Dispatcher) Resume(wholeLogDispatched bool) error {
-	if err := d.queues.CorrectMin(d.log.Min()); err != nil { // the next retention pass retries
+	if err := d.queues.CorrectMin(d.log.MinOffset()); err != nil { // the next retention pass retries
 		d.logger.Warn("cannot update the first offset of a consume queue; until the next retention pass the queue reports messages that are already deleted",
 			"err", err)
 	}
 	if wholeLogDispatched {
-		hasSkippedRecords := len(d.log.Skipped()) > 0
+		hasSkippedRecords := len(d.log.SkippedRanges()) > 0
 		d.repairHoles(hasSkippedRecords)
 	}
 	d.resumeQueueOffsets()
-	if d.Offset() < d.log.Committed() {
+	if d.CompleteBelow() < d.log.Committed() {
 		return d.raiseLightOffsets()
 	}
 	return nil
@@ -37,8 +37,8 @@ func (d *Dispatcher) resumeQueueOffsets() {
 	for _, q := range d.queues.All() {
 		d.log.RaiseQueueOffset(q.Topic, q.ID, q.Max())
 	}
-	for topic, deletion := range d.deleted {
-		for id, nextOffset := range deletion.Next {
+	for topic, deletion := range d.deletedTopics {
+		for id, nextOffset := range deletion.NextQueueOffsets {
 			q := d.queues.Get(topic, id)
 			hasNewMessages := q != nil && q.MaxPhysical() != 0
 			if !hasNewMessages {
@@ -56,16 +56,16 @@ func (d *Dispatcher) resumeQueueOffsets() {
 // It also counts the undispatched records in d.backlogAtOpen, for Lag.
 func (d *Dispatcher) raiseLightOffsets() (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	for at := d.Offset(); at < d.recoveryEnd; at = d.batch.next {
+	for at := d.CompleteBelow(); at < d.recoveryEnd; at = d.batch.next {
 		d.read(d.batch, at, d.recoveryEnd)
 		for i := range d.batch.jobs {
 			job := &d.batch.jobs[i]
-			// If a queue is quarantined, d.Offset() may be below nextOffset. The records in between
+			// If a queue is quarantined, d.CompleteBelow() may be below nextOffset. The records in between
 			// have already been dispatched, so do not count them.
 			if job.record.PhysicalOffset >= d.nextOffset.Load() {
 				d.backlogAtOpen++
 			}
-			if job.light {
+			if job.hasLightQueues {
 				for position := range job.record.LightPositions() {
 					d.log.RaiseQueueOffset(string(position.Topic), position.QueueID, position.QueueOffset+1)
 				}
@@ -85,14 +85,14 @@ func (d *Dispatcher) raiseLightOffsets() (err error) {
 func (d *Dispatcher) RestoreExpired(topic string, id int32, offset int64, e consumequeue.Entry) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if e.PhysicalOffset < d.deleted[topic].BeforeIn(id) {
+	if e.PhysicalOffset < d.deletedTopics[topic].QueueDeletedBefore(id) {
 		return nil // deleted with its topic
 	}
 	q, err := d.queues.GetOrCreate(topic, id)
 	if err != nil {
 		return err
 	}
-	if q.MaxPhysical() > d.log.Min() || q.Max() > offset {
+	if q.MaxPhysical() > d.log.MinOffset() || q.Max() > offset {
 		return nil // the queue has unexpired records, or is already past offset
 	}
 	e.TagsCode = 0 // the field may point into an extension file that no longer exists

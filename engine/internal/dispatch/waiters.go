@@ -54,7 +54,7 @@ func (w *Waiters) notifyAll() {
 // topic, and wakes the queue's readers.
 func (w *Waiters) markDeleted(topic string, id int32, next int64) {
 	w.mu.Lock()
-	deletedBefore := w.deleted.Of(topic, id)
+	deletedBefore := w.deleted.GetOrAdd(topic, id)
 	*deletedBefore = max(*deletedBefore, next)
 	w.mu.Unlock()
 	w.notify([]byte(topic), id)

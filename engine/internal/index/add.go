@@ -19,16 +19,16 @@ type Record struct {
 	Physical  int64 // offset of the record in the commit log
 	StoreMs   int64 // store time in Unix milliseconds
 
-	hashes   []int32 // hashes of the unique key, keys and tags; set by HashKeys
-	prepared bool
+	hashes []int32 // hashes of the unique key, keys and tags; set by HashKeys
+	hashed bool
 }
 
-// Prepare computes the hashes of a record's keys. Calling it is optional: any goroutine may do so
+// HashKeys computes the hashes of a record's keys. Calling it is optional: any goroutine may do so
 // to save Add that work. A rolled-back transactional record gets no hashes. Before reusing r for
 // another log record, call HashKeys again or call ClearHashes.
-func (s *Set) Prepare(r *Record) {
+func (s *Set) HashKeys(r *Record) {
 	r.hashes = r.hashes[:0]
-	r.prepared = true
+	r.hashed = true
 	if message.TransactionOf(r.SysFlag).Indexed() {
 		r.hashes = r.appendHashes(r.hashes)
 	}
@@ -62,10 +62,10 @@ func (r *Record) appendHashes(hashes []int32) []int32 {
 	return hashes
 }
 
-// Unprepare discards the hashes, so that r can be reused for another log record.
-func (r *Record) Unprepare() {
+// ClearHashes discards the hashes, so that r can be reused for another log record.
+func (r *Record) ClearHashes() {
 	r.hashes = r.hashes[:0]
-	r.prepared = false
+	r.hashed = false
 }
 
 // HasKeys reports whether the record has anything to index. Call HashKeys first.
@@ -92,14 +92,14 @@ func (s *Set) Prefetch(r *Record) {
 // Keys that are already indexed are skipped, so Add is safe to repeat after an error or a crash.
 // After an error the caller must add the record again, or some of its keys will not be found.
 func (s *Set) Add(r *Record) error {
-	if r.Physical < s.lastIndexed { // the record is completely indexed
+	if r.Physical < s.lastIndexedOffset { // the record is completely indexed
 		return nil
 	}
-	if !r.prepared {
-		s.Prepare(r)
+	if !r.hashed {
+		s.HashKeys(r)
 	}
-	if r.Physical == s.lastIndexed {
-		return s.addAgain(r)
+	if r.Physical == s.lastIndexedOffset {
+		return s.addMissingKeys(r)
 	}
 	for _, hash := range r.hashes {
 		if err := s.Put(hash, r.Physical, r.StoreMs); err != nil {
@@ -109,9 +109,9 @@ func (s *Set) Add(r *Record) error {
 	return nil
 }
 
-// addAgain adds the missing keys of the most recently indexed record. A key that occurs twice in
+// addMissingKeys adds the missing keys of the most recently indexed record. A key that occurs twice in
 // the record needs two items, so each existing item is matched only once.
-func (s *Set) addAgain(r *Record) error {
+func (s *Set) addMissingKeys(r *Record) error {
 	indexedHashes, err := s.hashesAt(r.Physical)
 	if err != nil {
 		return err
@@ -148,9 +148,9 @@ func (s *Set) hashesAt(physical int64) (hashes []int32, err error) {
 // call to the next. Put fails with errUnavailable if the last file is full and a new one cannot be
 // created. It also fails if the disk cannot allocate a page.
 func (s *Set) Put(hash int32, physical, storeMs int64) error {
-	if hash < 0 || physical < 0 || physical < s.lastIndexed {
+	if hash < 0 || physical < 0 || physical < s.lastIndexedOffset {
 		return fmt.Errorf("index: cannot add key hash %d for the record at log offset %d: both must be non-negative, and the offset must not precede the last indexed offset, %d",
-			hash, physical, s.lastIndexed)
+			hash, physical, s.lastIndexedOffset)
 	}
 	f, err := s.fileForAppend()
 	if err != nil {
@@ -163,7 +163,7 @@ func (s *Set) Put(hash int32, physical, storeMs int64) error {
 	if err := f.put(hash, physical, storeMs, previousFileEndMs); err != nil {
 		return fmt.Errorf("index: add an item to %s: %w", f.Path(), err)
 	}
-	s.lastIndexed = physical
+	s.lastIndexedOffset = physical
 	if f.full.Load() && s.opt.Wake != nil {
 		s.opt.Wake() // the background service syncs the full file
 	}

@@ -109,7 +109,7 @@ func TestPut_DoesNotCopyACorruptSlot(t *testing.T) {
 	if it := l.Item(s.Files()[0].mapped, 21); it.Previous != 0 {
 		t.Errorf("previous is %d, want 0", it.Previous)
 	}
-	s.Files()[0].corrupt.Store(true) // the final audit would report the lost chain
+	s.Files()[0].corruptionReported.Store(true) // the final audit would report the lost chain
 }
 
 // After an unclean shutdown, recovery keeps the items before the first one that a lost sector may
@@ -213,7 +213,7 @@ func TestRecover_TrustsTheCheckpoint(t *testing.T) {
 	if got := s.DurableMs(); got != s.Files()[len(s.Files())-1].Header().EndMs {
 		t.Errorf("durable to %d, want the end of the last full file, which was checked and synced", got)
 	}
-	f.corrupt.Store(true)
+	f.corruptionReported.Store(true)
 }
 
 // The index must have no gap, so files after one that lost items or its header are deleted.

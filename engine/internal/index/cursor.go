@@ -27,9 +27,9 @@ type Cursor struct {
 
 	file     *File
 	view     segment.View // holds the mapping of file
-	next     int32        // next item to examine; noItem to move to the next file
+	nextItem int32        // next item to examine; noItem to move to the next file
 	physical int64        // log offset of the candidate; -1 before the first
-	reach    int64        // result of SizeHint
+	sizeHint int64        // result of SizeHint
 	peeked   bool         // the next call of Next returns the same candidate
 	item     int32        // number of the candidate's item
 	fault    *Fault
@@ -55,12 +55,12 @@ func (c *Cursor) PrefetchSlot() {
 // CPU cache.
 func (c *Cursor) PrefetchItem() {
 	defer mmap.Recover(&c.err, mmap.GuardFaults())
-	if c.next == noItem {
-		c.moveToOlderFile() // sets c.next from the slot; a new cursor starts at the newest file
+	if c.nextItem == noItem {
+		c.moveToOlderFile() // sets c.nextItem from the slot; a new cursor starts at the newest file
 	}
-	if c.next != noItem {
+	if c.nextItem != noItem {
 		// Prefetch the following item too, which Next reads to estimate the record's size.
-		c.file.seg.PrefetchLines(int64(c.file.layout.itemPosition(int(c.next))), 2*ItemBytes)
+		c.file.seg.PrefetchLines(int64(c.file.layout.itemPosition(int(c.nextItem))), 2*ItemBytes)
 	}
 }
 
@@ -84,19 +84,19 @@ func (c *Cursor) Next() (ok bool) {
 	}
 	defer mmap.Recover(&c.err, mmap.GuardFaults())
 	for {
-		if c.next == noItem {
+		if c.nextItem == noItem {
 			c.moveToOlderFile()
 		}
-		if c.next == noItem { // no file is left
+		if c.nextItem == noItem { // no file is left
 			return false
 		}
-		if found := c.visit(c.next); found {
+		if found := c.visit(c.nextItem); found {
 			return true
 		}
 	}
 }
 
-// visit takes one step along a hash chain: it reads item n of the current file, and sets c.next to
+// visit takes one step along a hash chain: it reads item n of the current file, and sets c.nextItem to
 // the next older item. If item n matches the search and belongs to a new record, visit makes it the
 // cursor's result and returns true. The caller must guard against memory faults.
 func (c *Cursor) visit(n int32) (found bool) {
@@ -109,9 +109,9 @@ func (c *Cursor) visit(n int32) (found bool) {
 	}
 	item := decodeItem(encoded)
 
-	c.next = item.Previous
-	if c.next < 0 || c.next >= n { // a link must lead to an older item
-		c.abandonChain(position, fmt.Errorf("item %d links to item %d", n, c.next))
+	c.nextItem = item.Previous
+	if c.nextItem < 0 || c.nextItem >= n { // a link must lead to an older item
+		c.abandonChain(position, fmt.Errorf("item %d links to item %d", n, c.nextItem))
 	}
 	if item.Hash != c.hash {
 		c.checkBelongsInChain(n, item)
@@ -119,14 +119,14 @@ func (c *Cursor) visit(n int32) (found bool) {
 	}
 	earliest, latest := f.storeTimeBounds(n, item.Seconds)
 	tooOld := latest < c.beginMs
-	if tooOld && f.ordered.Load() {
-		c.next = noItem // the rest of the chain is even older
+	if tooOld && f.timesOrdered.Load() {
+		c.nextItem = noItem // the rest of the chain is even older
 	}
 	if tooOld || earliest > c.endMs {
 		return false
 	}
 	if item.Physical < f.beginPhysical.Load() { // corruption that would look like an expired record
-		c.report(position, fmt.Errorf("item %d points to log offset %d, before the first item of the file",
+		c.reportCorruption(position, fmt.Errorf("item %d points to log offset %d, before the first item of the file",
 			n, item.Physical))
 	}
 	if item.Physical == c.physical {
@@ -135,9 +135,9 @@ func (c *Cursor) visit(n int32) (found bool) {
 
 	c.item = n
 	c.physical = item.Physical
-	c.reach = 0
+	c.sizeHint = 0
 	if !cold { // for a cold item, the estimate could cause a disk read
-		c.reach = c.reachOf(n, item.Physical)
+		c.sizeHint = c.estimateRecordSize(n, item.Physical)
 	}
 	return true
 }
@@ -149,23 +149,23 @@ func (c *Cursor) checkBelongsInChain(n int32, item Item) {
 	zeroed := n > 1 && item == Item{} // the first item may be all zeros and still be valid
 	if zeroed || layout.SlotOf(item.Hash) != slot {
 		reason := fmt.Errorf("item %d with hash %d does not belong in the chain of slot %d", n, item.Hash, slot)
-		c.report(layout.itemPosition(int(n)), reason)
+		c.reportCorruption(layout.itemPosition(int(n)), reason)
 	}
 }
 
-// reachItems is how many index items after a search result are examined to estimate the size of its
+// sizeHintItems is how many index items after a search result are examined to estimate the size of its
 // record. It covers the usual number of keys per message. Those items are cheap to read, because
 // they are in the same CPU cache line or the next.
-const reachItems = 3
+const sizeHintItems = 3
 
-// reachOf estimates the size in bytes of the record that item n points to, at the log offset
+// estimateRecordSize estimates the size in bytes of the record that item n points to, at the log offset
 // recordOffset. The estimate is the distance to the next indexed record. A record has one item per
-// key, so reachOf checks up to reachItems following items. It returns 0 if none of them points to
+// key, so estimateRecordSize checks up to sizeHintItems following items. It returns 0 if none of them points to
 // another record.
-func (c *Cursor) reachOf(n int32, recordOffset int64) int64 {
+func (c *Cursor) estimateRecordSize(n int32, recordOffset int64) int64 {
 	items := c.view.Bytes()[c.file.layout.itemPosition(int(n)):]
-	newerItems := c.file.count.Load() - 1 - n // counts only completely written items
-	for range min(reachItems, newerItems) {
+	newerItems := c.file.nextItem.Load() - 1 - n // counts only completely written items
+	for range min(sizeHintItems, newerItems) {
 		if len(items) < 2*ItemBytes { // the file has no item after the current one
 			break
 		}
@@ -178,7 +178,7 @@ func (c *Cursor) reachOf(n int32, recordOffset int64) int64 {
 }
 
 // moveToOlderFile moves the cursor to the next older index file that has items in the key's hash
-// slot. If no such file remains, c.next stays noItem.
+// slot. If no such file remains, c.nextItem stays noItem.
 func (c *Cursor) moveToOlderFile() {
 	for len(c.files) > 0 {
 		f := c.files[len(c.files)-1]
@@ -194,11 +194,11 @@ func (c *Cursor) moveToOlderFile() {
 		c.file = f
 		c.view = view
 		slot := f.layout.SlotOf(c.hash)
-		c.next = f.newestItemInSlot(view.Bytes(), slot)
-		if c.next < 0 || c.next >= f.count.Load() {
-			c.abandonChain(f.layout.slotPosition(slot), fmt.Errorf("slot %d links to item %d", slot, c.next))
+		c.nextItem = f.newestItemInSlot(view.Bytes(), slot)
+		if c.nextItem < 0 || c.nextItem >= f.nextItem.Load() {
+			c.abandonChain(f.layout.slotPosition(slot), fmt.Errorf("slot %d links to item %d", slot, c.nextItem))
 		}
-		if c.next != noItem {
+		if c.nextItem != noItem {
 			return
 		}
 	}
@@ -215,26 +215,26 @@ type Fault struct {
 // Fault returns the first corruption that the search has met, or nil.
 func (c *Cursor) Fault() *Fault { return c.fault }
 
-// Reject reports that the candidate's item is corrupt. The description says what the caller has
+// ReportCorruptItem reports that the candidate's item is corrupt. The description says what the caller has
 // found at the item's log offset.
-func (c *Cursor) Reject(description string) {
+func (c *Cursor) ReportCorruptItem(description string) {
 	reason := fmt.Errorf("item %d points to log offset %d, %s", c.item, c.physical, description)
-	c.report(c.file.layout.itemPosition(int(c.item)), reason)
+	c.reportCorruption(c.file.layout.itemPosition(int(c.item)), reason)
 }
 
 // abandonChain abandons the current file's chain at a corrupt link. Older items in that chain will
 // not be found.
 func (c *Cursor) abandonChain(position int, reason error) {
-	c.next = noItem
-	c.report(position, fmt.Errorf("corrupt link: %w", reason))
+	c.nextItem = noItem
+	c.reportCorruption(position, fmt.Errorf("corrupt link: %w", reason))
 }
 
-// report notes corruption at a position in the current file, and logs one warning per file.
-func (c *Cursor) report(position int, reason error) {
+// reportCorruption notes corruption at a position in the current file, and logs one warning per file.
+func (c *Cursor) reportCorruption(position int, reason error) {
 	if c.fault == nil {
 		c.fault = &Fault{c.file.Path(), int64(position), reason}
 	}
-	alreadyReported := c.file.corrupt.Swap(true)
+	alreadyReported := c.file.corruptionReported.Swap(true)
 	if !alreadyReported {
 		c.set.warnCorrupt(c.file, position, reason)
 	}
@@ -243,10 +243,10 @@ func (c *Cursor) report(position int, reason error) {
 // Physical returns the log offset of the candidate record.
 func (c *Cursor) Physical() int64 { return c.physical }
 
-// Reach estimates the size of the current record, for use as a prefetch hint. It returns the
+// SizeHint estimates the size of the current record, for use as a prefetch hint. It returns the
 // distance in bytes to the next indexed record, or 0 if that is unknown. The estimate is too large
 // if records without keys lie in between, and can be any value if the file is corrupt.
-func (c *Cursor) Reach() int64 { return c.reach }
+func (c *Cursor) SizeHint() int64 { return c.sizeHint }
 
 // Err returns the error that stopped the cursor, if any. The only possible cause is a page of the
 // index file that could not be read from disk.
@@ -261,6 +261,6 @@ func (c *Cursor) Err() error {
 func (c *Cursor) Release() {
 	c.view.Release()
 	c.files = nil
-	c.next = noItem
+	c.nextItem = noItem
 	c.peeked = false
 }

@@ -13,7 +13,7 @@ func TestReach_IsDistanceToNextRecord(t *testing.T) {
 	s := newFixture(t).open(Layout{Slots: 3, Items: 12})
 	add(t, s, 0, 1000, "k", "a")
 	add(t, s, 100, 1000, "k")
-	add(t, s, 350, 1000, "k", "b", "c", "d", "e")  // as many keys after k as Reach examines
+	add(t, s, 350, 1000, "k", "b", "c", "d", "e")  // as many keys after k as SizeHint examines
 	add(t, s, 1350, 1000, "b", "c", "d", "e", "k") // the first file ends with d
 	add(t, s, 2350, 1000, "k")
 	for key, want := range map[string][][2]int64{
@@ -23,7 +23,7 @@ func TestReach_IsDistanceToNextRecord(t *testing.T) {
 		c := s.Search(message.KeyHash("T", key), 0, forever)
 		var got [][2]int64
 		for c.Next() {
-			got = append(got, [2]int64{c.Physical(), c.Reach()})
+			got = append(got, [2]int64{c.Physical(), c.SizeHint()})
 		}
 		if err := c.Err(); err != nil {
 			t.Fatal(err)

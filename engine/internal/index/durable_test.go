@@ -113,7 +113,7 @@ func (b *fixture) powerCut(rng *rand.Rand) {
 func TestSync_FailsAfterAFailedNameSync(t *testing.T) {
 	b := newFixture(t)
 	o := b.options(Layout{Slots: 3, Items: 4})
-	o.Files.SyncLater = true
+	o.Files.DeferMetadataSync = true
 	s := b.openWith(o)
 	for i := range int64(3) { // a full file
 		add(t, s, i, 1000+i, "k")
@@ -133,7 +133,7 @@ func TestSync_FailsAfterAFailedNameSync(t *testing.T) {
 func TestRoll_WaitsForNoSyncIfStepKeepsUp(t *testing.T) {
 	b := newFixture(t)
 	o := b.options(Layout{Slots: 3, Items: 8})
-	o.Files.SyncLater = true
+	o.Files.DeferMetadataSync = true
 	s := b.openWith(o)
 	for i := range int64(7) { // a full file
 		if _, err := s.Step(b.now); err != nil {

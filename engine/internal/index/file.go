@@ -19,20 +19,20 @@ type File struct {
 	view   segment.View  // view of the whole file; held while the file is in the set
 	mapped []byte        // view.Bytes(); used only by the writer and recovery
 
-	slotTable atomic.Pointer[slotTable] // nil while the slots in the file are current; see loadSlots
+	slotTable atomic.Pointer[slotTable] // nil while the slots in the file are current; see moveSlotsToMemory
 	slotsMu   sync.RWMutex              // held to replace slotTable; read-locked to read a slot
 	storeMu   sync.Mutex                // held to write slots from memory to the file; taken before slotsMu
 	slotsSum  atomic.Uint32             // see Set.SlotsSum
 
 	// Only the writer and recovery modify the following fields.
-	count         atomic.Int32 // number of the next item, at least 1; updated before the slot
+	nextItem      atomic.Int32 // number of the next item, at least 1; updated before the slot
 	beginMs       atomic.Int64 // 0 if unknown
 	endMs         atomic.Int64
 	beginPhysical atomic.Int64
 	endPhysical   atomic.Int64
-	// ordered is true if the store times of the items never decrease, so that all of them lie
+	// timesOrdered is true if the store times of the items never decrease, so that all of them lie
 	// between beginMs and endMs. This is known only for files written entirely by this process.
-	ordered atomic.Bool
+	timesOrdered atomic.Bool
 	// full reports that the file will not be modified again. It is set after the last write.
 	full atomic.Bool
 
@@ -47,10 +47,10 @@ type File struct {
 	writtenBackTo, droppedTo int64 // positions in the file
 	itemsAtLastSave          int   // number of items at the last attempt to save the slots
 	slotsEvicted             bool  // see evictSlots
-	inherited                bool  // the file existed before Load, and its residency has not been checked
+	residencyUnknown         bool  // the file existed before Load, and its residency has not been checked
 
-	durable atomic.Bool // the file is full and synced, or recovery found it durable
-	corrupt atomic.Bool // corruption has been reported
+	durable            atomic.Bool // the file is full and synced, or recovery found it durable
+	corruptionReported atomic.Bool // corruption has been reported
 }
 
 // newFile returns a File for a mapped segment with header h. The File takes ownership of seg.
@@ -72,9 +72,9 @@ func (f *File) cacheHeader(h Header) {
 	f.beginPhysical.Store(h.BeginPhysical)
 	f.endPhysical.Store(h.EndPhysical)
 	f.usedSlots = h.UsedSlots
-	f.ordered.Store(count == emptyCount) // the order of existing items is unknown
+	f.timesOrdered.Store(count == emptyCount) // the order of existing items is unknown
 	f.full.Store(int(count) >= f.layout.Items)
-	f.count.Store(count)
+	f.nextItem.Store(count)
 }
 
 // Header returns the current header. Only the writer and recovery may call it.
@@ -85,7 +85,7 @@ func (f *File) Header() Header {
 		BeginPhysical: f.beginPhysical.Load(),
 		EndPhysical:   f.endPhysical.Load(),
 		UsedSlots:     f.usedSlots,
-		Count:         f.count.Load(),
+		Count:         f.nextItem.Load(),
 	}
 }
 
@@ -93,14 +93,14 @@ func (f *File) Header() Header {
 func (f *File) Path() string { return f.seg.Path() }
 
 // Len returns the number of items in the file.
-func (f *File) Len() int { return int(f.count.Load()) - 1 }
+func (f *File) Len() int { return int(f.nextItem.Load()) - 1 }
 
 // put adds an item for one key of the record at the log offset physical. The file must not be full.
 // previousFileEndMs is the last store time in the previous index file, or 0 if there is none.
 //
 // put is safe to retry after a memory fault, because no hash slot leads to a partly added item.
 func (f *File) put(hash int32, physical, storeMs, previousFileEndMs int64) (err error) {
-	n := int(f.count.Load())
+	n := int(f.nextItem.Load())
 	position := f.layout.itemPosition(n)
 	if err := f.seg.Allocate(int64(position), int64(position+ItemBytes)); err != nil {
 		return err
@@ -111,7 +111,7 @@ func (f *File) put(hash int32, physical, storeMs, previousFileEndMs int64) (err 
 	//     conclude from that time that this file is durable too, and use its slots as they are.
 	fillsFile := n == f.layout.capacity()
 	if storeMs <= previousFileEndMs || fillsFile {
-		err = f.storeSlots()
+		err = f.moveSlotsToFile()
 	} else {
 		err = f.loadSlotsFor(hash)
 	}
@@ -125,7 +125,7 @@ func (f *File) put(hash int32, physical, storeMs, previousFileEndMs int64) (err 
 
 // loadSlotsFor prepares the in-memory copy of the hash slots for adding a key with the given hash.
 func (f *File) loadSlotsFor(hash int32) error {
-	if err := f.loadSlots(); err != nil {
+	if err := f.moveSlotsToMemory(); err != nil {
 		return err
 	}
 	if !f.seg.ZeroFills() {
@@ -133,12 +133,12 @@ func (f *File) loadSlotsFor(hash int32) error {
 	}
 	// This file reserves its disk blocks by writing to them. Reserve the block of the key's slot
 	// now, so that the slot can be written back later even if the disk is full.
-	return f.slotTable.Load().allocate(f, f.layout.SlotOf(hash))
+	return f.slotTable.Load().reserveBlocks(f, f.layout.SlotOf(hash))
 }
 
 // writeItem encodes a new item into dst, links it into its hash chain and updates the header.
 func (f *File) writeItem(dst []byte, item Item, storeMs int64) {
-	n := f.count.Load()
+	n := f.nextItem.Load()
 	slot := f.layout.SlotOf(item.Hash)
 	table := f.slotTable.Load() // nil if the slots are in the file
 	if table != nil {
@@ -157,13 +157,13 @@ func (f *File) writeItem(dst []byte, item Item, storeMs int64) {
 		binary.BigEndian.PutUint64(f.mapped[beginPhysicalAt:], uint64(item.Physical))
 	} else {
 		item.Seconds = secondsBetween(f.beginMs.Load(), storeMs)
-		if storeMs < f.endMs.Load() && f.ordered.Load() {
-			f.ordered.Store(false) // the clock was set back
+		if storeMs < f.endMs.Load() && f.timesOrdered.Load() {
+			f.timesOrdered.Store(false) // the clock was set back
 		}
 	}
 	encodeItem(dst, item)
 	binary.BigEndian.PutUint32(f.mapped[countAt:], uint32(n+1))
-	f.count.Store(n + 1) // must precede the slot update, in case the process is killed
+	f.nextItem.Store(n + 1) // must precede the slot update, in case the process is killed
 	if table != nil {
 		table.set(slot, n)
 	} else {
@@ -197,7 +197,7 @@ func (f *File) advanceHeader(n int32, item Item, storeMs int64) {
 // outsideTimeRange reports whether the file is known to have no item with a store time in [beginMs,
 // endMs].
 func (f *File) outsideTimeRange(beginMs, endMs int64) bool {
-	if !f.ordered.Load() { // items may then lie outside the header's times
+	if !f.timesOrdered.Load() { // items may then lie outside the header's times
 		return false
 	}
 	return endMs < f.beginMs.Load() || beginMs > f.endMs.Load()
@@ -217,7 +217,7 @@ func (f *File) storeTimeBounds(n, seconds int32) (earliest, latest int64) {
 	switch {
 	case n == 1: // RocketMQ counts the first item's seconds from the previous file
 		earliest = beginMs
-	case seconds == 0 && !f.ordered.Load(): // the clock may have been set back to before beginMs
+	case seconds == 0 && !f.timesOrdered.Load(): // the clock may have been set back to before beginMs
 		earliest = math.MinInt64
 	case seconds == math.MaxInt32: // the value may have been clamped
 		latest = math.MaxInt64
@@ -227,7 +227,7 @@ func (f *File) storeTimeBounds(n, seconds int32) (earliest, latest int64) {
 
 // releaseView releases the writer's view of a file that is being removed from the set.
 func (f *File) releaseView() {
-	_ = f.dropSlots() // a failure only costs memory
+	_ = f.freeSlotTable() // a failure only costs memory
 	f.view.Release()
 	f.mapped = nil
 }

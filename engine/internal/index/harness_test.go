@@ -51,7 +51,7 @@ func (b *fixture) options(l Layout) Options {
 		Logger: slog.New(slog.NewTextHandler(b.log, nil)),
 		Files: segment.Options{
 			Allocate: segment.Fallocate, Populate: segment.PopulateNone, Advise: segment.AdviseNormal,
-			Mapper: mmap.OS, Disk: segment.OSDisk{}, Optional: segment.NewOptionalCalls(nil),
+			Mapper: mmap.OS, Disk: segment.OSDisk{}, OptionalCalls: segment.NewOptionalCalls(nil),
 		},
 	}
 	if b.heap != nil {
@@ -136,7 +136,7 @@ func (f *File) contents() []byte {
 func audit(t testing.TB, s *Set) {
 	t.Helper()
 	for _, f := range s.Files() {
-		if f.corrupt.Load() {
+		if f.corruptionReported.Load() {
 			continue // the test corrupted this file on purpose
 		}
 		f.layout.Audit(f.contents(), false, func(_ int, what string) { t.Errorf("%s: %s", f.Path(), what) })

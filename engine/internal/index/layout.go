@@ -8,9 +8,9 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// usualRatio is the ratio of index items to hash slots in RocketMQ's default configuration, which
+// usualItemsPerSlot is the ratio of index items to hash slots in RocketMQ's default configuration, which
 // nearly all stores keep.
-const usualRatio = DefaultItems / DefaultSlots
+const usualItemsPerSlot = DefaultItems / DefaultSlots
 
 // Layout infers the number of hash slots and items in an index file, which its header does not
 // record. Many layouts have the same file size, so each candidate is checked against the file's
@@ -26,17 +26,17 @@ func (e Listed) Layout(guess Layout) (layout Layout, ok bool, err error) {
 		return layout, false, fmt.Errorf("index: %w", err)
 	}
 	defer f.Close()
-	const slotWithItemsBytes = SlotBytes + usualRatio*ItemBytes // one slot and its share of the items
+	const slotWithItemsBytes = SlotBytes + usualItemsPerSlot*ItemBytes // one slot and its share of the items
 	usualSlots := int((e.Bytes - HeaderBytes) / slotWithItemsBytes)
-	for _, candidate := range []Layout{guess, {Slots: usualSlots, Items: usualRatio * usualSlots}} {
+	for _, candidate := range []Layout{guess, {Slots: usualSlots, Items: usualItemsPerSlot * usualSlots}} {
 		if candidate.Check() != nil || candidate.FileBytes() != e.Bytes {
 			continue
 		}
-		score := e.agreement(candidate, f)
+		score := e.layoutScore(candidate, f)
 		// A file that is still being filled may fail one check even with the right layout, because
 		// its slots are not written yet.
 		failsOneCheck := score == perfectScore-1
-		unfinished := failsOneCheck && e.unfinishedIn(candidate, f)
+		unfinished := failsOneCheck && e.looksUnfinished(candidate, f)
 		if e.Empty() || score == perfectScore || unfinished {
 			return candidate, true, nil
 		}
@@ -75,9 +75,9 @@ func (e Listed) searchLayout(b []byte, guess Layout) (best Layout, ok bool) {
 		if last := layout.Item(b, e.Header.items()); last.Physical != e.Header.EndPhysical {
 			continue // this cheap test rules out most layouts
 		}
-		score := e.agreement(layout, reader)
+		score := e.layoutScore(layout, reader)
 		failsOneCheck := score == perfectScore-1
-		unfinished := failsOneCheck && e.unfinishedIn(layout, reader)
+		unfinished := failsOneCheck && e.looksUnfinished(layout, reader)
 		consistent := score == perfectScore || unfinished
 		// If the caller's guess also gives the right size, this may be a corrupt file with the
 		// guessed layout. Overrule the guess only after checking every item.
@@ -102,10 +102,10 @@ func (e Listed) itemCountFits(l Layout) bool {
 	return e.Header.Count > emptyCount && int(e.Header.Count) <= l.Items
 }
 
-// unfinishedIn reports whether the file looks partly filled when read with the given layout: it is
+// looksUnfinished reports whether the file looks partly filled when read with the given layout: it is
 // not full, item 0 is zero, and item 1 has the header's begin offset. The slots are not checked,
 // because the writer of such a file keeps them in memory. An unreadable file gives false.
-func (e Listed) unfinishedIn(l Layout, file io.ReaderAt) bool {
+func (e Listed) looksUnfinished(l Layout, file io.ReaderAt) bool {
 	var b [2 * ItemBytes]byte
 	_, err := file.ReadAt(b[:], int64(l.itemPosition(0)))
 	if err != nil || int(e.Header.Count) >= l.Items {
@@ -119,14 +119,14 @@ func (e Listed) unfinishedIn(l Layout, file io.ReaderAt) bool {
 // layoutScore.
 const perfectScore = 4
 
-// agreement scores how well a candidate layout fits an index file, from 0 to 4. It returns 0 if the
+// layoutScore scores how well a candidate layout fits an index file, from 0 to 4. It returns 0 if the
 // item count does not fit or the file cannot be read. Each of these checks is worth one point:
 //
 //	the first item has the header's begin offset
 //	the first item has no predecessor in its hash chain
 //	the last item has the header's end offset
 //	the last item's hash slot points at that item
-func (e Listed) agreement(l Layout, file io.ReaderAt) (score int) {
+func (e Listed) layoutScore(l Layout, file io.ReaderAt) (score int) {
 	if !e.itemCountFits(l) {
 		return 0
 	}

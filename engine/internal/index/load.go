@@ -32,7 +32,7 @@ func (s *Set) load() (files []*File, err error) {
 		}
 		s.lastName = filepath.Base(listed.Path)
 	}
-	for _, listed := range s.dropLost(listedFiles) {
+	for _, listed := range s.selectUsable(listedFiles) {
 		seg, err := segment.Open(listed.Path, noBase, &s.opt.Files)
 		if err != nil {
 			return files, fmt.Errorf("index: %w", err)
@@ -41,7 +41,7 @@ func (s *Set) load() (files []*File, err error) {
 		if err != nil {
 			return files, err
 		}
-		f.inherited = true
+		f.residencyUnknown = true
 		files = append(files, f)
 	}
 	slices.SortStableFunc(files, func(a, b *File) int {
@@ -105,11 +105,11 @@ func readListed(path string) (listed Listed, err error) {
 	return listed, nil
 }
 
-// dropLost returns the usable index files and marks the others for Recover to delete. Empty and
+// selectUsable returns the usable index files and marks the others for Recover to delete. Empty and
 // truncated files are unusable. So are all files after a truncated one, because the index must have
 // no gap. After an unclean shutdown, the files after an empty one are unusable too, because the
 // empty file may have lost its header.
-func (s *Set) dropLost(files []Listed) (usable []Listed) {
+func (s *Set) selectUsable(files []Listed) (usable []Listed) {
 	isTruncated := func(f Listed) bool { return f.Bytes != 0 && f.Bytes < s.layout.FileBytes() }
 	firstLost := len(files)
 	for i, f := range files {

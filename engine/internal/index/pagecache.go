@@ -10,8 +10,8 @@ import (
 // page, which the kernel can only write or drop as a whole.
 const strideBytes = segment.StrideBytes
 
-// wholeStrides rounds a position down to a multiple of strideBytes.
-func wholeStrides(position int64) int64 { return position &^ (strideBytes - 1) }
+// roundDownToStride rounds a position down to a multiple of strideBytes.
+func roundDownToStride(position int64) int64 { return position &^ (strideBytes - 1) }
 
 // BorrowedBytes returns how much page cache the index needs in addition to its own budget,
 // Options.CachedBytes, to cache the keys of all unexpired records. The result is at most
@@ -58,7 +58,7 @@ func (s *Set) trimCache() {
 	// Hash slots have priority, because they are 5 % of a default file but get 20 % of its reads.
 	// Keep those of the newest files, up to half of the budget.
 	for _, f := range slices.Backward(files) {
-		f.checkInherited()
+		f.checkResidency()
 		if !f.durable.Load() { // its slots are not on disk yet, so they cannot be dropped
 			continue
 		}
@@ -76,17 +76,17 @@ func (s *Set) trimCache() {
 
 // itemRange returns the positions in the file at which its items begin and end.
 func (f *File) itemRange() (begin, end int64) {
-	return f.layout.slotsEnd(), int64(f.layout.itemPosition(int(f.count.Load())))
+	return f.layout.slotsEnd(), int64(f.layout.itemPosition(int(f.nextItem.Load())))
 }
 
-// checkInherited checks, once, whether the items of a file that existed before Load are in the page
+// checkResidency checks, once, whether the items of a file that existed before Load are in the page
 // cache. If they are not, it marks the items and the slots as cold. Searches read cold data with a
 // system call, to avoid page faults.
-func (f *File) checkInherited() {
-	if !f.inherited {
+func (f *File) checkResidency() {
+	if !f.residencyUnknown {
 		return
 	}
-	f.inherited = false
+	f.residencyUnknown = false
 	begin, end := f.itemRange()
 	resident, err := f.seg.Resident(begin, end-begin)
 	if err != nil {
@@ -105,7 +105,7 @@ func (f *File) evictSlots() {
 	}
 	f.slotsEvicted = true
 	f.slotsAreCold.Store(true)
-	_ = f.seg.Drop(0, f.layout.slotsEnd()) // a failure only costs memory
+	_ = f.seg.DropPages(0, f.layout.slotsEnd()) // a failure only costs memory
 }
 
 // trimItems drops the file's items from the page cache, except for the newest keepBytes. It returns
@@ -120,21 +120,21 @@ func (f *File) trimItems(keepBytes int64) (keptBytes int64) {
 	keptBytes = min(keepBytes, itemsEnd-dropFrom)
 	cleanEnd := f.seg.Size() // items before this position are assumed to be on disk
 	if !f.durable.Load() {
-		dropFrom = wholeStrides(dropFrom + strideBytes - 1) // round up, past the slots
+		dropFrom = roundDownToStride(dropFrom + strideBytes - 1) // round up, past the slots
 		cleanEnd = max(f.writtenBackTo, dropFrom)
-		if writeTo := wholeStrides(itemsEnd); writeTo > cleanEnd {
+		if writeTo := roundDownToStride(itemsEnd); writeTo > cleanEnd {
 			_ = f.seg.StartWriteback(cleanEnd, writeTo-cleanEnd)
 			f.writtenBackTo = writeTo
 		}
 	}
 	dropTo := min(itemsEnd-keepBytes, cleanEnd)
 	if dropTo < f.seg.Size() { // only the end of the file may be unaligned
-		dropTo = wholeStrides(dropTo)
+		dropTo = roundDownToStride(dropTo)
 	}
 	if dropTo > max(f.droppedTo, dropFrom) { // there is more to drop than in earlier calls
 		f.coldBefore.Store(max(f.coldBefore.Load(), dropTo))
 		// Start at dropFrom, not at f.droppedTo, because searches may have reloaded dropped pages.
-		_ = f.seg.Drop(dropFrom, dropTo-dropFrom)
+		_ = f.seg.DropPages(dropFrom, dropTo-dropFrom)
 		f.droppedTo = dropTo
 	}
 	return keptBytes

@@ -41,7 +41,7 @@ func (s *Set) Recover() error {
 			s.logger.Warn("the header or a slot of an index file contradicts its items; repairing the file",
 				"file", f.Path())
 		}
-		if err := s.repair(f, plan.savedItems, plan.items); err != nil {
+		if err := s.repair(f, plan.savedItems, plan.keepItems); err != nil {
 			return err
 		}
 		f.durable.Store(f.full.Load())
@@ -49,7 +49,7 @@ func (s *Set) Recover() error {
 	if err := s.deleteFrom(len(plans)); err != nil { // files without a plan cannot be kept
 		return err
 	}
-	return s.settle()
+	return s.finishTruncation()
 }
 
 // RecoverableEnd predicts the log offset of the last record that will still be indexed after
@@ -64,9 +64,9 @@ func (s *Set) RecoverableEnd() (end int64, hasAllKeys bool, err error) {
 	}
 	end = -1
 	for _, plan := range plans { // the last file that keeps any items decides
-		if plan.items > 0 {
+		if plan.keepItems > 0 {
 			end = plan.endPhysical
-			hasRoom := plan.items < s.layout.capacity()
+			hasRoom := plan.keepItems < s.layout.capacity()
 			hasAllKeys = plan.headerAgrees && hasRoom
 		}
 	}
@@ -84,7 +84,7 @@ func (s *Set) KeepsAllKeys(r *Record) bool {
 	err := mmap.Guard(func() error {
 		for i, plan := range slices.Backward(s.recoveryPlans) {
 			f := s.Files()[i]
-			for n := plan.items; n > 0; n-- {
+			for n := plan.keepItems; n > 0; n-- {
 				if f.layout.Item(f.mapped, n).Physical != r.Physical {
 					return nil
 				}
@@ -98,7 +98,7 @@ func (s *Set) KeepsAllKeys(r *Record) bool {
 
 // recoveryPlan describes the leading items of a file that recovery can keep.
 type recoveryPlan struct {
-	items        int
+	keepItems    int
 	savedItems   int   // how many of these items are durable and covered by the slots in the file
 	firstHash    int32 // hash in the first item
 	endPhysical  int64 // log offset in the last item to keep
@@ -133,7 +133,7 @@ func (s *Set) planRecovery() (plans []recoveryPlan, err error) {
 		}
 		begin := f.beginPhysical.Load()
 		// A gap between two files is normal if the records in the gap have no keys.
-		afterGap := plan.items > 0 && begin > previousEnd
+		afterGap := plan.keepItems > 0 && begin > previousEnd
 		if afterGap && s.opt.HasKeysBetween != nil && s.opt.HasKeysBetween(previousEnd, begin, plan.firstHash) {
 			s.logger.Warn("an index file is missing; rebuilding the index from that point in the log",
 				"inFrontOf", f.Path(), "from", previousEnd, "to", begin)
@@ -141,7 +141,7 @@ func (s *Set) planRecovery() (plans []recoveryPlan, err error) {
 		}
 		previousEnd = f.endPhysical.Load()
 		plans = append(plans, plan)
-		fullAndIntact := plan.items == f.Len() && f.full.Load()
+		fullAndIntact := plan.keepItems == f.Len() && f.full.Load()
 		hasAllItems := plan.headerAgrees || fullAndIntact
 		if !hasAllItems { // items may be lost, so drop the later files
 			break
@@ -199,7 +199,7 @@ func (f *File) planRecovery(knownDurable bool, slotsSum uint32) (plan recoveryPl
 		hashesValid := first.Hash >= 0 && last.Hash >= 0
 		if offsetsAgree && hashesValid && !slotsStale {
 			return recoveryPlan{
-				items:        itemCount,
+				keepItems:    itemCount,
 				firstHash:    first.Hash,
 				endPhysical:  h.EndPhysical,
 				headerAgrees: true,
@@ -218,13 +218,13 @@ func (f *File) planRecovery(knownDurable bool, slotsSum uint32) (plan recoveryPl
 func (f *File) planByScanning(savedItems int) recoveryPlan {
 	plan := recoveryPlan{savedItems: savedItems}
 	const noLimit = math.MaxInt64
-	plan.items = f.itemsBelow(plan.savedItems, noLimit)
-	if plan.items < plan.savedItems {
+	plan.keepItems = f.intactItemsBelow(plan.savedItems, noLimit)
+	if plan.keepItems < plan.savedItems {
 		plan.savedItems = 0 // the file is corrupt
 	}
-	if plan.items > 0 {
+	if plan.keepItems > 0 {
 		plan.firstHash = f.layout.Item(f.mapped, 1).Hash
-		plan.endPhysical = f.layout.Item(f.mapped, plan.items).Physical
+		plan.endPhysical = f.layout.Item(f.mapped, plan.keepItems).Physical
 	}
 	return plan
 }
@@ -239,9 +239,9 @@ func (h *Header) timesAgree(last Item) bool {
 	return last.Seconds == secondsBetween(h.BeginMs, h.EndMs)
 }
 
-// confirms reports whether item n is the last one, and has the log offset and time that the header
+// matchesLastItem reports whether item n is the last one, and has the log offset and time that the header
 // gives for it.
-func (h *Header) confirms(n int, item Item) bool {
+func (h *Header) matchesLastItem(n int, item Item) bool {
 	return n == h.items() && item.Physical == h.EndPhysical && h.timesAgree(item)
 }
 
@@ -252,7 +252,7 @@ const checkWholeRange = true
 // already cover the first savedItems items, so only later items are linked again. The file is
 // synced if it has changed or is full. repair must not run concurrently with other methods.
 func (s *Set) repair(f *File, savedItems, keepItems int) error {
-	if err := f.dropSlots(); err != nil {
+	if err := f.freeSlotTable(); err != nil {
 		return err
 	}
 	itemsBefore := f.Len()
@@ -275,16 +275,16 @@ func (s *Set) repair(f *File, savedItems, keepItems int) error {
 		}
 	}
 	f.cacheHeader(h)
-	f.ordered.Store(h.Count == emptyCount) // the order of the kept items' times is unknown
+	f.timesOrdered.Store(h.Count == emptyCount) // the order of the kept items' times is unknown
 	if changed {
 		s.logger.Info("repaired an index file", "file", f.Path(), "items", f.Len(), "dropped", droppedItems)
 	}
 	return nil
 }
 
-// slotsAhead is the prefetch distance, in items, that is used while the hash chains of an index
+// prefetchDistance is the prefetch distance, in items, that is used while the hash chains of an index
 // file are rebuilt.
-const slotsAhead = 16
+const prefetchDistance = 16
 
 // rebuild recomputes the hash slots, the item links and the header of an index file, keeping the
 // items 1 to nextItem-1. It returns the new header and reports whether anything changed.
@@ -309,7 +309,7 @@ func (f *File) rebuild(savedItems, nextItem int) (h Header, changed bool, err er
 		slotsUsedBefore, _ = countSlots(table.encoded)
 	}
 	slotsNewlyUsed, itemsChanged := f.relink(table, savedItems+1, nextItem)
-	slotsChanged, err := table.storeTo(f)
+	slotsChanged, err := table.storeDifferences(f)
 	if err != nil {
 		return h, false, err
 	}
@@ -324,21 +324,21 @@ func (f *File) rebuild(savedItems, nextItem int) (h Header, changed bool, err er
 // and whether it had to change a link in the file.
 func (f *File) relink(table *slotTable, from, to int) (slotsNewlyUsed int32, changed bool) {
 	// Slots are accessed in random order. To avoid CPU cache misses, each item's slot is computed
-	// and prefetched slotsAhead items early.
-	var upcomingSlots [slotsAhead]int // ring buffer of the slots of the next items
+	// and prefetched prefetchDistance items early.
+	var upcomingSlots [prefetchDistance]int // ring buffer of the slots of the next items
 	prefetch := func(n int) {
 		if n < to {
 			slot := f.layout.SlotOf(f.layout.Item(f.mapped, n).Hash)
-			upcomingSlots[n%slotsAhead] = slot
+			upcomingSlots[n%prefetchDistance] = slot
 			table.prefetch(slot)
 		}
 	}
-	for i := range slotsAhead {
+	for i := range prefetchDistance {
 		prefetch(from + i)
 	}
 	for n := from; n < to; n++ {
-		slot := upcomingSlots[n%slotsAhead]
-		prefetch(n + slotsAhead)
+		slot := upcomingSlots[n%prefetchDistance]
+		prefetch(n + prefetchDistance)
 
 		encoded := f.mapped[f.layout.itemPosition(n):]
 		item := decodeItem(encoded)
@@ -378,10 +378,10 @@ func (f *File) shortenedHeader(old Header, nextItem int) Header {
 	return h
 }
 
-// itemsBelow returns how many items at the start of the index file are intact and have a log offset
+// intactItemsBelow returns how many items at the start of the index file are intact and have a log offset
 // below limit. The first savedItems items are known to be durable, so the scan starts after them.
 // It returns 0 if the items contradict the header's times.
-func (f *File) itemsBelow(savedItems int, limit int64) int {
+func (f *File) intactItemsBelow(savedItems int, limit int64) int {
 	h := DecodeHeader(f.mapped)
 	if h.BeginMs <= 0 { // without a begin time, no item's time is known
 		return 0
@@ -407,7 +407,7 @@ func (f *File) itemsBelow(savedItems int, limit int64) int {
 	// look valid although its second half is lost. Keep it only if it matches the header's end
 	// offset and time. The record of a dropped item will be indexed again.
 	mayBeTorn := lastIntact > savedItems && f.spansSectors(lastIntact)
-	if mayBeTorn && !h.confirms(lastIntact, f.layout.Item(f.mapped, lastIntact)) {
+	if mayBeTorn && !h.matchesLastItem(lastIntact, f.layout.Item(f.mapped, lastIntact)) {
 		return lastIntact - 1
 	}
 	allSurvived := lastIntact > 0 && n == int(h.Count)
@@ -454,7 +454,7 @@ func (s *Set) Truncate(limit int64) error {
 		}
 		break
 	}
-	return s.settle()
+	return s.finishTruncation()
 }
 
 // truncateFile removes from f the items of the records at or after the log offset limit.
@@ -462,7 +462,7 @@ func (s *Set) truncateFile(f *File, limit int64) error {
 	const savedItems = 0 // rebuild all slots, because those on disk may point at removed items
 	var keepItems int
 	err := mmap.Guard(func() error {
-		keepItems = f.itemsBelow(savedItems, limit)
+		keepItems = f.intactItemsBelow(savedItems, limit)
 		return nil
 	})
 	if err != nil {
@@ -475,14 +475,14 @@ func (s *Set) truncateFile(f *File, limit int64) error {
 	return nil
 }
 
-// settle deletes the last file if recovery left it empty, and recomputes the set's end offset and
+// finishTruncation deletes the last file if recovery left it empty, and recomputes the set's end offset and
 // durable time. It does so even if the deletion fails, because the file has still left the set.
-func (s *Set) settle() error {
+func (s *Set) finishTruncation() error {
 	var err error
 	if files := s.Files(); len(files) > 0 && files[len(files)-1].Len() == 0 {
 		err = s.deleteFrom(len(files) - 1)
 	}
-	s.lastIndexed = s.EndPhysical()
+	s.lastIndexedOffset = s.EndPhysical()
 	s.updateDurableMs()
 	return err
 }

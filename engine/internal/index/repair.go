@@ -9,7 +9,7 @@ func (s *Set) Repair() (from int64) {
 	defer s.mu.Unlock()
 	for i, f := range s.Files() {
 		if f.seg.CheckLength() != nil {
-			s.discard(i)
+			s.discardFrom(i)
 			break
 		}
 	}
@@ -20,15 +20,15 @@ func (s *Set) Repair() (from int64) {
 func (s *Set) Clear() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.discard(0)
+	s.discardFrom(0)
 }
 
-// discard deletes the files at index i and later. A file that cannot be removed is left for the
+// discardFrom deletes the files at index i and later. A file that cannot be removed is left for the
 // next recovery. The caller must hold mu.
-func (s *Set) discard(i int) {
+func (s *Set) discardFrom(i int) {
 	if err := s.deleteFrom(i); err != nil {
 		s.logger.Warn("cannot remove an index file; removal will be retried when the store is next opened", "err", err)
 	}
-	s.lastIndexed = s.EndPhysical()
+	s.lastIndexedOffset = s.EndPhysical()
 	s.updateDurableMs()
 }

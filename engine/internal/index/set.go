@@ -95,10 +95,10 @@ type Set struct {
 	recoveryPlans []recoveryPlan // cached result of planRecovery
 
 	// Only the writer uses the following fields.
-	lastName    string // greatest file name so far
-	lastIndexed int64  // log offset in the last item; -1 if there is none
-	retryAt     time.Time
-	retryDelay  time.Duration
+	lastName          string // greatest file name so far
+	lastIndexedOffset int64  // log offset in the last item; -1 if there is none
+	retryAt           time.Time
+	retryDelay        time.Duration
 }
 
 // Load opens the index files in dir without changing them. The directory need not exist. The caller
@@ -182,7 +182,7 @@ func (s *Set) roll() (*File, error) {
 // create creates an empty index file, after it has made the name of the previous one durable.
 func (s *Set) create(now time.Time) (*File, error) {
 	if files := s.Files(); len(files) > 0 {
-		if err := files[len(files)-1].seg.SyncName(); err != nil {
+		if err := files[len(files)-1].seg.SyncMetadata(); err != nil {
 			return nil, err
 		}
 	}

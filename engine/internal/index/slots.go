@@ -13,9 +13,9 @@ import (
 // dirty, and the kernel would write them again and again, each time ahead of the log's next sync.
 // Recovery recomputes the slots of such a file from its items.
 
-// loadSlots moves the file's slots into memory, unless they are there already. Only the writer may
+// moveSlotsToMemory moves the file's slots into memory, unless they are there already. Only the writer may
 // call it.
-func (f *File) loadSlots() error {
+func (f *File) moveSlotsToMemory() error {
 	if f.slotTable.Load() != nil {
 		return nil
 	}
@@ -34,21 +34,21 @@ func (f *File) loadSlots() error {
 	return nil
 }
 
-// storeSlots moves the slots from memory to the file, unless they are there already. After an error
+// moveSlotsToFile moves the slots from memory to the file, unless they are there already. After an error
 // they are still in memory. Only the writer may call it.
-func (f *File) storeSlots() error {
+func (f *File) moveSlotsToFile() error {
 	f.storeMu.Lock()
 	defer f.storeMu.Unlock()
 	if t := f.slotTable.Load(); t != nil {
-		if err := t.writeTo(f); err != nil {
+		if err := t.writeUsedPages(f); err != nil {
 			return fmt.Errorf("index: write slots: %w", err)
 		}
 	}
-	return f.dropSlots()
+	return f.freeSlotTable()
 }
 
-// dropSlots frees the slots in memory without writing them.
-func (f *File) dropSlots() error {
+// freeSlotTable frees the slots in memory without writing them.
+func (f *File) freeSlotTable() error {
 	if f.slotTable.Load() == nil {
 		return nil
 	}

@@ -62,10 +62,10 @@ func (t *slotTable) exchange(slot int, n int32) (previous int32) {
 	return previous
 }
 
-// allocate reserves disk blocks for the page of f that holds a slot, so that a full disk cannot
-// make writeTo fail later. It does so by writing the page unchanged, unless the page is already in
+// reserveBlocks reserves disk blocks for the page of f that holds a slot, so that a full disk cannot
+// make writeUsedPages fail later. It does so by writing the page unchanged, unless the page is already in
 // use.
-func (t *slotTable) allocate(f *File, slot int) error {
+func (t *slotTable) reserveBlocks(f *File, slot int) error {
 	page := SlotBytes * slot / tablePageBytes
 	if t.pageUsed[page] {
 		return nil
@@ -75,9 +75,9 @@ func (t *slotTable) allocate(f *File, slot int) error {
 	return f.seg.Write(t.encoded[from:to], HeaderBytes+int64(from))
 }
 
-// storeTo updates the hash slots of f to match the table, and reports whether any slot changed. It
+// storeDifferences updates the hash slots of f to match the table, and reports whether any slot changed. It
 // compares them page by page and writes only the differences, so the file stays sparse.
-func (t *slotTable) storeTo(f *File) (changed bool, err error) {
+func (t *slotTable) storeDifferences(f *File) (changed bool, err error) {
 	fileExtents, err := f.seg.DataExtents(HeaderBytes, HeaderBytes+int64(len(t.encoded)))
 	if err != nil {
 		return false, err
@@ -131,13 +131,13 @@ func (t *slotTable) readFrom(f *File) error {
 			return err
 		}
 	}
-	_ = f.seg.Drop(0, int64(len(t.encoded))) // a failure only costs memory
+	_ = f.seg.DropPages(0, int64(len(t.encoded))) // a failure only costs memory
 	return nil
 }
 
-// writeTo writes the used pages of the table to f. The other pages must already match
+// writeUsedPages writes the used pages of the table to f. The other pages must already match
 // f. Adjacent pages share one system call, because a full default table has 4,883 pages.
-func (t *slotTable) writeTo(f *File) error {
+func (t *slotTable) writeUsedPages(f *File) error {
 	for page := 0; page < len(t.pageUsed); page++ {
 		if !t.pageUsed[page] {
 			continue

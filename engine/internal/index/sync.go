@@ -12,7 +12,7 @@ func (s *Set) Name() string { return "index-sync" }
 
 // Step does the background work of the index. It drops old parts from the page cache, syncs the
 // oldest full file that is not durable, and saves the slots of the file being filled after every
-// saveSlotsItems items. It returns the number of full files synced, 0 or 1.
+// itemsPerSlotSave items. It returns the number of full files synced, 0 or 1.
 //
 // Once a sync system call has failed, Step always fails, because a later sync would not restore the
 // lost pages. The next recovery repairs the file.
@@ -29,11 +29,11 @@ func (s *Set) Step(time.Time) (filesSynced int, err error) {
 	// The file's directory entry must be durable before the next file is created. Sync it early,
 	// at half full. Left to create, that sync would block the writer until all slots are written.
 	if f.Len() > s.layout.Items/2 {
-		if err := f.seg.SyncName(); err != nil {
+		if err := f.seg.SyncMetadata(); err != nil {
 			return filesSynced, err
 		}
 	}
-	if !f.full.Load() && f.Len()-f.itemsAtLastSave >= saveSlotsItems {
+	if !f.full.Load() && f.Len()-f.itemsAtLastSave >= itemsPerSlotSave {
 		f.itemsAtLastSave = f.Len() // a failed attempt counts too
 		return filesSynced, s.saveSlots(f)
 	}
@@ -44,7 +44,7 @@ func (s *Set) Step(time.Time) (filesSynced int, err error) {
 // concurrently with Add, Put or Step.
 func (s *Set) Sync() error {
 	if f := s.lastNonEmptyFile(); f != nil {
-		if err := f.storeSlots(); err != nil {
+		if err := f.moveSlotsToFile(); err != nil {
 			return err
 		}
 	}

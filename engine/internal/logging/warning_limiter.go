@@ -25,9 +25,9 @@ type WarningLimiter struct {
 
 // repeats counts the occurrences of one warning in the current period.
 type repeats struct {
-	since time.Time
-	count int
-	last  slog.Record // the last one that was not logged
+	periodStart time.Time
+	count       int
+	lastOmitted slog.Record // the last one that was not logged
 }
 
 // NewWarningLimiter returns a WarningLimiter that passes messages on to h.
@@ -58,15 +58,15 @@ func (l *WarningLimiter) count(r slog.Record) (omit bool, ended *repeats) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	current := l.seen[r.Message]
-	if current == nil || r.Time.Sub(current.since) >= warningPeriod {
+	if current == nil || r.Time.Sub(current.periodStart) >= warningPeriod {
 		ended = current
-		current = &repeats{since: r.Time}
+		current = &repeats{periodStart: r.Time}
 		l.seen[r.Message] = current
 	}
 	current.count++
 	omit = current.count > WarningBurst
 	if omit {
-		current.last = r.Clone()
+		current.lastOmitted = r.Clone()
 	}
 	return omit, ended
 }
@@ -74,8 +74,8 @@ func (l *WarningLimiter) count(r slog.Record) (omit bool, ended *repeats) {
 // logOmitted logs the last omitted warning of a period, if any, with the number of omitted ones.
 func (l *WarningLimiter) logOmitted(period *repeats) {
 	if period != nil && period.count > WarningBurst {
-		period.last.AddAttrs(slog.Int("repeated", period.count-WarningBurst))
-		_ = l.Handler.Handle(context.Background(), period.last) // slog.Logger ignores it too
+		period.lastOmitted.AddAttrs(slog.Int("repeated", period.count-WarningBurst))
+		_ = l.Handler.Handle(context.Background(), period.lastOmitted) // slog.Logger ignores it too
 	}
 }
 

@@ -10,43 +10,43 @@ import (
 // in the CPU cache when the caller reads them.
 const (
 	prefetchBytes = 4 << 10
-	// If a record is longer than prefetchWhole, only its first and last prefetchEnd bytes are
+	// If a record is longer than maxWholeRecordBytes, only its first and last recordEdgeBytes bytes are
 	// prefetched. Get decodes only the header, at the start, and the topic and properties, at the
 	// end.
-	prefetchWhole = 2 << 10
-	prefetchEnd   = 96
+	maxWholeRecordBytes = 2 << 10
+	recordEdgeBytes     = 96
 )
 
 // A Prefetcher loads the records of consecutive queue entries into the CPU cache, shortly before
 // they are decoded. The zero value prefetches nothing.
 type Prefetcher struct {
-	Limit int // number of entries whose records are to be prefetched
+	EntryCount int // number of entries whose records are to be prefetched
 
-	next       int   // index of the first entry that has not been prefetched
+	nextEntry  int   // index of the first entry that has not been prefetched
 	aheadBytes int64 // prefetched, but not decoded yet
 }
 
 // Advance keeps about prefetchBytes of upcoming records in the CPU cache. Call it for each of the
 // entries in turn, with that entry as current. Each call continues where the previous one stopped.
 func (p *Prefetcher) Advance(log *commitlog.Log, entries *consumequeue.Entries, current consumequeue.Entry) {
-	for p.next < p.Limit && p.aheadBytes < prefetchBytes {
-		e := entries.At(p.next)
-		if e.Size <= prefetchWhole {
+	for p.nextEntry < p.EntryCount && p.aheadBytes < prefetchBytes {
+		e := entries.At(p.nextEntry)
+		if e.Size <= maxWholeRecordBytes {
 			log.Prefetch(e.PhysicalOffset, int64(e.Size))
 		} else { // decoding reads only the two ends of a long record
-			log.Prefetch(e.PhysicalOffset, prefetchEnd)
-			log.Prefetch(e.PhysicalOffset+int64(e.Size)-prefetchEnd, prefetchEnd)
+			log.Prefetch(e.PhysicalOffset, recordEdgeBytes)
+			log.Prefetch(e.PhysicalOffset+int64(e.Size)-recordEdgeBytes, recordEdgeBytes)
 		}
 		p.aheadBytes += prefetchSize(e)
-		p.next++
+		p.nextEntry++
 	}
 	p.aheadBytes -= prefetchSize(current) // its record is no longer ahead of the caller
 }
 
 // prefetchSize returns the number of bytes that Advance loads for the queue entry e.
 func prefetchSize(e consumequeue.Entry) int64 {
-	if e.Size <= prefetchWhole {
+	if e.Size <= maxWholeRecordBytes {
 		return int64(e.Size)
 	}
-	return 2 * prefetchEnd
+	return 2 * recordEdgeBytes
 }

@@ -16,25 +16,25 @@ func (r *Reader) Bounds(q *consumequeue.Queue) (first, next int64) {
 	if q == nil {
 		return 0, 0
 	}
-	return q.MinIn(r.log.Min()), q.Max()
+	return q.MinUnexpired(r.log.MinOffset()), q.Max()
 }
 
-// Queued reads the message at queueOffset of q into rec, and returns a view that the caller must
+// ReadQueued reads the message at queueOffset of q into rec, and returns a view that the caller must
 // release. logOffset comes from the message's queue entry. If another record or no record starts
 // there, it reports corruption. The error is ErrNotFound only if the message was deleted or
 // lies in a range that recovery skipped.
-func (r *Reader) Queued(
+func (r *Reader) ReadQueued(
 	rec *message.Record, q consumequeue.NamedQueue, queueOffset, logOffset int64,
 ) (segment.View, error) {
-	view, err := r.At(rec, logOffset, UnknownSize)
-	if err == nil && IsAt(rec, q.Topic, q.ID, queueOffset) {
+	view, err := r.ReadRecord(rec, logOffset, UnknownSize)
+	if err == nil && IsMessageAt(rec, q.Topic, q.ID, queueOffset) {
 		return view, nil
 	}
 	if err == nil { // a valid record, but of another message
 		mismatch := fmt.Errorf("entry %d of queue %s/%d points here, but the record is message %d of queue %s/%d",
 			queueOffset, q.Topic, q.ID, rec.QueueOffset, rec.Topic, rec.QueueID)
 		err = r.log.Corruption(logOffset, mismatch) // ErrNotFound if the file is being deleted
-		dropBytes(rec)
+		clearLogSlices(rec)
 		view.Release()
 	}
 	if errors.Is(err, commitlog.ErrNotFound) {
@@ -52,42 +52,42 @@ func (r *Reader) checkAbsence(q consumequeue.NamedQueue, queueOffset, logOffset 
 	if queueOffset < q.Min() || r.IsSkipped(logOffset) {
 		return nil
 	}
-	firstUnexpired, err := q.CorrectMin(r.log.Min()) // q.Min may not reflect the latest deletion yet
+	firstUnexpired, err := q.CorrectMin(r.log.MinOffset()) // q.Min may not reflect the latest deletion yet
 	if err != nil {
 		return Unreadable(err)
 	}
 	if queueOffset < firstUnexpired {
 		return nil
 	}
-	file, position := q.Place(queueOffset)
+	file, position := q.FilePosition(queueOffset)
 	reason := fmt.Errorf("queue entry %d points to log offset %d, where no record starts", queueOffset, logOffset)
 	return commitlog.Corruption(file, position, reason)
 }
 
-// Placeholders skips the consecutive placeholder entries at a queue offset, and returns the queue
+// SkipPlaceholders skips the consecutive placeholder entries at a queue offset, and returns the queue
 // offset after them. A placeholder stands for a message that was not in the log when the queue was
 // rebuilt.
 //
 // Such a loss is expected if retention deleted that part of the log, or recovery skipped some of
 // it. Otherwise it returns a corruption error, and next is still valid.
-func (r *Reader) Placeholders(q consumequeue.NamedQueue, offset int64) (next int64, err error) {
-	next, logFrom, logTo, err := q.Gap(offset) // the lost records were within [logFrom, logTo)
+func (r *Reader) SkipPlaceholders(q consumequeue.NamedQueue, offset int64) (next int64, err error) {
+	next, logFrom, logTo, err := q.PlaceholderRange(offset) // the lost records were within [logFrom, logTo)
 	if err != nil {
 		return offset, Unreadable(err)
 	}
-	deleted := offset < q.Min() || logFrom < r.log.Min()
-	if deleted || r.log.Skipped().Overlap(logFrom, logTo) {
+	deleted := offset < q.Min() || logFrom < r.log.MinOffset()
+	if deleted || r.log.SkippedRanges().Overlaps(logFrom, logTo) {
 		return next, nil
 	}
-	file, position := q.Place(offset)
+	file, position := q.FilePosition(offset)
 	reason := fmt.Errorf("no record was found for the queue offsets [%d, %d), which should follow log offset %d",
 		offset, next, logFrom)
 	return next, commitlog.Corruption(file, position, reason)
 }
 
-// IsAt reports whether rec is the message at the given offset of a queue. For a light queue, it
+// IsMessageAt reports whether rec is the message at the given offset of a queue. For a light queue, it
 // checks only that rec lists the queue.
-func IsAt(rec *message.Record, topic string, queueID int32, offset int64) bool {
+func IsMessageAt(rec *message.Record, topic string, queueID int32, offset int64) bool {
 	inOwnQueue := rec.QueueOffset == offset && rec.QueueID == queueID && rec.Topic.Is(topic)
 	return inOwnQueue || listsLightQueue(rec, topic, queueID)
 }
@@ -103,20 +103,20 @@ func listsLightQueue(rec *message.Record, topic string, queueID int32) bool {
 	return false
 }
 
-// IsMissing reports whether a queue entry is lost and must be rebuilt. e is the entry at the given
+// IsEntryLost reports whether a queue entry is lost and must be rebuilt. e is the entry at the given
 // queue offset, and was read from entries.
 //
 // A lost entry reads as zeros, because its file was truncated or a process was killed while
 // restoring it. Zeros are no loss if the entry has expired, or if its file was deleted during the
 // read (Revoked).
-func IsMissing(q *consumequeue.Queue, entries *consumequeue.Entries, offset int64, e consumequeue.Entry) bool {
+func IsEntryLost(q *consumequeue.Queue, entries *consumequeue.Entries, offset int64, e consumequeue.Entry) bool {
 	return !e.Valid() && !entries.Revoked() && offset >= q.Min()
 }
 
-// Restore asks the dispatcher to rebuild a queue whose entry at offset is missing, and returns the
+// RequestRebuild asks the dispatcher to rebuild a queue whose entry at offset is missing, and returns the
 // error to report in the meantime. If the record is missing from the log too, the entry becomes a
-// placeholder; see Reader.Placeholders.
-func Restore(d *dispatch.Dispatcher, topic string, queueID int32, offset int64) error {
+// placeholder; see Reader.SkipPlaceholders.
+func RequestRebuild(d *dispatch.Dispatcher, topic string, queueID int32, offset int64) error {
 	err := fmt.Errorf("%w: queue entry %d is missing and is being rebuilt from the commit log",
 		commitlog.ErrUnreadable, offset)
 	d.QuarantineQueue(topic, queueID, err)

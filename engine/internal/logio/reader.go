@@ -42,22 +42,24 @@ func (r *Reader) OrClosing(err error) error {
 // UnknownSize tells Reader.At that the caller has no estimate of the record's size.
 const UnknownSize = 0
 
-// At reads the record at a log offset into rec. It returns a view that starts with the record's
+// ReadRecord reads the record at a log offset into rec. It returns a view that starts with the record's
 // bytes, which the caller must release. likelyBytes is the expected size, or UnknownSize.
-func (r *Reader) At(rec *message.Record, offset, likelyBytes int64) (segment.View, error) {
-	view, err := r.log.Record(rec, offset, likelyBytes)
+func (r *Reader) ReadRecord(rec *message.Record, offset, likelyBytes int64) (segment.View, error) {
+	view, err := r.log.ReadRecord(rec, offset, likelyBytes)
 	if err == nil {
 		return view, nil
 	}
-	dropBytes(rec)
+	clearLogSlices(rec)
 	if errors.Is(err, segment.ErrClosed) && !r.IsClosing() { // retention has just deleted the file
 		return segment.View{}, fmt.Errorf("read commit log: %w: %w", commitlog.ErrNotFound, err)
 	}
 	return segment.View{}, fmt.Errorf("read commit log: %w", Classify(err))
 }
 
-// dropBytes clears every slice of rec that points into the commit log.
-func dropBytes(rec *message.Record) { rec.Topic, rec.Body, rec.Properties = nil, nil, nil }
+// clearLogSlices clears every slice of rec that points into the commit log.
+func clearLogSlices(rec *message.Record) { rec.Topic, rec.Body, rec.Properties = nil, nil, nil }
 
 // IsSkipped reports whether a log offset lies in a corrupt range that recovery has skipped.
-func (r *Reader) IsSkipped(offset int64) bool { return r.log.Skipped().Overlap(offset, offset+1) }
+func (r *Reader) IsSkipped(offset int64) bool {
+	return r.log.SkippedRanges().Overlaps(offset, offset+1)
+}

@@ -17,12 +17,12 @@ import (
 // A Writer appends prepared messages to the commit log, for Put and for the delivery of delayed
 // messages. It is safe for concurrent use.
 type Writer struct {
-	Log     *commitlog.Log
-	Cleaner *retention.Cleaner
-	Gate    *backpressure.Gate // nil if the caller waits for it
-	Waits   *waits.Counters
-	Limits  message.Limits
-	Durable bool // puts wait until the message is flushed
+	Log       *commitlog.Log
+	Cleaner   *retention.Cleaner
+	Gate      *backpressure.Gate // nil if the caller waits for it
+	Waits     *waits.Counters
+	Limits    message.Limits
+	SyncFlush bool // puts wait until the message is flushed
 	// These limit the waits of a put without a context, before and after its append.
 	AppendTimeout, FlushTimeout time.Duration
 }
@@ -43,7 +43,7 @@ func (w *Writer) Put(ctx context.Context, m *message.Message, plan *message.Plan
 	if err != nil {
 		return commitlog.Position{}, fmt.Errorf("put: %w", err)
 	}
-	if w.Durable && !plan.NoWait {
+	if w.SyncFlush && !plan.NoWait {
 		return pos, w.AwaitDurable(ctx, pos) // the message is stored even if the wait fails
 	}
 	return pos, nil

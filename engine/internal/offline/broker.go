@@ -21,7 +21,7 @@ type backlog struct {
 	topicAndGroup string // "topic@group"
 	topic         string
 	queue         *consumequeue.Queue
-	from          int64 // queue offset of the first unread message that is still stored
+	firstUnread   int64 // queue offset of the first unread message that is still stored
 }
 
 // LoadBroker finds the messages that the broker's consumer groups have not read, in a log that
@@ -37,8 +37,8 @@ func LoadBroker(dir storedir.Layout, queues *consumequeue.Table, logMin int64, l
 		topic, _, _ := strings.Cut(topicAndGroup, "@")
 		for id, offset := range offsetByQueue {
 			if q := queues.Get(topic, id); q != nil {
-				from := max(offset, q.MinIn(logMin))
-				unread := backlog{topicAndGroup: topicAndGroup, topic: topic, queue: q, from: from}
+				from := max(offset, q.MinUnexpired(logMin))
+				unread := backlog{topicAndGroup: topicAndGroup, topic: topic, queue: q, firstUnread: from}
 				broker.backlogs = append(broker.backlogs, unread)
 			}
 		}
@@ -50,7 +50,7 @@ func LoadBroker(dir storedir.Layout, queues *consumequeue.Table, logMin int64, l
 // deleted up to the offset logMin. As a side effect, the queues then treat those messages as
 // expired. Call it only after the deletion or in a dry run.
 func (br *Broker) WarnUnreadBefore(logMin int64) {
-	br.warnUnread(func(b backlog) int64 { return b.queue.MinIn(logMin) })
+	br.warnUnread(func(b backlog) int64 { return b.queue.MinUnexpired(logMin) })
 }
 
 // WarnDeletedTopic logs a warning if the broker's consumer groups have unread messages in a topic,
@@ -62,7 +62,7 @@ func (br *Broker) WarnDeletedTopic(topic string) {
 		}
 		return b.queue.Max()
 	})
-	if br.dir.ListedTopics()[topic] {
+	if br.dir.BrokerTopics()[topic] {
 		br.logger.Warn("the topic stays in config/topics.json, so the broker will still offer it and accept messages for it; remove it there with mqadmin deleteTopic",
 			"topic", topic)
 	}
@@ -73,7 +73,7 @@ func (br *Broker) WarnDeletedTopic(topic string) {
 func (br *Broker) warnUnread(deletedTo func(backlog) int64) {
 	unread := make(map[string]int64)
 	for _, b := range br.backlogs {
-		if lost := deletedTo(b) - b.from; lost > 0 {
+		if lost := deletedTo(b) - b.firstUnread; lost > 0 {
 			unread[b.topicAndGroup] += lost
 		}
 	}

@@ -24,25 +24,25 @@ var ErrDelayLevels = errors.New("the store's delay levels must be specified")
 
 // Delays is what is known about a store's delayed messages before an operation begins.
 type Delays struct {
-	Offsets       storedir.DelayOffsets // the saved delivery progress
-	DeliveryTimes map[int64]int64       // read from the consume queues; keyed by log offset
-	LevelsGiven   bool                  // the user has specified the delay levels
+	FirstUndelivered storedir.DelayOffsets // the saved delivery progress
+	DeliveryTimes    map[int64]int64       // read from the consume queues; keyed by log offset
+	LevelsGiven      bool                  // the user has specified the delay levels
 }
 
 // An Inspection follows one recovery up to its first write, and predicts the state after it. Pass
 // it the scanned records with Visit, and call Conclude before the other methods.
 type Inspection struct {
-	delays  Delays
-	opener  *recovery.Opener       // set by Conclude
-	deleted storedir.DeletedTopics // set by Conclude
+	delays        Delays
+	opener        *recovery.Opener       // set by Conclude
+	deletedTopics storedir.DeletedTopics // set by Conclude
 
-	mu      sync.Mutex
-	waiting []waitingRecord // guarded by mu while the log is scanned
+	mu          sync.Mutex
+	undelivered []waitingRecord // guarded by mu while the log is scanned
 }
 
 // A waitingRecord is a delayed message that the saved delivery progress shows as undelivered.
 type waitingRecord struct {
-	offset          int64
+	logOffset       int64
 	level           int
 	hasDeliveryTime bool // a queue entry holds the delivery time
 }
@@ -55,15 +55,15 @@ func NewInspection(delays Delays) *Inspection { return &Inspection{delays: delay
 func (in *Inspection) Visit(rec *message.Record) {
 	isDelayed := string(rec.Topic) == message.ScheduleTopic && message.TransactionOf(rec.SysFlag).Queued()
 	level := delayqueue.LevelOf(rec.QueueID)
-	if !isDelayed || rec.QueueOffset < in.delays.Offsets[level] {
+	if !isDelayed || rec.QueueOffset < in.delays.FirstUndelivered[level] {
 		return
 	}
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	// A delayed message's delivery time is stored as the tags code of its queue entry. The entry
 	// may hold a tag hash instead, so IsTagsCode checks that the value is a possible time.
-	in.waiting = append(in.waiting, waitingRecord{
-		offset:          rec.PhysicalOffset,
+	in.undelivered = append(in.undelivered, waitingRecord{
+		logOffset:       rec.PhysicalOffset,
 		level:           level,
 		hasDeliveryTime: rec.IsTagsCode(in.delays.DeliveryTimes[rec.PhysicalOffset]),
 	})
@@ -76,38 +76,38 @@ func (in *Inspection) Visit(rec *message.Record) {
 // delay levels from which to compute it.
 func (in *Inspection) Conclude(opener *recovery.Opener) error {
 	in.opener = opener
-	in.deleted = opener.DeletedTopics()
+	in.deletedTopics = opener.DeletedTopics()
 	delivered := opener.Delivered()
-	stillWaiting := in.waiting[:0] // filters in place, because the list can be long
-	for _, w := range in.waiting {
-		_, isDelivered := slices.BinarySearch(delivered[w.level], w.offset)
-		if !isDelivered && w.offset < opener.End.Offset {
+	stillWaiting := in.undelivered[:0] // filters in place, because the list can be long
+	for _, w := range in.undelivered {
+		_, isDelivered := slices.BinarySearch(delivered[w.level], w.logOffset)
+		if !isDelivered && w.logOffset < opener.End.Offset {
 			stillWaiting = append(stillWaiting, w)
 		}
 	}
-	in.waiting = stillWaiting
-	for _, w := range in.waiting {
+	in.undelivered = stillWaiting
+	for _, w := range in.undelivered {
 		if !w.hasDeliveryTime && !in.delays.LevelsGiven {
 			return fmt.Errorf("%w: the delivery time of the delayed message at log offset %d is unknown, because its queue entry is lost",
-				ErrDelayLevels, w.offset)
+				ErrDelayLevels, w.logOffset)
 		}
 	}
 	return nil
 }
 
-// Records returns the number of records that were scanned.
-func (in *Inspection) Records() int64 { return in.opener.Report.RecordsScanned }
+// RecordsScanned returns the number of records that were scanned.
+func (in *Inspection) RecordsScanned() int64 { return in.opener.Report.RecordsScanned }
 
-// QueuesOf counts the queues of a topic, including those that recovery is going to rebuild.
-func (in *Inspection) QueuesOf(topic string) int {
+// CountQueues counts the queues of a topic, including those that recovery is going to rebuild.
+func (in *Inspection) CountQueues(topic string) int {
 	ids := make(map[int32]bool)
 	for _, q := range in.opener.Queues.All() {
 		if q.Topic == topic {
 			ids[q.ID] = true
 		}
 	}
-	for key, span := range in.opener.End.Queues {
-		hasLiveRecords := key.Topic == topic && span.To > in.deleted[topic].BeforeIn(key.ID)
+	for key, span := range in.opener.End.QueueSpans {
+		hasLiveRecords := key.Topic == topic && span.To > in.deletedTopics[topic].QueueDeletedBefore(key.ID)
 		if hasLiveRecords {
 			ids[key.ID] = true
 		}
@@ -119,28 +119,28 @@ func (in *Inspection) QueuesOf(topic string) int {
 // queue. It checks the messages in the delay queues, and then the ones that the log scan found.
 func (in *Inspection) AwaitsDelayed(topic string) bool {
 	for offset := range in.delays.DeliveryTimes {
-		if in.waitsFor(topic, offset) {
+		if in.isPendingFor(topic, offset) {
 			return true
 		}
 	}
-	for _, w := range in.waiting {
-		if in.waitsFor(topic, w.offset) {
+	for _, w := range in.undelivered {
+		if in.isPendingFor(topic, w.logOffset) {
 			return true
 		}
 	}
 	return false
 }
 
-// waitsFor reports whether the delayed message at a log offset has yet to be delivered to topic.
-func (in *Inspection) waitsFor(topic string, offset int64) bool {
+// isPendingFor reports whether the delayed message at a log offset has yet to be delivered to topic.
+func (in *Inspection) isPendingFor(topic string, offset int64) bool {
 	var rec message.Record
-	view, err := in.opener.Log.Record(&rec, offset, logio.UnknownSize)
+	view, err := in.opener.Log.ReadRecord(&rec, offset, logio.UnknownSize)
 	if err != nil { // a deleted or unreadable message has no known destination
 		return false
 	}
 	defer view.Release()
 	delivered := rec.QueueOffset < in.opener.DelayOffsets[delayqueue.LevelOf(rec.QueueID)]
-	topicDeletedSince := offset < in.deleted[topic].Before
+	topicDeletedSince := offset < in.deletedTopics[topic].BeforeOffset
 	if delivered || topicDeletedSince {
 		return false
 	}
@@ -154,33 +154,33 @@ func (in *Inspection) waitsFor(topic string, offset int64) bool {
 	return topic != "" && slices.Contains(m.LightQueues(), topic)
 }
 
-// Expired returns the number and total size of the log files that the policy would delete as
+// CountExpired returns the number and total size of the log files that the policy would delete as
 // expired after recovery.
-func (in *Inspection) Expired(policy retention.Policy, delivery *schedule.Service) (files int, bytes int64) {
+func (in *Inspection) CountExpired(policy retention.Policy, delivery *schedule.Service) (files int, bytes int64) {
 	log := in.opener.Log
 	end := in.opener.End.Offset
 	const allFiles = math.MaxInt
 	isPastEnd := func(f commitlog.FileState) bool { return f.Base > end }
 	state := retention.State{
-		Now:      time.Now(),
-		Request:  retention.Expired,
-		Limit:    end,
-		Appended: end,
-		Files:    slices.DeleteFunc(log.FileStates(allFiles), isPastEnd),
-		Delayed:  retention.OldestDelayed(delivery, log.Min()),
+		Now:                  time.Now(),
+		Request:              retention.RequestExpired,
+		DeletableBelow:       end,
+		LogEnd:               end,
+		Files:                slices.DeleteFunc(log.FileStates(allFiles), isPastEnd),
+		OldestDelayedPlusOne: retention.OldestDelayedPlusOne(delivery, log.MinOffset()),
 	}
 	if in.opener.Replicated() { // unconfirmed records are kept
-		state.Limit = min(end, in.opener.Saved.ConfirmOffset)
+		state.DeletableBelow = min(end, in.opener.LoadedCheckpoint.ConfirmOffset)
 	}
 	// Include the scanned messages, which may not be in their queues yet.
-	for _, w := range in.waiting {
-		if state.Delayed == 0 || w.offset < state.Delayed {
-			state.Delayed = w.offset + 1
+	for _, w := range in.undelivered {
+		if state.OldestDelayedPlusOne == 0 || w.logOffset < state.OldestDelayedPlusOne {
+			state.OldestDelayedPlusOne = w.logOffset + 1
 		}
 	}
 
-	policy.Batch = len(state.Files) // plan all deletions in a single pass
-	for _, f := range policy.Plan(state) {
+	policy.FilesPerPass = len(state.Files) // plan all deletions in a single pass
+	for _, f := range policy.DueFiles(state) {
 		files++
 		bytes += f.End - f.Base
 	}

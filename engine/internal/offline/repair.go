@@ -25,21 +25,21 @@ type Repair struct {
 // unchanged: even a lock file that Run had to create is removed again.
 func (r Repair) Run(ctx context.Context) error {
 	dir := r.Lock.Dir
-	if fsutil.MayExist(dir.Lock()) { // no lock file to create or to remove
-		return r.replace(ctx)
+	if fsutil.MayExist(dir.LockPath()) { // no lock file to create or to remove
+		return r.buildAndSwap(ctx)
 	}
 	if err := r.Lock.Claim(); err != nil { // creates the lock file
 		return err
 	}
-	err := r.replace(ctx)
+	err := r.buildAndSwap(ctx)
 	if err != nil && !dir.StagingCommitted() {
-		return errors.Join(err, fsutil.Unlink(dir.Lock()))
+		return errors.Join(err, fsutil.Unlink(dir.LockPath()))
 	}
 	return err
 }
 
-// replace builds new consume queues and a new index in the staging directory and swaps them in.
-func (r Repair) replace(ctx context.Context) (err error) {
+// buildAndSwap builds new consume queues and a new index in the staging directory and swaps them in.
+func (r Repair) buildAndSwap(ctx context.Context) (err error) {
 	dir := r.Lock.Dir
 	if err := dir.FinishStaging(r.SyncDir); err != nil { // removes the files of an interrupted repair
 		return err
@@ -47,7 +47,7 @@ func (r Repair) replace(ctx context.Context) (err error) {
 	// This swaps the new files in if they were committed, and removes them otherwise.
 	defer func() { err = errors.Join(err, dir.FinishStaging(r.SyncDir)) }()
 
-	if err := dir.Stage(); err != nil {
+	if err := dir.CreateStaging(); err != nil {
 		return err
 	}
 	if err := r.buildVerified(ctx); err != nil {
@@ -87,8 +87,8 @@ func (r Repair) buildVerified(ctx context.Context) error {
 func removeQueues(dir storedir.Layout, queues []string) error {
 	var errs []error
 	for _, queue := range queues {
-		errs = append(errs, fsutil.RemoveAll(filepath.Join(dir.ConsumeQueue(), queue)))
-		errs = append(errs, fsutil.RemoveAll(filepath.Join(dir.ConsumeQueueExt(), queue)))
+		errs = append(errs, fsutil.RemoveAll(filepath.Join(dir.ConsumeQueueDir(), queue)))
+		errs = append(errs, fsutil.RemoveAll(filepath.Join(dir.ConsumeQueueExtDir(), queue)))
 	}
 	return errors.Join(errs...)
 }

@@ -15,17 +15,17 @@ import (
 // RocketMQ does not record deletions. It removes the topic's queue directories, leaves the records
 // in the log, and restarts the queue offsets at 0 if the topic is created again.
 type Evidence struct {
-	Clean bool // the store was shut down cleanly
-	Saved storedir.Checkpoint
-	// Log summarizes each queue's records in the commit log; see End.Queues.
-	Log map[commitlog.QueueKey]commitlog.Span
-	// Queues holds, for each queue directory, the log range that its entries refer to. The range is
+	CleanShutdown bool // the store was shut down cleanly
+	Checkpoint    storedir.Checkpoint
+	// RecordSpans summarizes each queue's records in the commit log; see End.EntryRanges.
+	RecordSpans map[commitlog.QueueKey]commitlog.Span
+	// EntryRanges holds, for each queue directory, the log range that its entries refer to. The range is
 	// zero if the queue has no entries.
-	Queues map[commitlog.QueueKey]commitlog.Range
-	// Listed is the broker's topic table, or nil if there is none.
-	Listed map[string]bool
-	// Known holds the deletions that have already been recorded.
-	Known storedir.DeletedTopics
+	EntryRanges map[commitlog.QueueKey]commitlog.Range
+	// BrokerTopics is the broker's topic table, or nil if there is none.
+	BrokerTopics map[string]bool
+	// RecordedDeletions holds the deletions that have already been recorded.
+	RecordedDeletions storedir.DeletedTopics
 }
 
 // A Deletion states that a queue's records below a log offset were deleted with their topic.
@@ -36,7 +36,7 @@ type Deletion struct {
 }
 
 // FindDeletions infers which queues RocketMQ has deleted. It returns the newly found deletions,
-// sorted by queue, and a copy of e.Known that includes them. Records of a queue count as deleted
+// sorted by queue, and a copy of e.RecordedDeletions that includes them. Records of a queue count as deleted
 // under these rules:
 //
 //  1. The queue's offsets restart at 0 after the records. The rule does not apply if the queue
@@ -53,7 +53,7 @@ type Deletion struct {
 // other missing queue is considered lost and is rebuilt.
 func FindDeletions(e Evidence) (found []Deletion, all storedir.DeletedTopics) {
 	queuesByTopic := make(map[string][]commitlog.QueueKey)
-	for key, span := range e.Log {
+	for key, span := range e.RecordSpans {
 		hasRecords := span.To > 0
 		if hasRecords && e.deletable(key.Topic) {
 			queuesByTopic[key.Topic] = append(queuesByTopic[key.Topic], key)
@@ -64,7 +64,7 @@ func FindDeletions(e Evidence) (found []Deletion, all storedir.DeletedTopics) {
 		topic := e.combineQueues(keys)
 		for _, key := range keys {
 			before, reason := e.deletedBefore(key, topic, anyEntries)
-			recordedBefore := e.Known[key.Topic].BeforeIn(key.ID)
+			recordedBefore := e.RecordedDeletions[key.Topic].QueueDeletedBefore(key.ID)
 			if before > recordedBefore {
 				found = append(found, Deletion{key, before, reason})
 			}
@@ -73,7 +73,7 @@ func FindDeletions(e Evidence) (found []Deletion, all storedir.DeletedTopics) {
 	slices.SortFunc(found, func(a, b Deletion) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
 	})
-	all = e.Known.Clone()
+	all = e.RecordedDeletions.Clone()
 	for _, d := range found {
 		all.DeleteQueue(d.Topic, d.ID, d.Before)
 	}
@@ -81,7 +81,7 @@ func FindDeletions(e Evidence) (found []Deletion, all storedir.DeletedTopics) {
 }
 
 func (e *Evidence) anyQueueHasEntries() bool {
-	for _, queue := range e.Queues {
+	for _, queue := range e.EntryRanges {
 		if queue.To > 0 {
 			return true
 		}
@@ -100,24 +100,24 @@ func (e *Evidence) deletable(topic string) bool {
 	return topic != message.ScheduleTopic && !strings.HasPrefix(strings.ToLower(topic), "rmq_sys_")
 }
 
-// restarted reports whether a queue's offsets restart at 0 in the log, which suggests that its
+// offsetsRestarted reports whether a queue's offsets restart at 0 in the log, which suggests that its
 // topic was deleted and created again. It ignores a restart whose deletion is already recorded. It
 // also returns false if the queue has entries from both before and after the restart, because a
 // deletion would have removed the older entries.
-func (e *Evidence) restarted(key commitlog.QueueKey) bool {
-	records, entries := e.Log[key], e.Queues[key]
-	oldRecordsEnd := records.Earlier // a log offset; 0 if there was no restart
+func (e *Evidence) offsetsRestarted(key commitlog.QueueKey) bool {
+	records, entries := e.RecordSpans[key], e.EntryRanges[key]
+	oldRecordsEnd := records.EndBeforeRestart // a log offset; 0 if there was no restart
 	restartAt := records.From
-	unrecorded := oldRecordsEnd > e.Known[key.Topic].BeforeIn(key.ID)
+	unrecorded := oldRecordsEnd > e.RecordedDeletions[key.Topic].QueueDeletedBefore(key.ID)
 	entriesOnBothSides := entries.From < restartAt && restartAt < entries.To
 	return unrecorded && !entriesOnBothSides
 }
 
 // topicEvidence combines the evidence from all queues of one topic.
 type topicEvidence struct {
-	// deletion is the log range in which the topic was last deleted, as inferred from restarted
+	// deletedWithin is the log range in which the topic was last deleted, as inferred from restarted
 	// queue offsets. It is zero if there was no deletion.
-	deletion commitlog.Range
+	deletedWithin commitlog.Range
 	// existedSince is the log offset of the oldest record in any of the topic's queues.
 	existedSince int64
 }
@@ -127,12 +127,12 @@ type topicEvidence struct {
 func (e *Evidence) combineQueues(keys []commitlog.QueueKey) topicEvidence {
 	existedSince := int64(math.MaxInt64) // after every record, if no queue has entries
 	for _, key := range keys {
-		entries := e.Queues[key]
+		entries := e.EntryRanges[key]
 		if hasEntries := entries.To > 0; hasEntries {
 			existedSince = min(existedSince, entries.From)
 		}
 	}
-	return topicEvidence{deletion: e.lastDeletion(keys), existedSince: existedSince}
+	return topicEvidence{deletedWithin: e.lastDeletion(keys), existedSince: existedSince}
 }
 
 // lastDeletion returns the log range in which the topic with the given queues was last deleted, or
@@ -144,8 +144,8 @@ func (e *Evidence) combineQueues(keys []commitlog.QueueKey) topicEvidence {
 func (e *Evidence) lastDeletion(keys []commitlog.QueueKey) commitlog.Range {
 	deletion := commitlog.Range{From: 0, To: math.MaxInt64} // the whole log, narrowed below
 	for _, key := range keys {
-		if e.restarted(key) {
-			deletion.From = max(deletion.From, e.Log[key].Earlier) // end of its old records
+		if e.offsetsRestarted(key) {
+			deletion.From = max(deletion.From, e.RecordSpans[key].EndBeforeRestart) // end of its old records
 		}
 	}
 	if deletion.From == 0 { // no queue has restarted
@@ -153,14 +153,14 @@ func (e *Evidence) lastDeletion(keys []commitlog.QueueKey) commitlog.Range {
 	}
 	// A queue whose new records start before deletion.From belongs to an earlier restart.
 	for _, key := range keys {
-		if span := e.Log[key]; e.restarted(key) && span.From >= deletion.From {
+		if span := e.RecordSpans[key]; e.offsetsRestarted(key) && span.From >= deletion.From {
 			deletion.To = min(deletion.To, span.From) // start of its new records
 		}
 	}
 	// If another queue continues across the restart, the topic was not deleted and only the
 	// restarted queue was lost.
 	for _, key := range keys {
-		if span := e.Log[key]; span.From < deletion.From && span.To > deletion.To {
+		if span := e.RecordSpans[key]; span.From < deletion.From && span.To > deletion.To {
 			return commitlog.Range{}
 		}
 	}
@@ -176,8 +176,8 @@ func (e *Evidence) lastDeletion(keys []commitlog.QueueKey) commitlog.Range {
 func (e *Evidence) deletedBefore(
 	key commitlog.QueueKey, topic topicEvidence, anyEntries bool,
 ) (before int64, reason string) {
-	records := e.Log[key]
-	entries, hasDirectory := e.Queues[key]
+	records := e.RecordSpans[key]
+	entries, hasDirectory := e.EntryRanges[key]
 	if e.lastWrittenByRocketMQ() {
 		directoryRemoved := e.shutDownByRocketMQ() && !hasDirectory
 		// Deleting a topic removes all its entries. An entry that points below records.To therefore
@@ -185,45 +185,45 @@ func (e *Evidence) deletedBefore(
 		topicSurvived := topic.existedSince < records.To
 		// The deletion is known only as a log range. Records that begin in that range with queue
 		// offset 0 may belong to the topic that was created afterwards.
-		ofOldTopic := records.From < topic.deletion.From || !records.FromZero || directoryRemoved
+		ofOldTopic := records.From < topic.deletedWithin.From || !records.StartsAtZero || directoryRemoved
 		firstEntriesMissing := records.From < entries.From && entries.From < records.To
 		// If no queue at all has entries, the directories count as lost, not as deleted.
-		removedOnPurpose := directoryRemoved && anyEntries && !e.Listed[key.Topic]
+		removedOnPurpose := directoryRemoved && anyEntries && !e.BrokerTopics[key.Topic]
 		switch {
-		case !topicSurvived && ofOldTopic && records.To <= topic.deletion.To: // rule 2
+		case !topicSurvived && ofOldTopic && records.To <= topic.deletedWithin.To: // rule 2
 			return records.To, "the topic was deleted and then created again without this queue"
-		case e.unlisted(key.Topic) && !hasDirectory: // rule 3
+		case e.brokerOmitsTopic(key.Topic) && !hasDirectory: // rule 3
 			return records.To, "the queue has no directory, and config/topics.json does not list the topic"
-		case e.unlisted(key.Topic) && firstEntriesMissing: // rule 3
+		case e.brokerOmitsTopic(key.Topic) && firstEntriesMissing: // rule 3
 			return entries.From,
 				"the queue has no entries for these records, and config/topics.json does not list the topic"
 		case !topicSurvived && removedOnPurpose: // rule 4
 			return records.To, "the queue has no directory after a clean shutdown of RocketMQ"
 		}
 	}
-	if e.restarted(key) { // rule 1
-		return records.Earlier, "the queue offsets restart at 0"
+	if e.offsetsRestarted(key) { // rule 1
+		return records.EndBeforeRestart, "the queue offsets restart at 0"
 	}
 	return 0, ""
 }
 
 // lastWrittenByRocketMQ reports whether RocketMQ is taken to have written the store last. The sign
 // is that the checkpoint has no log offsets, which only this engine saves.
-func (e *Evidence) lastWrittenByRocketMQ() bool { return !e.Saved.Positions.Known }
+func (e *Evidence) lastWrittenByRocketMQ() bool { return !e.Checkpoint.Positions.Known }
 
 // shutDownByRocketMQ reports whether RocketMQ, as the last writer, has shut down cleanly. That
 // always leaves times in the checkpoint. A broker killed soon after starting may leave none.
 func (e *Evidence) shutDownByRocketMQ() bool {
-	hasTimes := e.Saved.CommitLogMs > 0 || e.Saved.ConsumeQueueMs > 0
-	return e.Clean && hasTimes
+	hasTimes := e.Checkpoint.CommitLogMs > 0 || e.Checkpoint.ConsumeQueueMs > 0
+	return e.CleanShutdown && hasTimes
 }
 
-// unlisted reports whether a topic is missing from the broker's topic table. It returns false if
+// brokerOmitsTopic reports whether a topic is missing from the broker's topic table. It returns false if
 // the table proves nothing: if there is no table, if no broker has run, or for a light queue.
-func (e *Evidence) unlisted(topic string) bool {
+func (e *Evidence) brokerOmitsTopic(topic string) bool {
 	if strings.HasPrefix(topic, message.LightTopicPrefix) { // the table never lists light queues
 		return false
 	}
-	brokerMayHaveRun := e.shutDownByRocketMQ() || !e.Clean // an unclean shutdown may be a broker's crash
-	return brokerMayHaveRun && e.Listed != nil && !e.Listed[topic]
+	brokerMayHaveRun := e.shutDownByRocketMQ() || !e.CleanShutdown // an unclean shutdown may be a broker's crash
+	return brokerMayHaveRun && e.BrokerTopics != nil && !e.BrokerTopics[topic]
 }

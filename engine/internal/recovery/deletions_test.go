@@ -19,7 +19,7 @@ func logOf(t *testing.T, records string) map[commitlog.QueueKey]commitlog.Span {
 		if _, err := fmt.Sscanf(rest, "%d:%d", &key.ID, &offset); err != nil {
 			t.Fatal(err)
 		}
-		spans[key] = spans[key].Then(commitlog.Span{From: at, To: at + 10, Next: offset + 1, FromZero: offset == 0})
+		spans[key] = spans[key].MergeLater(commitlog.Span{From: at, To: at + 10, NextQueueOffset: offset + 1, StartsAtZero: offset == 0})
 	}
 	return spans
 }
@@ -38,74 +38,74 @@ func TestFindDeletions(t *testing.T) {
 		e         Evidence
 		want      string // topic/queue<offset
 	}{
-		{"restart", "t/0:40 t/0:41 t/0:0", Evidence{Saved: own}, "t/0<20"},
+		{"restart", "t/0:40 t/0:41 t/0:0", Evidence{Checkpoint: own}, "t/0<20"},
 		{"two restarts", "t/0:0 t/0:0 t/0:1 t/0:0", Evidence{}, "t/0<30"},
-		{"restart after a stale queue", "t/0:0 t/0:1 t/0:0", Evidence{Queues: queues{t0: covers(0, 20)}}, "t/0<20"},
-		{"corrupt queue offset", "t/0:0 t/0:1 t/0:0", Evidence{Queues: queues{t0: covers(0, 30)}}, ""},
+		{"restart after a stale queue", "t/0:0 t/0:1 t/0:0", Evidence{EntryRanges: queues{t0: covers(0, 20)}}, "t/0<20"},
+		{"corrupt queue offset", "t/0:0 t/0:1 t/0:0", Evidence{EntryRanges: queues{t0: covers(0, 30)}}, ""},
 		{"offset repeated after a crash", "t/0:0 t/0:1 t/0:1", Evidence{}, ""},
 		{
 			name: "restart after a recorded deletion",
 			log:  "t/1:0 t/0:0 t/1:1 t/0:0",
-			e:    Evidence{Known: storedir.DeletedTopics{"t": {Before: 20}}},
+			e:    Evidence{RecordedDeletions: storedir.DeletedTopics{"t": {BeforeOffset: 20}}},
 			want: "",
 		},
 		{"light queue", "%LMQ%l/0:3 %LMQ%l/0:0", Evidence{}, "%LMQ%l/0<10"},
 
 		{"fewer queues", "t/1:0 t/0:0 t/1:1 t/0:0", Evidence{}, "t/0<20 t/1<30"},
 		{"a queue that may be of the new topic", "t/0:0 t/1:0 t/0:0", Evidence{}, "t/0<10"},
-		{"the same, removed", "t/0:0 t/1:0 t/0:0", Evidence{Clean: true, Saved: rocketMQ}, "t/0<10 t/1<20"},
-		{"an idle queue with entries", "t/1:0 t/0:0 t/0:0", Evidence{Queues: queues{t1: covers(0, 10)}}, "t/0<20"},
+		{"the same, removed", "t/0:0 t/1:0 t/0:0", Evidence{CleanShutdown: true, Checkpoint: rocketMQ}, "t/0<10 t/1<20"},
+		{"an idle queue with entries", "t/1:0 t/0:0 t/0:0", Evidence{EntryRanges: queues{t1: covers(0, 10)}}, "t/0<20"},
 		{"a queue that continues", "t/2:0 t/1:0 t/0:0 t/0:0 t/1:1", Evidence{}, "t/0<30"},
 
 		{
 			name: "removed",
 			log:  "t/0:0 o/0:0",
-			e:    Evidence{Clean: true, Saved: rocketMQ, Queues: queues{other: covers(10, 20)}},
+			e:    Evidence{CleanShutdown: true, Checkpoint: rocketMQ, EntryRanges: queues{other: covers(10, 20)}},
 			want: "t/0<10",
 		},
 		{
 			name: "lost by this engine",
 			log:  "t/0:0 o/0:0",
-			e:    Evidence{Clean: true, Saved: own, Queues: queues{other: covers(10, 20)}, Listed: onlyOther},
+			e:    Evidence{CleanShutdown: true, Checkpoint: own, EntryRanges: queues{other: covers(10, 20)}, BrokerTopics: onlyOther},
 			want: "",
 		},
 		{
 			name: "lost with the checkpoint",
 			log:  "t/0:0 o/0:0",
-			e:    Evidence{Clean: true, Queues: queues{other: covers(10, 20)}, Listed: onlyOther},
+			e:    Evidence{CleanShutdown: true, EntryRanges: queues{other: covers(10, 20)}, BrokerTopics: onlyOther},
 			want: "",
 		},
-		{"lost in a crash", "t/0:0 o/0:0", Evidence{Saved: rocketMQ, Queues: queues{other: covers(10, 20)}}, ""},
+		{"lost in a crash", "t/0:0 o/0:0", Evidence{Checkpoint: rocketMQ, EntryRanges: queues{other: covers(10, 20)}}, ""},
 		{
 			name: "lost files",
 			log:  "t/0:0 o/0:0",
-			e:    Evidence{Clean: true, Saved: rocketMQ, Queues: queues{t0: {}, other: covers(10, 20)}},
+			e:    Evidence{CleanShutdown: true, Checkpoint: rocketMQ, EntryRanges: queues{t0: {}, other: covers(10, 20)}},
 			want: "",
 		},
-		{"all lost", "t/0:0 o/0:0", Evidence{Clean: true, Saved: rocketMQ}, ""},
+		{"all lost", "t/0:0 o/0:0", Evidence{CleanShutdown: true, Checkpoint: rocketMQ}, ""},
 		{
 			name: "system topic",
 			log:  "SCHEDULE_TOPIC_XXXX/0:0 o/0:0",
-			e:    Evidence{Clean: true, Saved: rocketMQ, Queues: queues{other: covers(10, 20)}},
+			e:    Evidence{CleanShutdown: true, Checkpoint: rocketMQ, EntryRanges: queues{other: covers(10, 20)}},
 			want: "",
 		},
 
-		{"unlisted", "t/0:0 o/0:0 %LMQ%l/0:0", Evidence{Saved: rocketMQ, Listed: onlyOther}, "t/0<10"},
+		{"unlisted", "t/0:0 o/0:0 %LMQ%l/0:0", Evidence{Checkpoint: rocketMQ, BrokerTopics: onlyOther}, "t/0<10"},
 		{
 			name: "unlisted, partly dispatched again",
 			log:  "t/0:0 t/0:1",
-			e:    Evidence{Saved: rocketMQ, Listed: onlyOther, Queues: queues{t0: covers(10, 20)}},
+			e:    Evidence{Checkpoint: rocketMQ, BrokerTopics: onlyOther, EntryRanges: queues{t0: covers(10, 20)}},
 			want: "t/0<10",
 		},
 		{
 			name: "unlisted, with all entries",
 			log:  "t/0:0 t/0:1",
-			e:    Evidence{Saved: rocketMQ, Listed: onlyOther, Queues: queues{t0: covers(0, 20)}},
+			e:    Evidence{Checkpoint: rocketMQ, BrokerTopics: onlyOther, EntryRanges: queues{t0: covers(0, 20)}},
 			want: "",
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			c.e.Log = logOf(t, c.log)
+			c.e.RecordSpans = logOf(t, c.log)
 			found, all := FindDeletions(c.e)
 			var got []string
 			for _, d := range found {
@@ -114,7 +114,7 @@ func TestFindDeletions(t *testing.T) {
 			if strings.Join(got, " ") != c.want {
 				t.Errorf("got %v, want %q", got, c.want)
 			}
-			c.e.Known = all
+			c.e.RecordedDeletions = all
 			if again, _ := FindDeletions(c.e); len(again) > 0 {
 				t.Errorf("found again after they were recorded: %v", again)
 			}

@@ -17,9 +17,9 @@ type Deliveries struct {
 
 // A delivery describes one completed delivery of a delayed message.
 type delivery struct {
-	level        int
-	sourceOffset int64 // log offset of the original in the schedule topic
-	copyOffset   int64 // log offset of the record in the destination topic
+	level          int
+	originalOffset int64 // log offset of the original in the schedule topic
+	copyOffset     int64 // log offset of the record in the destination topic
 }
 
 // Visit notes rec if it is the delivered copy of a delayed message. It does not retain rec.
@@ -31,23 +31,23 @@ func (d *Deliveries) Visit(rec *message.Record) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	// A delivered copy carries the log offset of its original in PreparedOffset.
-	d.done = append(d.done, delivery{level: level, sourceOffset: rec.PreparedOffset, copyOffset: rec.PhysicalOffset})
+	d.done = append(d.done, delivery{level: level, originalOffset: rec.PreparedOffset, copyOffset: rec.PhysicalOffset})
 }
 
-// Sources returns the log offsets of the delayed messages that have been delivered, in ascending
+// OriginalOffsets returns the log offsets of the delayed messages that have been delivered, in ascending
 // order for each delay level. A delivery does not count if its record is past the end of the
 // recovered log or in a skipped corrupt range.
-func (d *Deliveries) Sources(end End) map[int][]int64 {
+func (d *Deliveries) OriginalOffsets(end End) map[int][]int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	sources := make(map[int][]int64)
 	for _, done := range d.done {
-		gap, ok := end.Skipped.At(done.copyOffset) // may return a range that starts later
+		gap, ok := end.Skipped.AtOrAfter(done.copyOffset) // may return a range that starts later
 		skipped := ok && gap.Contains(done.copyOffset)
 		if skipped || done.copyOffset >= end.Offset {
 			continue
 		}
-		sources[done.level] = append(sources[done.level], done.sourceOffset)
+		sources[done.level] = append(sources[done.level], done.originalOffset)
 	}
 	for _, offsets := range sources {
 		slices.Sort(offsets)

@@ -29,10 +29,10 @@ type End struct {
 	// Corruptions lists the corruption found by this scan. Each one is either skipped or is where
 	// the log is truncated.
 	Corruptions []*commitlog.CorruptionError
-	// Queues summarizes each queue's verified records below Offset.
-	Queues map[commitlog.QueueKey]commitlog.Span
-	// LatestMs is the latest store time of those records, in Unix milliseconds.
-	LatestMs int64
+	// QueueSpans summarizes each queue's verified records below Offset.
+	QueueSpans map[commitlog.QueueKey]commitlog.Span
+	// LatestStoreMs is the latest store time of those records, in Unix milliseconds.
+	LatestStoreMs int64
 }
 
 // errNoFiles is the reason reported if the checkpoint shows durable records but the log has no
@@ -51,21 +51,21 @@ var errMissingFiles = errors.New("the commit log files after this one are missin
 //
 // If RocketMQ wrote the log last, the durable part is unknown, because its checkpoint lags by
 // seconds. Invalid bytes then normally count as corruption if a valid record follows them. See
-// corruptionAtEnd and nextValid for the exceptions.
+// corruptionAtEnd and nextValidOffset for the exceptions.
 func FindEnd(scans []commitlog.FileScan, history commitlog.History, policy string) (End, error) {
-	end := End{Queues: make(map[commitlog.QueueKey]commitlog.Span)}
+	end := End{QueueSpans: make(map[commitlog.QueueKey]commitlog.Span)}
 	if len(scans) == 0 {
 		return end.checkNoFiles(history, policy)
 	}
-	end.Offset = scans[0].Base + scans[0].Omitted // where the verification began
+	end.Offset = scans[0].Base + scans[0].OmittedBytes // where the verification began
 	runs := validRuns(scans)
 	for len(runs) > 0 {
 		if r := runs[0]; r.From == end.Offset { // the run continues the log
 			runs = runs[1:]
-			end.append(r)
+			end.advancePast(r)
 			continue
 		}
-		if skippedEarlier, ok := history.Skipped.At(end.Offset); ok && skippedEarlier.Contains(end.Offset) {
+		if skippedEarlier, ok := history.Skipped.AtOrAfter(end.Offset); ok && skippedEarlier.Contains(end.Offset) {
 			end.Offset = skippedEarlier.To
 			end.Skipped = end.Skipped.Add(skippedEarlier)
 			runs = runsFrom(runs, end.Offset)
@@ -82,12 +82,12 @@ func FindEnd(scans []commitlog.FileScan, history commitlog.History, policy strin
 			if !known {
 				return end, nil
 			}
-			end.skip(resumeAt)
+			end.skipTo(resumeAt)
 			runs = runsFrom(runs, resumeAt)
 		case Truncate:
 			return end, nil
 		default: // Reject
-			return end, rejection(corruption)
+			return end, rejectionError(corruption)
 		}
 	}
 	return end.checkTail(scans, history, policy)
@@ -105,25 +105,25 @@ func resumeOffset(c *commitlog.CorruptionError) (offset int64, known bool) {
 // checkNoFiles applies the corruption policy to a log without files. Such a log is corrupt only if
 // it is known to have had durable records.
 func (e End) checkNoFiles(history commitlog.History, policy string) (End, error) {
-	hadRecords := history.Durable > 0
+	hadRecords := history.DurableOffset > 0
 	if !hadRecords {
 		return e, nil
 	}
 	lost := &commitlog.CorruptionError{
 		File:      history.Dir,
 		NextValid: noOffset,
-		Durable:   history.Durable,
+		Durable:   history.DurableOffset,
 		Reason:    errNoFiles,
 	}
 	if policy == Reject {
-		return e, rejection(lost)
+		return e, rejectionError(lost)
 	}
 	e.Corruptions = append(e.Corruptions, lost)
 	return e, nil
 }
 
-// rejection returns the error with which the Reject policy reports corruption.
-func rejection(c *commitlog.CorruptionError) error {
+// rejectionError returns the error with which the Reject policy reports corruption.
+func rejectionError(c *commitlog.CorruptionError) error {
 	recordFollows, durableKnown := c.NextValid >= 0, c.Durable >= 0
 	var detail string
 	switch {
@@ -143,56 +143,56 @@ func rejection(c *commitlog.CorruptionError) error {
 // check begins after that range.
 func (e End) checkTail(scans []commitlog.FileScan, history commitlog.History, policy string) (End, error) {
 	filesEnd := scans[len(scans)-1].End
-	if skippedEarlier, ok := history.Skipped.At(e.Offset); ok && skippedEarlier.Contains(e.Offset) {
-		e.skip(min(skippedEarlier.To, filesEnd))
+	if skippedEarlier, ok := history.Skipped.AtOrAfter(e.Offset); ok && skippedEarlier.Contains(e.Offset) {
+		e.skipTo(min(skippedEarlier.To, filesEnd))
 	}
 	corruption := e.corruptionAtEnd(scans, nil, history) // nil: no valid records are left
 	if corruption == nil {
 		return e, nil
 	}
 	if policy == Reject {
-		return e, rejection(corruption)
+		return e, rejectionError(corruption)
 	}
 	e.Corruptions = append(e.Corruptions, corruption)
 	durableEnd := min(corruption.Durable, filesEnd)
 	if policy == Skip && e.Offset < durableEnd {
-		e.skip(durableEnd)
+		e.skipTo(durableEnd)
 	}
 	return e, nil
 }
 
-// append advances the end of the log past r, a sequence of consecutive valid records, and adds the
+// advancePast advances the end of the log past r, a sequence of consecutive valid records, and adds the
 // records to e.Queues and e.LatestMs.
-func (e *End) append(r positionedRun) {
-	if r.Records > 0 {
-		e.LatestMs = max(e.LatestMs, r.LatestMs)
+func (e *End) advancePast(r positionedRun) {
+	if r.RecordCount > 0 {
+		e.LatestStoreMs = max(e.LatestStoreMs, r.LatestMs)
 		for key, span := range r.Queues.All() {
-			e.Queues[key] = e.Queues[key].Then(span)
+			e.QueueSpans[key] = e.QueueSpans[key].MergeLater(span)
 		}
 	}
-	e.Offset = r.after
+	e.Offset = r.nextOffset
 }
 
-// skip adds the range from e.Offset to the given log offset to the skipped corrupt ranges, and
+// skipTo adds the range from e.Offset to the given log offset to the skipped corrupt ranges, and
 // advances e.Offset past it.
-func (e *End) skip(to int64) {
+func (e *End) skipTo(to int64) {
 	e.Skipped = e.Skipped.Add(commitlog.Range{From: e.Offset, To: to})
 	e.Offset = to
 }
 
-// stale reports whether r, a sequence of valid records past e.Offset, is left over from before an
+// isStale reports whether r, a sequence of valid records past e.Offset, is left over from before an
 // earlier truncation of the log. RocketMQ does not erase the records that it truncates.
 //
 // The sequence is stale if its first record is older than a record before e.Offset, or reuses a
 // queue offset. Reuse of queue offset 0 does not count, because the topic may have been deleted and
 // created again.
-func (e *End) stale(r commitlog.Run) bool {
-	if r.Records == 0 {
+func (e *End) isStale(r commitlog.Run) bool {
+	if r.RecordCount == 0 {
 		return true // r is only the padding at the end of a file
 	}
 	first := r.First
-	reusesOffset := first.Queued && first.QueueOffset > 0 && first.QueueOffset < e.Queues[first.Queue].Next
-	return first.StoreMs < e.LatestMs || reusesOffset
+	reusesOffset := first.Queued && first.QueueOffset > 0 && first.QueueOffset < e.QueueSpans[first.Queue].NextQueueOffset
+	return first.StoreMs < e.LatestStoreMs || reusesOffset
 }
 
 // corruptionAtEnd decides whether the log may end at e.Offset, where the valid records stop. It
@@ -205,56 +205,56 @@ func (e *End) stale(r commitlog.Run) bool {
 func (e *End) corruptionAtEnd(
 	scans []commitlog.FileScan, laterRuns []positionedRun, history commitlog.History,
 ) *commitlog.CorruptionError {
-	durableKnown := history.Durable >= 0
-	if durableKnown && e.Offset >= history.Durable {
+	durableKnown := history.DurableOffset >= 0
+	if durableKnown && e.Offset >= history.DurableOffset {
 		return nil
 	}
-	nextValid := e.nextValid(laterRuns, history)
-	notALogFile := history.Clean && e.Offset == scans[0].Base && isForeign(scans[0])
+	nextValid := e.nextValidOffset(laterRuns, history)
+	notALogFile := history.CleanShutdown && e.Offset == scans[0].Base && isForeign(scans[0])
 	if !durableKnown && nextValid == noOffset && !notALogFile {
 		return nil
 	}
-	file, reason := locate(scans, e.Offset)
+	file, reason := explainEnd(scans, e.Offset)
 	return &commitlog.CorruptionError{
 		File:      file.Path,
 		Offset:    e.Offset,
 		Position:  e.Offset - file.Base,
 		NextValid: nextValid,
-		Durable:   history.Durable,
+		Durable:   history.DurableOffset,
 		Reason:    reason,
 	}
 }
 
-// nextValid looks for proof that the log continued after the invalid bytes at e.Offset. laterRuns
+// nextValidOffset looks for proof that the log continued after the invalid bytes at e.Offset. laterRuns
 // holds the sequences of valid records found after those bytes. It returns the log offset of the
 // first sequence that belongs to the log, or noOffset if there is none.
-func (e *End) nextValid(laterRuns []positionedRun, history commitlog.History) int64 {
-	checkpointIsBlank := history.Durable < 0 && history.DurableMs <= 0 // neither offset nor time
-	neverDurable := checkpointIsBlank && !history.Clean
+func (e *End) nextValidOffset(laterRuns []positionedRun, history commitlog.History) int64 {
+	checkpointIsBlank := history.DurableOffset < 0 && history.DurableMs <= 0 // neither offset nor time
+	neverDurable := checkpointIsBlank && !history.CleanShutdown
 	if neverDurable { // the crash may have left gaps anywhere, so later records prove nothing
 		return noOffset
 	}
 	for _, r := range laterRuns {
-		durable := r.From < history.Durable && r.Records > 0
+		durable := r.From < history.DurableOffset && r.RecordCount > 0
 		// A sequence that is not durable may be stale: left over from an earlier truncation.
-		if durable || !e.stale(r.Run) {
+		if durable || !e.isStale(r.Run) {
 			return r.From
 		}
 	}
 	return noOffset
 }
 
-// locate explains why the valid records end at a log offset. It returns the scan of the file that
+// explainEnd explains why the valid records end at a log offset. It returns the scan of the file that
 // holds the offset, and the reason. If no file does, it returns the last one and errMissingFiles.
-func locate(scans []commitlog.FileScan, offset int64) (file commitlog.FileScan, reason error) {
+func explainEnd(scans []commitlog.FileScan, offset int64) (file commitlog.FileScan, reason error) {
 	for _, scan := range scans {
 		if offset < scan.Base || offset >= scan.End {
 			continue
 		}
 		reason = errors.New("no valid record follows")
-		for _, validRecords := range scan.Runs {
-			if validRecords.To == offset && validRecords.Reason != nil {
-				reason = validRecords.Reason
+		for _, validRecords := range scan.ValidRuns {
+			if validRecords.To == offset && validRecords.StopReason != nil {
+				reason = validRecords.StopReason
 			}
 		}
 		return scan, reason
@@ -267,7 +267,7 @@ func locate(scans []commitlog.FileScan, offset int64) (file commitlog.FileScan, 
 // clean shutdown, because a torn write can look the same.
 func isForeign(scan commitlog.FileScan) bool {
 	var checkErr *message.CheckError
-	if len(scan.Runs) == 0 || !errors.As(scan.Runs[0].Reason, &checkErr) {
+	if len(scan.ValidRuns) == 0 || !errors.As(scan.ValidRuns[0].StopReason, &checkErr) {
 		return false
 	}
 	return checkErr.Defect == message.DefectMagic || checkErr.Defect == message.DefectBounds
@@ -277,7 +277,7 @@ func isForeign(scan commitlog.FileScan) bool {
 // the next record is expected.
 type positionedRun struct {
 	commitlog.Run
-	after int64
+	nextOffset int64
 }
 
 // validRuns returns the runs of valid records from all scanned files, in log order. After a sealed
@@ -285,12 +285,12 @@ type positionedRun struct {
 // without records only reports a scan error, and is omitted.
 func validRuns(scans []commitlog.FileScan) (runs []positionedRun) {
 	for _, s := range scans {
-		for _, r := range s.Runs {
+		for _, r := range s.ValidRuns {
 			switch {
-			case r.Sealed:
-				runs = append(runs, positionedRun{Run: r, after: s.End})
-			case r.Records > 0:
-				runs = append(runs, positionedRun{Run: r, after: r.To})
+			case r.ReachesFileEnd:
+				runs = append(runs, positionedRun{Run: r, nextOffset: s.End})
+			case r.RecordCount > 0:
+				runs = append(runs, positionedRun{Run: r, nextOffset: r.To})
 			}
 		}
 	}
@@ -306,10 +306,10 @@ func runsFrom(runs []positionedRun, offset int64) []positionedRun {
 	return runs
 }
 
-// Positions returns the checkpoint offsets p, lowered so that they stay true if recovery is
+// LowerPositions returns the checkpoint offsets p, lowered so that they stay true if recovery is
 // interrupted. Recovery is about to truncate the log at e.Offset, and to rebuild the consume queues
 // from the log offset rebuildQueuesFrom.
-func (e End) Positions(p storedir.Positions, rebuildQueuesFrom int64) storedir.Positions {
+func (e End) LowerPositions(p storedir.Positions, rebuildQueuesFrom int64) storedir.Positions {
 	p.LogDurable = min(p.LogDurable, e.Offset)
 	p.DelaysSaved = min(p.DelaysSaved, e.Offset)
 	if rebuildQueuesFrom < p.QueuesDurable || e.Offset < p.QueuesDurable {

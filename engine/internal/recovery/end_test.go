@@ -14,15 +14,15 @@ var errTest = errors.New("bytes that the test calls bad")
 // and store time are its log offset divided by ten.
 func row(from, to int64, sealed bool) commitlog.Run {
 	key := commitlog.QueueKey{Topic: "t"}
-	r := commitlog.Run{From: from, To: to, Sealed: sealed, Queues: new(commitlog.QueueMap[commitlog.Span])}
+	r := commitlog.Run{From: from, To: to, ReachesFileEnd: sealed, Queues: new(commitlog.QueueMap[commitlog.Span])}
 	if to > from {
-		r.Records = (to - from) / 10
+		r.RecordCount = (to - from) / 10
 		r.First = commitlog.RecordInfo{Queue: key, QueueOffset: from / 10, Queued: true, StoreMs: from / 10}
 		r.LatestMs = to/10 - 1
-		*r.Queues.Of(key.Topic, key.ID) = commitlog.Span{From: from, To: to, Next: to / 10}
+		*r.Queues.GetOrAdd(key.Topic, key.ID) = commitlog.Span{From: from, To: to, NextQueueOffset: to / 10}
 	}
 	if !sealed {
-		r.Reason = errTest
+		r.StopReason = errTest
 	}
 	return r
 }
@@ -31,7 +31,7 @@ func row(from, to int64, sealed bool) commitlog.Run {
 func scansOf(runs ...[]commitlog.Run) (scans []commitlog.FileScan) {
 	for i, r := range runs {
 		base := int64(i) * 100
-		scans = append(scans, commitlog.FileScan{Path: string(rune('a' + i)), Base: base, End: base + 100, Runs: r})
+		scans = append(scans, commitlog.FileScan{Path: string(rune('a' + i)), Base: base, End: base + 100, ValidRuns: r})
 	}
 	return scans
 }
@@ -59,45 +59,45 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 	}{
 		{
 			name:    "an empty log",
-			history: commitlog.History{Durable: -1},
+			history: commitlog.History{DurableOffset: -1},
 		},
 		{
 			name:       "all files are missing",
-			history:    commitlog.History{Dir: "log", Durable: 150},
+			history:    commitlog.History{Dir: "log", DurableOffset: 150},
 			corruption: &corruption{0, -1},
 		},
 		{
 			name:    "all records are valid",
 			scans:   scansOf(full, rows(row(100, 130, false))),
-			history: commitlog.History{Durable: 130},
+			history: commitlog.History{DurableOffset: 130},
 			torn:    130,
 			skipEnd: 130,
 		},
 		{
 			name:    "the last file is full",
 			scans:   scansOf(full),
-			history: commitlog.History{Durable: 100},
+			history: commitlog.History{DurableOffset: 100},
 			torn:    100,
 			skipEnd: 100,
 		},
 		{
 			name:    "a torn tail",
 			scans:   scansOf(full, rows(row(100, 130, false))),
-			history: commitlog.History{Durable: 120},
+			history: commitlog.History{DurableOffset: 120},
 			torn:    130,
 			skipEnd: 130,
 		},
 		{
 			name:    "valid records after a torn tail that were never durable",
 			scans:   scansOf(full, rows(row(100, 130, false), row(150, 170, false))),
-			history: commitlog.History{Durable: 130},
+			history: commitlog.History{DurableOffset: 130},
 			torn:    130,
 			skipEnd: 130,
 		},
 		{
 			name:       "corruption, records after",
 			scans:      scansOf(full, rows(row(100, 130, false), row(150, 170, false))),
-			history:    commitlog.History{Durable: 160},
+			history:    commitlog.History{DurableOffset: 160},
 			corruption: &corruption{130, 150},
 			ranges:     commitlog.Ranges{{From: 130, To: 150}},
 			skipEnd:    170,
@@ -105,7 +105,7 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 		{
 			name:       "corruption of the last durable record",
 			scans:      scansOf(full, rows(row(100, 130, false))),
-			history:    commitlog.History{Durable: 140},
+			history:    commitlog.History{DurableOffset: 140},
 			corruption: &corruption{130, -1},
 			ranges:     commitlog.Ranges{{From: 130, To: 140}},
 			skipEnd:    140,
@@ -113,7 +113,7 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 		{
 			name:       "corruption at the start of a file",
 			scans:      scansOf(full, rows(row(100, 100, false)), rows(row(200, 250, false))),
-			history:    commitlog.History{Durable: 250},
+			history:    commitlog.History{DurableOffset: 250},
 			corruption: &corruption{100, 200},
 			ranges:     commitlog.Ranges{{From: 100, To: 200}},
 			skipEnd:    250,
@@ -121,7 +121,7 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 		{
 			name:       "corruption of a blank",
 			scans:      scansOf(rows(row(0, 80, false)), rows(row(100, 150, false))),
-			history:    commitlog.History{Durable: 150},
+			history:    commitlog.History{DurableOffset: 150},
 			corruption: &corruption{80, 100},
 			ranges:     commitlog.Ranges{{From: 80, To: 100}},
 			skipEnd:    150,
@@ -132,7 +132,7 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 				rows(row(0, 20, false), row(40, 80, true)),
 				rows(row(100, 110, false), row(130, 150, false)),
 			),
-			history:    commitlog.History{Durable: 150},
+			history:    commitlog.History{DurableOffset: 150},
 			corruption: &corruption{20, 40},
 			ranges:     commitlog.Ranges{{From: 20, To: 40}, {From: 110, To: 130}},
 			skipEnd:    150,
@@ -140,14 +140,14 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 		{
 			name:       "files are missing at the end",
 			scans:      scansOf(full),
-			history:    commitlog.History{Durable: 150},
+			history:    commitlog.History{DurableOffset: 150},
 			corruption: &corruption{100, -1},
 			skipEnd:    100,
 		},
 		{
 			name:       "the clock was set back before the corruption",
 			scans:      scansOf(rows(row(0, 90, true)), rows(row(100, 130, false), stale)),
-			history:    commitlog.History{Durable: 170},
+			history:    commitlog.History{DurableOffset: 170},
 			corruption: &corruption{130, 150},
 			ranges:     commitlog.Ranges{{From: 130, To: 150}},
 			skipEnd:    170,
@@ -156,14 +156,14 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 		{
 			name:    "by time: nothing after",
 			scans:   scansOf(full, rows(row(100, 130, false))),
-			history: commitlog.History{Durable: -1, Clean: true},
+			history: commitlog.History{DurableOffset: -1, CleanShutdown: true},
 			torn:    130,
 			skipEnd: 130,
 		},
 		{
 			name:       "by time: a durable record after",
 			scans:      scansOf(full, rows(row(100, 130, false), row(150, 170, false))),
-			history:    commitlog.History{Durable: -1, DurableMs: 16},
+			history:    commitlog.History{DurableOffset: -1, DurableMs: 16},
 			corruption: &corruption{130, 150},
 			ranges:     commitlog.Ranges{{From: 130, To: 150}},
 			skipEnd:    170,
@@ -171,7 +171,7 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 		{
 			name:       "by time: the record after may have been durable",
 			scans:      scansOf(full, rows(row(100, 130, false), row(150, 170, false))),
-			history:    commitlog.History{Durable: -1, DurableMs: 15},
+			history:    commitlog.History{DurableOffset: -1, DurableMs: 15},
 			corruption: &corruption{130, 150},
 			ranges:     commitlog.Ranges{{From: 130, To: 150}},
 			skipEnd:    170,
@@ -179,14 +179,14 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 		{
 			name:    "by time: nothing was ever durable",
 			scans:   scansOf(full, rows(row(100, 130, false), row(150, 170, false))),
-			history: commitlog.History{Durable: -1},
+			history: commitlog.History{DurableOffset: -1},
 			torn:    130,
 			skipEnd: 130,
 		},
 		{
 			name:       "by time: clean shutdown, a record after",
 			scans:      scansOf(full, rows(row(100, 130, false), row(150, 170, false))),
-			history:    commitlog.History{Durable: -1, Clean: true},
+			history:    commitlog.History{DurableOffset: -1, CleanShutdown: true},
 			corruption: &corruption{130, 150},
 			ranges:     commitlog.Ranges{{From: 130, To: 150}},
 			skipEnd:    170,
@@ -194,21 +194,21 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 		{
 			name:    "by time: clean shutdown, an older record after",
 			scans:   scansOf(full, rows(row(100, 130, false), stale)),
-			history: commitlog.History{Durable: -1, Clean: true},
+			history: commitlog.History{DurableOffset: -1, CleanShutdown: true},
 			torn:    130,
 			skipEnd: 130,
 		},
 		{
 			name:    "by time: clean shutdown, a record whose queue offset was reused",
 			scans:   scansOf(full, rows(row(100, 130, false), used)),
-			history: commitlog.History{Durable: -1, Clean: true},
+			history: commitlog.History{DurableOffset: -1, CleanShutdown: true},
 			torn:    130,
 			skipEnd: 130,
 		},
 		{
 			name:       "by time: the older record is not the last evidence",
 			scans:      scansOf(full, rows(row(100, 130, false), stale), rows(row(200, 230, false))),
-			history:    commitlog.History{Durable: -1, Clean: true},
+			history:    commitlog.History{DurableOffset: -1, CleanShutdown: true},
 			corruption: &corruption{130, 200},
 			ranges:     commitlog.Ranges{{From: 130, To: 200}},
 			skipEnd:    230,
@@ -216,7 +216,7 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 		{
 			name:    "by time: a blank alone is no evidence",
 			scans:   scansOf(full, rows(row(100, 130, false)), rows(row(200, 200, true))),
-			history: commitlog.History{Durable: -1, Clean: true},
+			history: commitlog.History{DurableOffset: -1, CleanShutdown: true},
 			torn:    130,
 			skipEnd: 130,
 		},
@@ -268,8 +268,8 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 func TestFindEnd_DerivesNextQueueOffsetFromKeptRecords(t *testing.T) {
 	scans := scansOf(rows(row(0, 90, true)), rows(row(100, 130, false), row(150, 170, false)))
 	for policy, want := range map[string]int64{Skip: 17, Truncate: 13} {
-		e, err := FindEnd(scans, commitlog.History{Durable: 170}, policy)
-		if got := e.Queues[commitlog.QueueKey{Topic: "t"}].Next; err != nil || got != want {
+		e, err := FindEnd(scans, commitlog.History{DurableOffset: 170}, policy)
+		if got := e.QueueSpans[commitlog.QueueKey{Topic: "t"}].NextQueueOffset; err != nil || got != want {
 			t.Errorf("%s: next queue offset %d, %v; want %d", policy, got, err, want)
 		}
 	}

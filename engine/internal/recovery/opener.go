@@ -28,9 +28,9 @@ type Config struct {
 	DisableDispatch bool
 	DisableIndex    bool
 	Replicated      bool
-	SearchQueueEnds bool // allows consumequeue.Options.SearchEnd
+	SearchQueueEnds bool // allows consumequeue.Options.BinarySearchEnd
 
-	Rule         string // see FindStart
+	StartRule    string // see FindStart
 	OnCorruption string // see FindEnd
 	DisableCRC   bool   // verify only the lengths and offsets of records
 	Workers      int    // number of log files that are verified in parallel
@@ -58,18 +58,18 @@ type Opener struct {
 	Dispatch   *dispatch.Dispatcher
 	Checkpoint *checkpoint.Writer
 
-	Saved        storedir.Checkpoint   // as Load found it
-	DelayOffsets storedir.DelayOffsets // as Load found them
-	End          End                   // set by Inspect
-	Report       Report
+	LoadedCheckpoint storedir.Checkpoint   // as Load found it
+	DelayOffsets     storedir.DelayOffsets // as Load found them
+	End              End                   // set by Inspect
+	Report           Report
 
-	cfg        Config
-	found      Directory
-	skipped    commitlog.Ranges // corrupt ranges that an earlier recovery skipped
-	cleaner    *retention.Cleaner
-	diskFull   bool // before the scan
-	start      Start
-	deliveries Deliveries
+	cfg            Config
+	onDisk         Directory
+	skippedEarlier commitlog.Ranges // corrupt ranges that an earlier recovery skipped
+	cleaner        *retention.Cleaner
+	diskFull       bool // before the scan
+	start          Start
+	deliveries     Deliveries
 
 	// inferredDeletions holds all deleted topics if Inspect has detected a new one, or else nil.
 	inferredDeletions storedir.DeletedTopics
@@ -103,7 +103,7 @@ func (o *Opener) Load() error {
 	if err := o.loadLastState(); err != nil {
 		return err
 	}
-	if o.found.Dispatch {
+	if o.onDisk.DispatchEnabled {
 		if err := o.loadQueues(); err != nil {
 			return err
 		}
@@ -112,13 +112,13 @@ func (o *Opener) Load() error {
 	if err := o.loadLog(); err != nil {
 		return err
 	}
-	if !o.found.Dispatch {
+	if !o.onDisk.DispatchEnabled {
 		return nil
 	}
 
 	// This only marks the incomplete queues for a rebuild.
-	if lostFiles := o.Queues.DiscardIncomplete(o.Log.Min()); lostFiles {
-		o.found.QueuesComplete = false
+	if lostFiles := o.Queues.DiscardIncomplete(o.Log.MinOffset()); lostFiles {
+		o.onDisk.QueuesComplete = false
 	}
 	if !o.cfg.DisableIndex {
 		if err := o.loadIndex(); err != nil {
@@ -135,16 +135,16 @@ func (o *Opener) Load() error {
 // be connected to the parts that Load has opened.
 func (o *Opener) Inspect(cleaner *retention.Cleaner) (err error) {
 	o.cleaner = cleaner
-	cleaner.Ends.Saved, err = o.cfg.Dir.LoadQueueEnds()
+	cleaner.QueueEnds.Saved, err = o.cfg.Dir.LoadQueueEnds()
 	if err != nil {
 		return err
 	}
-	o.start = FindStart(o.found)
+	o.start = FindStart(o.onDisk)
 	o.diskFull = cleaner.DiskFull()
 	if err := o.findEnd(); err != nil {
 		return err
 	}
-	if err := o.checkDisabled(); err != nil {
+	if err := o.checkDisabledParts(); err != nil {
 		return err
 	}
 	return o.findDeletions()
@@ -153,7 +153,7 @@ func (o *Opener) Inspect(cleaner *retention.Cleaner) (err error) {
 // Recover truncates all files to the end of the log, and completes the queues and the index. The
 // cleaner must already know which delayed messages are undelivered.
 func (o *Opener) Recover() error {
-	if err := o.claim(); err != nil {
+	if err := o.claimDirectory(); err != nil {
 		return err
 	}
 	if !o.cfg.Manual { // in manual mode, expired files are kept
@@ -161,7 +161,7 @@ func (o *Opener) Recover() error {
 			return err
 		}
 	}
-	if err := o.recordDeletions(); err != nil {
+	if err := o.saveInferredDeletions(); err != nil {
 		return err
 	}
 	// From here on, a crash can leave the queues and the index incomplete.
@@ -183,13 +183,13 @@ func (o *Opener) Finish() error {
 // Replicated reports whether messages must be confirmed by replication. With Config.Manual, the
 // store also inherits this setting from its checkpoint. Call it only after Load.
 func (o *Opener) Replicated() bool {
-	inherited := o.cfg.Manual && o.Saved.Replicated
+	inherited := o.cfg.Manual && o.LoadedCheckpoint.Replicated
 	return o.cfg.Replicated || inherited
 }
 
 // Delivered returns the delayed messages that Inspect found to be delivered already. It maps each
 // delay level to the log offsets of its messages, in ascending order.
-func (o *Opener) Delivered() map[int][]int64 { return o.deliveries.Sources(o.End) }
+func (o *Opener) Delivered() map[int][]int64 { return o.deliveries.OriginalOffsets(o.End) }
 
 // isStaged reports whether the directory is the staging directory of a repair, which shares the
 // lock and the commit log of the real store.

@@ -6,11 +6,11 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// claim makes the first changes to a store directory, after Inspect has found it acceptable. It
+// claimDirectory makes the first changes to a store directory, after Inspect has found it acceptable. It
 // creates the lock file, removes the remains of an interrupted repair, and creates any missing
 // subdirectories and the checkpoint file. The directory entries are synced later, when the abort
 // marker is created.
-func (o *Opener) claim() error {
+func (o *Opener) claimDirectory() error {
 	dir := o.cfg.Dir
 	if !o.isStaged() { // a repair's staging directory shares the lock of the real store
 		if err := o.cfg.Lock.Claim(); err != nil {
@@ -20,11 +20,11 @@ func (o *Opener) claim() error {
 	if err := dir.FinishStaging(o.cfg.Log.Files.Disk.SyncDir); err != nil {
 		o.cfg.Logger.Warn("cannot remove the files of an interrupted repair", "dir", dir.Staging(), "err", err)
 	}
-	if err := fsutil.MkdirAll(dir.CommitLog()); err != nil {
+	if err := fsutil.MkdirAll(dir.CommitLogDir()); err != nil {
 		return err
 	}
 	if o.Queues != nil {
-		if err := fsutil.MkdirAll(dir.ConsumeQueue()); err != nil {
+		if err := fsutil.MkdirAll(dir.ConsumeQueueDir()); err != nil {
 			return err
 		}
 	}
@@ -32,7 +32,7 @@ func (o *Opener) claim() error {
 		return err
 	}
 	if o.Index != nil {
-		_ = fsutil.MkdirAll(dir.Index()) // not fatal; the index retries later
+		_ = fsutil.MkdirAll(dir.IndexDir()) // not fatal; the index retries later
 	}
 	return o.Checkpoint.Open()
 }
@@ -40,8 +40,8 @@ func (o *Opener) claim() error {
 // makeRoom initializes the cleaner's clock from the store times in the log, and deletes expired
 // files if disk usage is above DiskMaxUsedPercent.
 func (o *Opener) makeRoom() error {
-	storeTimesMs := []int64{o.End.LatestMs}
-	for _, head := range o.found.Heads {
+	storeTimesMs := []int64{o.End.LatestStoreMs}
+	for _, head := range o.onDisk.LogFiles {
 		storeTimesMs = append(storeTimesMs, head.StoreMs)
 	}
 	o.cleaner.StartClock(time.Now(), storeTimesMs...)
@@ -63,11 +63,11 @@ func (o *Opener) deletionLimit() (int64, error) {
 	if o.Queues == nil { // dispatch is disabled, so nothing is rebuilt
 		return limit, nil
 	}
-	rebuildFrom := min(limit, o.start.Queues)
+	rebuildFrom := min(limit, o.start.QueuesFrom)
 	if !o.diskFull {
 		return rebuildFrom, nil
 	}
-	for _, span := range o.End.Queues {
+	for _, span := range o.End.QueueSpans {
 		if span.To > rebuildFrom {
 			lastByte := span.To - 1 // of the queue's last record, so that its file is kept
 			limit = min(limit, lastByte)

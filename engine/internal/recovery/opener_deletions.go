@@ -14,8 +14,8 @@ func (o *Opener) findDeletions() (err error) {
 	if queues == nil {
 		// Dispatch is disabled, so open the queues only for this check. The check cannot wait for a
 		// later Open: the next checkpoint no longer shows that RocketMQ was the last writer.
-		lastWrittenByRocketMQ := !o.Saved.Positions.Known
-		if !lastWrittenByRocketMQ || !fsutil.MayExist(o.cfg.Dir.ConsumeQueue()) {
+		lastWrittenByRocketMQ := !o.LoadedCheckpoint.Positions.Known
+		if !lastWrittenByRocketMQ || !fsutil.MayExist(o.cfg.Dir.ConsumeQueueDir()) {
 			return nil
 		}
 		queues, err = o.openDisabledQueues()
@@ -27,7 +27,7 @@ func (o *Opener) findDeletions() (err error) {
 		defer queues.Close()
 	}
 
-	evidence, err := o.evidence(queues)
+	evidence, err := o.gatherEvidence(queues)
 	if err != nil {
 		return err
 	}
@@ -35,7 +35,7 @@ func (o *Opener) findDeletions() (err error) {
 	for _, d := range newDeletions {
 		o.cfg.Logger.Warn("detected a topic that RocketMQ has deleted; its old messages are not added to the consume queue",
 			"topic", d.Topic, "queue", d.ID, "beforeOffset", d.Before,
-			"evidence", d.Reason, "recordedIn", o.cfg.Dir.DeletedTopics())
+			"evidence", d.Reason, "recordedIn", o.cfg.Dir.DeletedTopicsPath())
 	}
 	if len(newDeletions) > 0 {
 		o.inferredDeletions = allDeletions
@@ -44,8 +44,8 @@ func (o *Opener) findDeletions() (err error) {
 	return nil
 }
 
-// evidence gathers the facts from which FindDeletions infers the topics that RocketMQ has deleted.
-func (o *Opener) evidence(queues *consumequeue.Table) (Evidence, error) {
+// gatherEvidence gathers the facts from which FindDeletions infers the topics that RocketMQ has deleted.
+func (o *Opener) gatherEvidence(queues *consumequeue.Table) (Evidence, error) {
 	known, err := o.cfg.Dir.LoadDeletedTopics()
 	if err != nil {
 		return Evidence{}, err
@@ -56,12 +56,12 @@ func (o *Opener) evidence(queues *consumequeue.Table) (Evidence, error) {
 		ranges[key] = commitlog.Range{From: q.FirstPhysical(), To: q.MaxPhysical()}
 	}
 	return Evidence{
-		Clean:  o.found.Clean,
-		Saved:  o.Saved,
-		Log:    o.End.Queues,
-		Queues: ranges,
-		Listed: o.cfg.Dir.ListedTopics(),
-		Known:  known,
+		CleanShutdown:     o.onDisk.CleanShutdown,
+		Checkpoint:        o.LoadedCheckpoint,
+		RecordSpans:       o.End.QueueSpans,
+		EntryRanges:       ranges,
+		BrokerTopics:      o.cfg.Dir.BrokerTopics(),
+		RecordedDeletions: known,
 	}, nil
 }
 
@@ -69,13 +69,13 @@ func (o *Opener) evidence(queues *consumequeue.Table) (Evidence, error) {
 // of dispatch back to the deletion, so that the queue is rebuilt from the later records.
 func (o *Opener) discardDeleted(queues *consumequeue.Table, deleted storedir.DeletedTopics) {
 	for _, q := range queues.All() {
-		deletedBefore := deleted[q.Topic].BeforeIn(q.ID)
+		deletedBefore := deleted[q.Topic].QueueDeletedBefore(q.ID)
 		hasEntries := q.MaxPhysical() > 0
 		if hasEntries && q.FirstPhysical() < deletedBefore {
-			q.Discard()
-			rebuildFrom := Clamp(o.Log.Min(), deletedBefore, o.End.Offset)
-			o.start.Queues = min(o.start.Queues, rebuildFrom)
-			o.start.Dispatch = min(o.start.Dispatch, rebuildFrom)
+			q.MarkForRebuild()
+			rebuildFrom := Clamp(o.Log.MinOffset(), deletedBefore, o.End.Offset)
+			o.start.QueuesFrom = min(o.start.QueuesFrom, rebuildFrom)
+			o.start.DispatchFrom = min(o.start.DispatchFrom, rebuildFrom)
 		}
 	}
 }
@@ -91,10 +91,10 @@ func (o *Opener) DeletedTopics() storedir.DeletedTopics {
 	return o.Dispatch.Deletions()
 }
 
-// recordDeletions saves the list of topics that RocketMQ is inferred to have deleted. It must run
+// saveInferredDeletions saves the list of topics that RocketMQ is inferred to have deleted. It must run
 // before Recover writes the abort marker and the checkpoint, because the inference depends on their
 // previous state. If the disk is full, the list is saved later by the cleaner.
-func (o *Opener) recordDeletions() error {
+func (o *Opener) saveInferredDeletions() error {
 	if o.inferredDeletions == nil {
 		return nil
 	}

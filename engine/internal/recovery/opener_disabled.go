@@ -14,14 +14,14 @@ import (
 // disabled queues. An earlier run may have left such files. If the log shrinks, they could point
 // past its end.
 func (o *Opener) mustTruncateDisabled() bool {
-	logMayShrink := !o.found.Clean || len(o.End.Corruptions) > 0
+	logMayShrink := !o.onDisk.CleanShutdown || len(o.End.Corruptions) > 0
 	indexDisabled := o.Index == nil // always true if the queues are disabled
 	return indexDisabled && logMayShrink
 }
 
-// checkDisabled verifies that the disabled index and queue files can be loaded, if recovery will
+// checkDisabledParts verifies that the disabled index and queue files can be loaded, if recovery will
 // have to truncate them. An error is thus reported before the directory is changed.
-func (o *Opener) checkDisabled() error {
+func (o *Opener) checkDisabledParts() error {
 	if !o.mustTruncateDisabled() || o.cfg.LogOnly {
 		return nil
 	}
@@ -44,12 +44,12 @@ func (o *Opener) checkDisabled() error {
 	return err
 }
 
-// truncateDisabled truncates the index and the consume queues to the end of the log even though the
+// truncateDisabledParts truncates the index and the consume queues to the end of the log even though the
 // options disable them. It adjusts the list of deleted topics in the same way.
 //
 // A later Open may enable them again. It would trust their stale entries, which by then could point
 // at new records.
-func (o *Opener) truncateDisabled(next *storedir.Checkpoint) error {
+func (o *Opener) truncateDisabledParts(next *storedir.Checkpoint) error {
 	if !o.mustTruncateDisabled() {
 		return nil
 	}
@@ -71,7 +71,7 @@ func (o *Opener) truncateDisabled(next *storedir.Checkpoint) error {
 
 // truncateDisabledIndex truncates the index, if there is one, and adjusts the next checkpoint.
 func (o *Opener) truncateDisabledIndex(next *storedir.Checkpoint) error {
-	if !fsutil.MayExist(o.cfg.Dir.Index()) {
+	if !fsutil.MayExist(o.cfg.Dir.IndexDir()) {
 		return nil
 	}
 	keyIndex, err := o.openDisabledIndex()
@@ -90,7 +90,7 @@ func (o *Opener) truncateDisabledIndex(next *storedir.Checkpoint) error {
 
 // truncateDisabledQueues truncates and syncs the consume queues, if there are any.
 func (o *Opener) truncateDisabledQueues() error {
-	if !fsutil.MayExist(o.cfg.Dir.ConsumeQueue()) {
+	if !fsutil.MayExist(o.cfg.Dir.ConsumeQueueDir()) {
 		return nil
 	}
 	queues, err := o.openDisabledQueues()
@@ -108,9 +108,9 @@ func (o *Opener) truncateDisabledQueues() error {
 }
 
 func (o *Opener) openDisabledQueues() (*consumequeue.Table, error) {
-	return consumequeue.LoadTable(o.cfg.Dir.ConsumeQueue(), o.queueOptions())
+	return consumequeue.LoadTable(o.cfg.Dir.ConsumeQueueDir(), o.queueOptions())
 }
 
 func (o *Opener) openDisabledIndex() (*index.Set, error) {
-	return index.Load(o.cfg.Dir.Index(), o.indexOptions())
+	return index.Load(o.cfg.Dir.IndexDir(), o.indexOptions())
 }

@@ -12,27 +12,27 @@ import (
 )
 
 // loadLastState reads what the last process left: the abort marker, the checkpoint and the list of
-// skipped ranges. It also creates the checkpoint writer, and initializes o.found.
+// skipped ranges. It also creates the checkpoint writer, and initializes o.onDisk.
 func (o *Opener) loadLastState() error {
 	dir := o.cfg.Dir
 	aborted, err := dir.AbortMarker().Present()
 	if err != nil {
 		return err
 	}
-	o.Saved, err = dir.ReadCheckpoint()
+	o.LoadedCheckpoint, err = dir.ReadCheckpoint()
 	if err != nil && !errors.Is(err, os.ErrNotExist) { // a new store has no checkpoint
 		return err
 	}
-	o.Checkpoint = checkpoint.NewWriter(dir, o.Saved, o.Replicated())
+	o.Checkpoint = checkpoint.NewWriter(dir, o.LoadedCheckpoint, o.Replicated())
 	o.Report.Clean = !aborted
-	o.found = Directory{
-		Clean:    !aborted,
-		Saved:    o.Saved,
-		Rule:     o.cfg.Rule,
-		Dispatch: !o.cfg.DisableDispatch,
-		IndexEnd: noOffset, // until loadIndex finds an indexed record
+	o.onDisk = Directory{
+		CleanShutdown:     !aborted,
+		Checkpoint:        o.LoadedCheckpoint,
+		Rule:              o.cfg.StartRule,
+		DispatchEnabled:   !o.cfg.DisableDispatch,
+		LastIndexedOffset: noOffset, // until loadIndex finds an indexed record
 	}
-	o.skipped, err = dir.LoadSkipped()
+	o.skippedEarlier, err = dir.LoadSkipped()
 	return err
 }
 
@@ -41,40 +41,40 @@ func (o *Opener) loadLastState() error {
 // end.
 func (o *Opener) loadQueues() error {
 	options := o.queueOptions()
-	options.SearchEnd = o.cfg.SearchQueueEnds && o.Saved.Positions.Known
+	options.BinarySearchEnd = o.cfg.SearchQueueEnds && o.LoadedCheckpoint.Positions.Known
 	if err := o.loadQueuesWith(options); err != nil {
 		return err
 	}
 	// The search can overshoot the end of a queue if stale entries follow it. After a clean
 	// shutdown, no entry should point past the checkpoint.
-	overshot := o.found.Clean && o.Queues.MaxPhysical() > o.Saved.Positions.QueuesDurable
-	matchesCheckpoint := o.found.QueuesComplete && !overshot
-	if !options.SearchEnd || matchesCheckpoint {
+	overshot := o.onDisk.CleanShutdown && o.Queues.MaxPhysical() > o.LoadedCheckpoint.Positions.QueuesDurable
+	matchesCheckpoint := o.onDisk.QueuesComplete && !overshot
+	if !options.BinarySearchEnd || matchesCheckpoint {
 		return nil
 	}
 	o.Queues.Close()
-	options.SearchEnd = false
+	options.BinarySearchEnd = false
 	return o.loadQueuesWith(options)
 }
 
-// loadQueuesWith loads the consume queues into o.Queues. It sets o.found.QueuesComplete if no
+// loadQueuesWith loads the consume queues into o.Queues. It sets o.onDisk.QueuesComplete if no
 // durable entry is missing, which it checks with the digest of the queue lengths in the checkpoint.
 func (o *Opener) loadQueuesWith(options consumequeue.Options) (err error) {
-	o.Queues, err = consumequeue.LoadTable(o.cfg.Dir.ConsumeQueue(), options)
+	o.Queues, err = consumequeue.LoadTable(o.cfg.Dir.ConsumeQueueDir(), options)
 	if err != nil {
 		return err
 	}
-	saved := o.Saved.Positions
-	o.found.QueuesComplete = o.Queues.Sum(saved.QueuesDurable) == saved.QueuesSum
+	saved := o.LoadedCheckpoint.Positions
+	o.onDisk.QueuesComplete = o.Queues.Sum(saved.QueuesDurable) == saved.QueuesSum
 	o.Report.Queues = len(o.Queues.All())
 	return nil
 }
 
 func (o *Opener) queueOptions() consumequeue.Options {
 	options := o.cfg.Queues
-	options.Clean = o.found.Clean
-	options.Files.Unclean = !o.found.Clean
-	options.Durable = o.Saved.Positions.QueuesDurable
+	options.CleanShutdown = o.onDisk.CleanShutdown
+	options.Files.UncleanShutdown = !o.onDisk.CleanShutdown
+	options.DurableLogEnd = o.LoadedCheckpoint.Positions.QueuesDurable
 	return options
 }
 
@@ -82,17 +82,17 @@ func (o *Opener) queueOptions() consumequeue.Options {
 func (o *Opener) loadLog() (err error) {
 	options := o.cfg.Log
 	options.Checkpoint = o.Checkpoint
-	options.Skipped = o.skipped
-	o.Log, err = commitlog.Open(o.cfg.Dir.CommitLog(), options)
+	options.Skipped = o.skippedEarlier
+	o.Log, err = commitlog.Open(o.cfg.Dir.CommitLogDir(), options)
 	if err != nil {
 		return err
 	}
 	o.Checkpoint.Log = o.Log
-	o.found.Heads, err = o.Log.Heads()
+	o.onDisk.LogFiles, err = o.Log.Heads()
 	return err
 }
 
-// loadIndex loads the key index. It notes in o.found the last indexed record, whether all keys of
+// loadIndex loads the key index. It notes in o.onDisk the last indexed record, whether all keys of
 // that record are indexed, and whether the index is usable.
 func (o *Opener) loadIndex() (err error) {
 	var keyIndex *index.Set
@@ -104,33 +104,33 @@ func (o *Opener) loadIndex() (err error) {
 	options.HasKeysBetween = func(from, to int64, first int32) bool {
 		return dispatch.HasKeysBetween(log, keyIndex, withTags, from, to, first)
 	}
-	keyIndex, err = index.Load(o.cfg.Dir.Index(), options)
+	keyIndex, err = index.Load(o.cfg.Dir.IndexDir(), options)
 	o.Index = keyIndex
 	if err != nil {
 		return err
 	}
 	o.Checkpoint.Index = keyIndex
 
-	found := &o.found
-	found.IndexEnd, found.IndexComplete, err = keyIndex.RecoverableEnd()
+	found := &o.onDisk
+	found.LastIndexedOffset, found.LastFullyIndexed, err = keyIndex.RecoverableEnd()
 	if err != nil {
 		return err
 	}
 	// Trust the index to have all keys of its last record only if it says so after a clean
 	// shutdown. Otherwise, read the keys from the log and check.
-	if !found.Clean || !found.IndexComplete {
-		found.IndexComplete = dispatch.KeepsAllKeys(log, keyIndex, withTags, found.IndexEnd)
+	if !found.CleanShutdown || !found.LastFullyIndexed {
+		found.LastFullyIndexed = dispatch.KeepsAllKeys(log, keyIndex, withTags, found.LastIndexedOffset)
 	}
-	found.Index = keyIndex.Unavailable() == nil
+	found.IndexUsable = keyIndex.Unavailable() == nil
 	return nil
 }
 
 func (o *Opener) indexOptions() index.Options {
 	options := o.cfg.Index
-	options.Unclean = !o.found.Clean
-	options.Files.Unclean = !o.found.Clean
-	options.DurableMs = o.Saved.IndexMs
-	options.SlotsSum = o.Saved.Positions.IndexSlotsSum
+	options.Unclean = !o.onDisk.CleanShutdown
+	options.Files.UncleanShutdown = !o.onDisk.CleanShutdown
+	options.DurableMs = o.LoadedCheckpoint.IndexMs
+	options.SlotsSum = o.LoadedCheckpoint.Positions.IndexSlotsSum
 	return options
 }
 
@@ -150,15 +150,15 @@ func (o *Opener) loadDispatcher() error {
 	if clockJumpsLost {
 		// The saved list of clock jumps is lost. Marking the queues as incomplete makes recovery
 		// dispatch the whole log, which finds the jumps again.
-		o.found.QueuesComplete = false
+		o.onDisk.QueuesComplete = false
 	}
-	if o.Index != nil && !o.found.Index {
-		dispatcher.QuarantineIndex(o.Log.Min(), o.Index.Unavailable())
+	if o.Index != nil && !o.onDisk.IndexUsable {
+		dispatcher.QuarantineIndex(o.Log.MinOffset(), o.Index.Unavailable())
 	}
 	return nil
 }
 
-// loadDelayOffsets loads the delivery progress of delayed messages. It sets o.found.DelaysComplete
+// loadDelayOffsets loads the delivery progress of delayed messages. It sets o.onDisk.DelayOffsetsCurrent
 // if the progress is at least as recent as the checkpoint. The offsets only grow, so comparing
 // their sums is enough.
 func (o *Opener) loadDelayOffsets() (err error) {
@@ -170,6 +170,6 @@ func (o *Opener) loadDelayOffsets() (err error) {
 	for _, offset := range o.DelayOffsets {
 		sum += offset
 	}
-	o.found.DelaysComplete = sum >= o.Saved.Positions.DelaysSum
+	o.onDisk.DelayOffsetsCurrent = sum >= o.LoadedCheckpoint.Positions.DelaysSum
 	return nil
 }

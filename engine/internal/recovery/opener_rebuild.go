@@ -27,15 +27,15 @@ func (o *Opener) rebuild() error {
 	}
 	// The log cannot supply the next offset of a queue whose records have all been deleted.
 	// Restore the offsets that retention saved for such queues.
-	o.cleaner.Ends.Restore(o.Checkpoint.Saved().Positions.QueuesDurable, o.Dispatch, o.cfg.Logger)
+	o.cleaner.QueueEnds.Restore(o.Checkpoint.Saved().Positions.QueuesDurable, o.Dispatch, o.cfg.Logger)
 	if err := o.redispatch(); err != nil {
 		return err
 	}
-	fromStartOfLog := o.start.Queues <= o.Log.Min()
+	fromStartOfLog := o.start.QueuesFrom <= o.Log.MinOffset()
 	if err := o.Dispatch.Resume(fromStartOfLog); err != nil {
 		return err
 	}
-	if o.Dispatch.Offset() < o.Log.Committed() {
+	if o.Dispatch.CompleteBelow() < o.Log.Committed() {
 		// Some records are not in their queues yet, so take the next queue offsets from the log.
 		o.raiseQueueOffsets()
 	}
@@ -45,29 +45,29 @@ func (o *Opener) rebuild() error {
 // raiseQueueOffsets advances the next offset of each queue past the records that recovery found in
 // the log, so that no queue offset is assigned twice.
 func (o *Opener) raiseQueueOffsets() {
-	for key, span := range o.End.Queues {
-		o.Log.RaiseQueueOffset(key.Topic, key.ID, span.Next)
+	for key, span := range o.End.QueueSpans {
+		o.Log.RaiseQueueOffset(key.Topic, key.ID, span.NextQueueOffset)
 	}
 }
 
 // redispatch dispatches the part of the log that the queues and the index may be missing.
 func (o *Opener) redispatch() error {
-	logStart, logEnd := o.Log.Min(), o.Log.Committed()
+	logStart, logEnd := o.Log.MinOffset(), o.Log.Committed()
 	plan := dispatch.Plan{
-		From:       Clamp(logStart, o.start.Dispatch, logEnd),
-		QueuesFrom: o.start.Queues,
+		From:       Clamp(logStart, o.start.DispatchFrom, logEnd),
+		QueuesFrom: o.start.QueuesFrom,
 		Replicated: o.Replicated(),
-		Confirmed:  Clamp(logStart, o.Saved.ConfirmOffset, logEnd),
+		Confirmed:  Clamp(logStart, o.LoadedCheckpoint.ConfirmOffset, logEnd),
 	}
-	if plan.From == o.Saved.Positions.QueuesDurable {
+	if plan.From == o.LoadedCheckpoint.Positions.QueuesDurable {
 		// The dispatcher detects clock jumps by comparing the store times of successive records.
 		// At this offset, the checkpoint has the store time of the preceding record.
-		plan.StoreMs = o.Saved.ConsumeQueueMs
+		plan.StoreMs = o.LoadedCheckpoint.ConsumeQueueMs
 	}
 	logProgress := service.Progress(o.cfg.Logger, "dispatching the commit log", logEnd-plan.From)
 	plan.Progress = func(bytes int64) error {
 		logProgress(bytes)
-		o.dropDispatched(bytes)
+		o.evictDispatched(bytes)
 		if o.cfg.Canceled != nil {
 			return o.cfg.Canceled()
 		}
@@ -81,12 +81,12 @@ func (o *Opener) redispatch() error {
 	return nil
 }
 
-// dropDispatched keeps a long rebuild from filling the page cache. It drops the given number of
+// evictDispatched keeps a long rebuild from filling the page cache. It drops the given number of
 // bytes before the dispatcher's position from the cache. Bytes stay cached if they are not flushed
 // yet, or are within ColdAfterBytes of the end of the log.
-func (o *Opener) dropDispatched(bytes int64) {
-	dispatched := o.Dispatch.Offset()
+func (o *Opener) evictDispatched(bytes int64) {
+	dispatched := o.Dispatch.CompleteBelow()
 	coldBefore := o.End.Offset - o.cfg.Log.ColdAfterBytes
 	dropBefore := min(dispatched, o.Log.Flushed(), coldBefore)
-	o.Log.DropBehind(dispatched-bytes, dropBefore)
+	o.Log.DropScanned(dispatched-bytes, dropBefore)
 }

@@ -35,14 +35,14 @@ func (o *Opener) findEnd() error {
 // history returns what is known about the log without reading it.
 func (o *Opener) history() commitlog.History {
 	h := commitlog.History{
-		Dir:       o.cfg.Dir.CommitLog(),
-		Clean:     o.found.Clean,
-		Durable:   noOffset, // unknown, unless the checkpoint has offsets
-		DurableMs: o.Saved.CommitLogMs,
-		Skipped:   o.skipped,
+		Dir:           o.cfg.Dir.CommitLogDir(),
+		CleanShutdown: o.onDisk.CleanShutdown,
+		DurableOffset: noOffset, // unknown, unless the checkpoint has offsets
+		DurableMs:     o.LoadedCheckpoint.CommitLogMs,
+		Skipped:       o.skippedEarlier,
 	}
-	if o.Saved.Positions.Known {
-		h.Durable = o.Saved.Positions.LogDurable
+	if o.LoadedCheckpoint.Positions.Known {
+		h.DurableOffset = o.LoadedCheckpoint.Positions.LogDurable
 	}
 	return h
 }
@@ -74,47 +74,47 @@ func (o *Opener) scan() ([]commitlog.FileScan, error) {
 
 // scanOptions returns the options for verifying the log from o.start on.
 func (o *Opener) scanOptions() commitlog.ScanOptions {
-	scanFiles := len(o.found.Heads) - o.start.File
+	scanFiles := len(o.onDisk.LogFiles) - o.start.FileIndex
 	scanBytes := int64(scanFiles) * o.cfg.Log.Files.FileBytes
 	options := commitlog.ScanOptions{
-		From:      o.start.File,
-		Offset:    o.start.Offset,
-		Workers:   o.cfg.Workers,
-		History:   o.history(),
-		Unchecked: o.cfg.DisableCRC,
-		Read:      service.Progress(o.cfg.Logger, "verifying the commit log", scanBytes),
+		FirstFileIndex: o.start.FileIndex,
+		VerifyFrom:     o.start.VerifyFrom,
+		Workers:        o.cfg.Workers,
+		History:        o.history(),
+		SkipChecksums:  o.cfg.DisableCRC,
+		OnProgress:     service.Progress(o.cfg.Logger, "verifying the commit log", scanBytes),
 	}
 	// The scan collects the offsets of light message queues (LMQ) only if they are needed.
-	options.Light = o.Queues == nil || // without dispatch, only the log has their next offsets
-		!o.Saved.Positions.Known || // RocketMQ wrote last, and may have deleted such queues
+	options.TrackLightQueues = o.Queues == nil || // without dispatch, only the log has their next offsets
+		!o.LoadedCheckpoint.Positions.Known || // RocketMQ wrote last, and may have deleted such queues
 		o.diskFull // recovery may delete files, but must keep each queue's last record
-	if !o.found.Clean && o.Dispatch != nil {
+	if !o.onDisk.CleanShutdown && o.Dispatch != nil {
 		// After a crash, the dispatcher reads the log again from o.start.Dispatch. Keep the start
 		// of that part in the page cache, and drop later data once it is verified.
-		options.DropFrom = o.start.Dispatch + o.cfg.Log.ColdAfterBytes/2
+		options.DropFrom = o.start.DispatchFrom + o.cfg.Log.ColdAfterBytes/2
 	}
 	return options
 }
 
 // logFileAt returns the path of the file that holds a log offset.
 func (o *Opener) logFileAt(offset int64) string {
-	position := (offset - o.Log.Min()) % o.cfg.Log.Files.FileBytes
-	return filepath.Join(o.cfg.Dir.CommitLog(), segment.FileName(offset-position))
+	position := (offset - o.Log.MinOffset()) % o.cfg.Log.Files.FileBytes
+	return filepath.Join(o.cfg.Dir.CommitLogDir(), segment.FileName(offset-position))
 }
 
 // reportScans records in o.Report how much of the log was verified, and why.
 func (o *Opener) reportScans(scans []commitlog.FileScan) {
 	r := &o.Report
 	r.Reason = o.start.Reason
-	r.Files = len(o.found.Heads)
+	r.Files = len(o.onDisk.LogFiles)
 	r.FilesScanned = len(scans)
 	if len(scans) > 0 {
-		r.StartOffset = scans[0].Base + scans[0].Omitted
+		r.StartOffset = scans[0].Base + scans[0].OmittedBytes
 	}
 	for _, scan := range scans {
-		for _, run := range scan.Runs {
+		for _, run := range scan.ValidRuns {
 			r.BytesScanned += run.To - run.From
-			r.RecordsScanned += run.Records
+			r.RecordsScanned += run.RecordCount
 		}
 	}
 }

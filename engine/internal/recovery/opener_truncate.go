@@ -13,11 +13,11 @@ import (
 // log. It lowers the checkpoint first, so that the next recovery does not mistake the truncated
 // data for lost data.
 func (o *Opener) truncate() error {
-	if err := o.recordSkipped(); err != nil {
+	if err := o.saveSkipped(); err != nil {
 		return err
 	}
 	next := o.Checkpoint.Saved()
-	next.Positions = o.End.Positions(next.Positions, o.start.Queues)
+	next.Positions = o.End.LowerPositions(next.Positions, o.start.QueuesFrom)
 	if err := o.Checkpoint.Save(next); err != nil {
 		return err
 	}
@@ -32,26 +32,26 @@ func (o *Opener) truncate() error {
 	}
 	if o.Index != nil {
 		if err := truncateIndex(o.Index, o.End.Offset); err != nil {
-			o.Dispatch.QuarantineIndex(o.Log.Min(), err) // not fatal: it is rebuilt from the log
+			o.Dispatch.QuarantineIndex(o.Log.MinOffset(), err) // not fatal: it is rebuilt from the log
 		}
 		next.IndexMs = o.Index.DurableMs()
 	}
-	if err := o.truncateDisabled(&next); err != nil {
+	if err := o.truncateDisabledParts(&next); err != nil {
 		return err
 	}
 	return o.Checkpoint.Save(next) // again, with the state of the truncated index
 }
 
-// recordSkipped sets o.Report.Skipped to the old and new corrupt ranges that are still in the log,
+// saveSkipped sets o.Report.Skipped to the old and new corrupt ranges that are still in the log,
 // and saves them if they have changed.
-func (o *Opener) recordSkipped() error {
-	skipped := o.skipped
+func (o *Opener) saveSkipped() error {
+	skipped := o.skippedEarlier
 	for _, gap := range o.End.Skipped {
 		skipped = skipped.Add(gap)
 	}
-	skipped = skipped.Within(o.Log.Min(), o.End.Offset)
+	skipped = skipped.Within(o.Log.MinOffset(), o.End.Offset)
 	o.Report.Skipped = skipped
-	if slices.Equal(o.skipped, skipped) {
+	if slices.Equal(o.skippedEarlier, skipped) {
 		return nil
 	}
 	return o.Checkpoint.SaveSkipped(skipped)
@@ -61,24 +61,24 @@ func (o *Opener) recordSkipped() error {
 // counts the log as durable only up to savedDurable, the offset in the checkpoint.
 func (o *Opener) truncateLog(savedDurable int64) error {
 	plan := commitlog.RecoveryPlan{
-		End:      o.End.Offset,
-		Durable:  o.End.Offset,
-		Skipped:  o.Report.Skipped,
-		ReadOnly: o.isStaged(),
+		End:           o.End.Offset,
+		DurableOffset: o.End.Offset,
+		Skipped:       o.Report.Skipped,
+		ReadOnly:      o.isStaged(),
 	}
-	if !o.found.Clean {
-		plan.Erase = true
-		plan.Durable = savedDurable
+	if !o.onDisk.CleanShutdown {
+		plan.CheckWholeTail = true
+		plan.DurableOffset = savedDurable
 	}
 	return o.Log.ApplyRecovery(plan)
 }
 
 // truncateQueues removes the queue entries that point past end, the end of the commit log.
 func truncateQueues(queues *consumequeue.Table, end int64) error {
-	if err := queues.Settle(); err != nil { // makes the loaded queues writable
+	if err := queues.MakeWritable(); err != nil { // makes the loaded queues writable
 		return err
 	}
-	if err := queues.TruncateTo(end); err != nil {
+	if err := queues.TruncateToLogEnd(end); err != nil {
 		return fmt.Errorf("truncate consume queues to commit log offset %d: %w", end, err)
 	}
 	return nil

@@ -7,53 +7,53 @@ import (
 
 // The rules by which [FindStart] can choose where recovery starts.
 const (
-	Durable = "durable" // start at the durable offsets saved in the checkpoint
-	First   = "first"   // start at the first log file
+	FromDurable   = "durable" // start at the durable offsets saved in the checkpoint
+	FromFirstFile = "first"   // start at the first log file
 )
 
 // A Directory holds the facts about a store that are known before its commit log is scanned.
 type Directory struct {
-	Clean bool             // the store was shut down cleanly
-	Heads []commitlog.Head // one for each log file
-	Saved storedir.Checkpoint
+	CleanShutdown bool             // the store was shut down cleanly
+	LogFiles      []commitlog.Head // one for each log file
+	Checkpoint    storedir.Checkpoint
 
-	Dispatch bool // the store maintains consume queues
-	// QueuesComplete reports that the queues have all entries below Saved.Positions.QueuesDurable.
-	QueuesComplete bool
-	Index          bool  // the store has a key index, and it could be loaded
-	IndexEnd       int64 // log offset of the last record that the index keeps; -1 if none
-	IndexComplete  bool  // the index has all keys of that record
-	// DelaysComplete reports that the saved delivery progress of delayed messages is at least as
-	// recent as Saved.Positions.DelaysSaved.
-	DelaysComplete bool
+	DispatchEnabled bool // the store maintains consume queues
+	// QueuesComplete reports that the queues have all entries below Checkpoint.Positions.QueuesDurable.
+	QueuesComplete    bool
+	IndexUsable       bool  // the store has a key index, and it could be loaded
+	LastIndexedOffset int64 // log offset of the last record that the index keeps; -1 if none
+	LastFullyIndexed  bool  // the index has all keys of that record
+	// DelayOffsetsCurrent reports that the saved delivery progress of delayed messages is at least as
+	// recent as Checkpoint.Positions.DelaysSaved.
+	DelayOffsetsCurrent bool
 
 	Rule string // FromDurable or FromFirstFile
 }
 
 // A Start says where recovery begins to verify and dispatch the commit log.
 type Start struct {
-	File     int    // index of the first log file to verify
-	Offset   int64  // log offset before which nothing needs to be verified
-	Dispatch int64  // log offset from which records are dispatched again
-	Queues   int64  // log offset from which records are added to the queues again
-	Reason   string // why recovery starts here, as text for the operator
+	FileIndex    int    // index of the first log file to verify
+	VerifyFrom   int64  // log offset before which nothing needs to be verified
+	DispatchFrom int64  // log offset from which records are dispatched again
+	QueuesFrom   int64  // log offset from which records are added to the queues again
+	Reason       string // why recovery starts here, as text for the operator
 }
 
-// After a clean shutdown, the last normalBytes of the log are verified, but at most NormalFiles
+// After a clean shutdown, the last cleanVerifyBytes of the log are verified, but at most CleanVerifyFiles
 // files. That finds a log that has lost its end. Reads verify the other records.
 const (
-	NormalFiles = 3
-	normalBytes = 16 << 20
+	CleanVerifyFiles = 3
+	cleanVerifyBytes = 16 << 20
 )
 
 // FindStart decides where in the commit log recovery starts, according to d.Rule. If an earlier log
 // file is missing, recovery starts there instead, so that the loss is reported as corruption.
 func FindStart(d Directory) Start {
-	start := d.start()
-	for i, h := range d.Heads[:start.File] {
+	start := d.startByRule()
+	for i, h := range d.LogFiles[:start.FileIndex] {
 		if h.Missing {
-			start.File = i
-			start.Offset = 0 // verify this file and all later ones in full
+			start.FileIndex = i
+			start.VerifyFrom = 0 // verify this file and all later ones in full
 			start.Reason = "a commit log file is missing"
 			break
 		}
@@ -61,72 +61,72 @@ func FindStart(d Directory) Start {
 	return start
 }
 
-// start chooses where in the commit log recovery begins, according to d.Rule.
+// startByRule chooses where in the commit log recovery begins, according to d.Rule.
 //
 // The default rule redoes all work that is not known to be durable, so the queues and the index end
 // up complete. If RocketMQ wrote the checkpoint, this means starting at the first log file.
 // RocketMQ's checkpoint cannot be trusted, because it also covers queue entries that were never
 // synced.
-func (d *Directory) start() Start {
-	if len(d.Heads) == 0 {
+func (d *Directory) startByRule() Start {
+	if len(d.LogFiles) == 0 {
 		return Start{Reason: "the log is empty"}
 	}
 	var reason string
 	switch {
-	case d.Rule == First:
+	case d.Rule == FromFirstFile:
 		reason = "the recoverFrom option is set to \"first\""
-	case !d.Saved.Positions.Known:
+	case !d.Checkpoint.Positions.Known:
 		reason = "the checkpoint does not record up to which offset the log is durable"
-	case !d.Dispatch:
+	case !d.DispatchEnabled:
 		reason = "dispatch is disabled, so the queue offsets must be read from the whole log"
 	default:
 		return d.startAtCheckpoint()
 	}
-	first := d.Heads[0].Base
-	return Start{Dispatch: first, Queues: first, Reason: reason}
+	first := d.LogFiles[0].Base
+	return Start{DispatchFrom: first, QueuesFrom: first, Reason: reason}
 }
 
 // startAtCheckpoint returns where recovery starts according to the checkpoint. The log, the queues,
 // the index and the delivery progress are each complete up to some log offset. Verification starts
 // at the lowest of these offsets.
 func (d *Directory) startAtCheckpoint() Start {
-	logStart, logEnd := d.Heads[0].Base, d.Heads[len(d.Heads)-1].End
-	saved := d.Saved.Positions
-	start := Start{Offset: saved.LogDurable, Reason: "the log is known to be durable up to here"}
-	if d.Clean {
-		oldestAllowedFile := d.Heads[max(len(d.Heads)-NormalFiles, 0)]
-		start.Offset = max(oldestAllowedFile.Base, saved.LogDurable-normalBytes)
+	logStart, logEnd := d.LogFiles[0].Base, d.LogFiles[len(d.LogFiles)-1].End
+	saved := d.Checkpoint.Positions
+	start := Start{VerifyFrom: saved.LogDurable, Reason: "the log is known to be durable up to here"}
+	if d.CleanShutdown {
+		oldestAllowedFile := d.LogFiles[max(len(d.LogFiles)-CleanVerifyFiles, 0)]
+		start.VerifyFrom = max(oldestAllowedFile.Base, saved.LogDurable-cleanVerifyBytes)
 		start.Reason = "after a clean shutdown, the end of the log is verified"
 	}
 
 	if d.QueuesComplete {
-		start.Queues = Clamp(logStart, saved.QueuesDurable, logEnd)
-		start.lowerTo(start.Queues, "the consume queues are known to be durable up to here")
+		start.QueuesFrom = Clamp(logStart, saved.QueuesDurable, logEnd)
+		start.lowerTo(start.QueuesFrom, "the consume queues are known to be durable up to here")
 	} else {
-		start.Queues = logStart
+		start.QueuesFrom = logStart
 		start.lowerTo(logStart, "a consume queue has lost entries")
 	}
 
-	start.Dispatch = start.Queues
-	if d.Index {
+	start.DispatchFrom = start.QueuesFrom
+	if d.IndexUsable {
 		indexed := Clamp(logStart, d.indexedBefore(), logEnd)
-		start.Dispatch = min(start.Dispatch, indexed)
+		start.DispatchFrom = min(start.DispatchFrom, indexed)
 		start.lowerTo(indexed, "the index ends here")
 	}
 
 	deliveriesFrom := logStart
-	if d.DelaysComplete {
+	if d.DelayOffsetsCurrent {
 		deliveriesFrom = Clamp(logStart, saved.DelaysSaved, logEnd)
 	}
 	start.lowerTo(deliveriesFrom, "the delivery progress of delayed messages was saved up to here")
-	start.File = d.fileIndexAt(start.Offset)
+	start.FileIndex = d.fileIndexAt(start.VerifyFrom)
 	return start
 }
 
 // fileIndexAt returns the index of the first log file that ends past offset, or else of the last.
 func (d *Directory) fileIndexAt(offset int64) int {
 	i := 0
-	for i < len(d.Heads)-1 && d.Heads[i].End <= offset {
+	for i < len(d.LogFiles)-1 && d.LogFiles[i].End <= offset {
 		i++
 	}
 	return i
@@ -134,8 +134,8 @@ func (d *Directory) fileIndexAt(offset int64) int {
 
 // lowerTo makes the verification start at offset, unless it already starts there or earlier.
 func (s *Start) lowerTo(offset int64, reason string) {
-	if offset < s.Offset {
-		s.Offset = offset
+	if offset < s.VerifyFrom {
+		s.VerifyFrom = offset
 		s.Reason = reason
 	}
 }
@@ -147,15 +147,15 @@ func (s *Start) lowerTo(offset int64, reason string) {
 // give a higher offset, because it also counts the later records that have no keys. That offset is
 // valid only if the index still ends at the same record as when the checkpoint was saved.
 func (d *Directory) indexedBefore() int64 {
-	saved := d.Saved.Positions
-	if !saved.Known || d.IndexEnd != saved.IndexEnd {
-		return d.IndexEnd
+	saved := d.Checkpoint.Positions
+	if !saved.Known || d.LastIndexedOffset != saved.IndexEnd {
+		return d.LastIndexedOffset
 	}
-	indexIsEmpty := d.IndexEnd < 0
-	if d.IndexComplete || indexIsEmpty {
+	indexIsEmpty := d.LastIndexedOffset < 0
+	if d.LastFullyIndexed || indexIsEmpty {
 		return saved.Indexed
 	}
-	return d.IndexEnd
+	return d.LastIndexedOffset
 }
 
 // Clamp returns offset, or the nearest offset in [first, end].

@@ -22,7 +22,7 @@ type Config struct {
 	Log       *commitlog.Log
 	Disk      *DiskWatch
 	Reaper    *segment.Reaper
-	Ends      *QueueEnds
+	QueueEnds *QueueEnds
 	Queues    *consumequeue.Table  // nil if dispatch is disabled
 	Dispatch  *dispatch.Dispatcher // nil if dispatch is disabled
 	Delivery  *schedule.Service    // nil if dispatch is disabled
@@ -32,22 +32,22 @@ type Config struct {
 	Closing   <-chan struct{}            // closed when the store begins to close, which ends all deletion
 	OnDestroy func(segment.DestroyPhase) // may be nil
 
-	Policy   Policy
-	Interval time.Duration // time between passes
-	Pause    time.Duration // time between two files of a pass
-	Grace    time.Duration // how long readers may hold a deleted file
-	Manual   bool          // delete files only on request
-	Blocking bool          // wait for readers before a file is deleted
+	Policy         Policy
+	PassInterval   time.Duration // time between passes
+	Pause          time.Duration // time between two files of a pass
+	ReaderGrace    time.Duration // how long readers may hold a deleted file
+	Manual         bool          // delete files only on request
+	WaitForReaders bool          // wait for readers before a file is deleted
 
-	// WholeFilesIn is the log directory if a new file takes all its blocks at once, or else empty.
-	WholeFilesIn string
+	// PreallocatedDir is the log directory if a new file takes all its blocks at once, or else empty.
+	PreallocatedDir string
 }
 
 // A Schedule spreads the deletions that are not urgent over time.
 type Schedule struct {
-	PassAt   time.Time // start of the next pass
-	ResumeAt time.Time // end of the current pause
-	Left     int       // files that this pass may still delete; 0 between passes
+	NextPassAt  time.Time // start of the next pass
+	PausedUntil time.Time // end of the current pause
+	FilesLeft   int       // files that this pass may still delete; 0 between passes
 }
 
 // A Cleaner is the service that applies a Policy. It works in passes. A pass deletes commit log
@@ -58,29 +58,29 @@ type Schedule struct {
 // later. After Start, a Cleaner is safe for concurrent use.
 type Cleaner struct {
 	Config
-	began time.Time // includes a monotonic clock reading
+	createdAt time.Time // includes a monotonic clock reading
 
 	// The lock is held during every deletion. It guards the fields of this group.
 	sync.Mutex
-	Schedule      Schedule
-	clock         Clock
-	growth        growth
-	freedAt       int64     // see State.FreedAt
-	freedTo       int64     // log offset below which the files had been freed at the last decision
-	unsettled     bool      // the last decision may change even without a put
-	obstructed    bool      // the last attempt to delete a file did not succeed
-	readersBlock  bool      // DestroyBlocking waits for readers of the first file
-	failedAt      time.Time // time of the last failed deletion
-	retrySyncAt   time.Time // when a failure of preserveOffsets may be retried
-	cleanedBelow  int64     // start of the log when the queues were last cleaned
-	pending       pendingQueues
-	warnedKept    bool   // see reportKept
-	wasIdle       bool   // see reportIdle
-	warnedFilling bool   // see warnFilling
-	warnedAgePath string // path of the last file with a logged AgeWarning
+	Schedule           Schedule
+	clock              Clock
+	growth             growth
+	logEndAtLastFree   int64     // see State.LogEndAtLastFree
+	freedBelow         int64     // log offset below which the files had been freed at the last decision
+	decisionMayChange  bool      // the last decision may change even without a put
+	lastDeleteFailed   bool      // the last attempt to delete a file did not succeed
+	blockedByReaders   bool      // DestroyBlocking waits for readers of the first file
+	deleteFailedAt     time.Time // time of the last failed deletion
+	retrySyncAt        time.Time // when a failure of preserveOffsets may be retried
+	queuesCleanedBelow int64     // start of the log when the queues were last cleaned
+	toClean            pendingQueues
+	warnedKept         bool   // see reportKeptForDelayed
+	downtimeUnreported bool   // see reportKeptAfterDowntime
+	warnedFilling      bool   // see warnFilling
+	warnedAgePath      string // path of the last file with a logged AgeWarning
 
-	decision atomic.Pointer[Decision] // the last one, which puts obey
-	noSpace  atomic.Bool              // see ReportNoSpace
+	decision        atomic.Pointer[Decision] // the last one, which puts obey
+	putFoundNoSpace atomic.Bool              // see ReportNoSpace
 
 	// These fields are reported by Stats.
 	forcedFiles, heldFiles, keptFiles atomic.Int64
@@ -90,11 +90,11 @@ type Cleaner struct {
 
 // NewCleaner returns a Cleaner that looks for files to delete in its first Step.
 func NewCleaner(config Config) *Cleaner {
-	c := &Cleaner{Config: config, began: time.Now()}
+	c := &Cleaner{Config: config, createdAt: time.Now()}
 	// Under the initial decision, puts never wait for a deletion, and fail only if a disk is
 	// full. The decision applies until Start, or forever if Manual is set.
 	const never = math.MaxInt64
-	c.decision.Store(&Decision{ReviewAt: never, WaitAt: never, Reject: true})
+	c.decision.Store(&Decision{NextDecisionOffset: never, PutsWaitOffset: never, RejectPuts: true})
 	return c
 }
 
@@ -103,71 +103,71 @@ func NewCleaner(config Config) *Cleaner {
 func (c *Cleaner) Start(now time.Time) {
 	c.Lock()
 	defer c.Unlock()
-	c.freedAt = c.Log.Appended()
-	c.growth = growth{offset: c.freedAt, seenAt: now}
-	c.decide(now)
+	c.logEndAtLastFree = c.Log.Appended()
+	c.growth = growth{logEnd: c.logEndAtLastFree, seenAt: now}
+	c.updateDecision(now)
 }
 
 // Name implements service.Service.
 func (c *Cleaner) Name() string { return "clean" }
 
 // Tick returns how often Step must be called unless the Cleaner is idle.
-func (c *Cleaner) Tick() time.Duration { return min(c.Interval, c.Pause) }
+func (c *Cleaner) Tick() time.Duration { return min(c.PassInterval, c.Pause) }
 
 // Idle returns for how long the Cleaner will have no work; see service.Options.Idle.
 func (c *Cleaner) Idle() time.Duration {
 	c.Lock()
 	defer c.Unlock()
-	if c.busy() {
+	if c.hasWork() {
 		return 0
 	}
-	return time.Until(c.Schedule.PassAt)
+	return time.Until(c.Schedule.NextPassAt)
 }
 
-// busy reports whether Step has work before the next scheduled pass (round of deletions). The
+// hasWork reports whether Step has work before the next scheduled pass (round of deletions). The
 // caller holds the lock.
-func (c *Cleaner) busy() bool {
-	inPass := c.Schedule.Left > 0 || len(c.pending.queues) > 0
-	return inPass || c.unsettled || c.needsReview()
+func (c *Cleaner) hasWork() bool {
+	inPass := c.Schedule.FilesLeft > 0 || len(c.toClean.queues) > 0
+	return inPass || c.decisionMayChange || c.needsNewDecision()
 }
 
 // Step applies the policy and deletes at most one commit log file. It returns 1 if it should be
 // called again at once, and otherwise 0.
 //
 // Deletions are grouped into passes, which c.Schedule tracks across calls. A pass starts every
-// c.Interval and deletes up to Policy.Batch files, with a pause after each. If space is short, a
+// c.PassInterval and deletes up to Policy.FilesPerPass files, with a pause after each. If space is short, a
 // deletion is urgent and waits for neither a pass nor a pause. Between passes, Step continues to
 // delete obsolete consume queue files.
 func (c *Cleaner) Step(now time.Time) (again int, err error) {
 	c.Lock()
 	defer c.Unlock()
 	c.growth.observe(c.Log.Appended(), now)
-	passDue := !now.Before(c.Schedule.PassAt)
-	idle := !passDue && !c.busy()
+	passDue := !now.Before(c.Schedule.NextPassAt)
+	idle := !passDue && !c.hasWork()
 	if idle || c.Manual || c.closing() {
 		return 0, nil
 	}
-	state, decision := c.decide(now)
+	state, decision := c.updateDecision(now)
 	// A failed flush does not end the step. Its error is returned with the result.
 	var flushErr error
 	if decision.Urgent && c.Log.Flushed() < state.Files[0].End { // only a flushed file can be deleted
 		flushErr = c.Log.Flush()
-		c.obstructed = flushErr != nil
-		state, decision = c.decide(now)
+		c.lastDeleteFailed = flushErr != nil
+		state, decision = c.updateDecision(now)
 	}
-	deleteNow := decision.Urgent && decision.Delete != nil
-	if !deleteNow && now.Before(c.Schedule.ResumeAt) {
+	deleteNow := decision.Urgent && decision.FileToDelete != nil
+	if !deleteNow && now.Before(c.Schedule.PausedUntil) {
 		return 0, flushErr
 	}
-	if c.Schedule.Left == 0 { // between passes
+	if c.Schedule.FilesLeft == 0 { // between passes
 		if !deleteNow && !passDue {
 			return 0, errors.Join(flushErr, c.cleanQueues(now))
 		}
-		c.Schedule = Schedule{PassAt: now.Add(c.Interval), Left: c.Policy.Batch} // start a pass
+		c.Schedule = Schedule{NextPassAt: now.Add(c.PassInterval), FilesLeft: c.Policy.FilesPerPass} // start a pass
 	}
-	deleted, passErr := c.continuePass(state, decision.Delete)
+	deleted, passErr := c.continuePass(state, decision.FileToDelete)
 	if deleted && deleteNow {
-		c.Schedule.ResumeAt = now // no pause: deleting the queue and index files is urgent too
+		c.Schedule.PausedUntil = now // no pause: deleting the queue and index files is urgent too
 		again = 1
 	}
 	return again, errors.Join(flushErr, passErr)
@@ -177,11 +177,11 @@ func (c *Cleaner) Step(now time.Time) (again int, err error) {
 // deleted or the pass has reached its limit of files, it ends the pass by cleaning the queues, the
 // index and the deleted topics. The caller holds the lock.
 func (c *Cleaner) continuePass(state State, file *Deletion) (deleted bool, err error) {
-	deleted, err = c.apply(state, file)
-	c.Schedule.ResumeAt = state.Now.Add(c.Pause)
-	c.Schedule.Left--
-	if !deleted || c.Schedule.Left == 0 {
-		c.Schedule.Left = 0 // marks the pass as ended
+	deleted, err = c.deleteOrReport(state, file)
+	c.Schedule.PausedUntil = state.Now.Add(c.Pause)
+	c.Schedule.FilesLeft--
+	if !deleted || c.Schedule.FilesLeft == 0 {
+		c.Schedule.FilesLeft = 0 // marks the pass as ended
 		err = errors.Join(err, c.finishPass(state.Now), c.finishTopicDeletions(state.Now))
 	}
 	if errors.Is(err, commitlog.ErrClosing) { // being interrupted by Close is not a failure
@@ -190,23 +190,23 @@ func (c *Cleaner) continuePass(state State, file *Deletion) (deleted bool, err e
 	return deleted, err
 }
 
-// decide applies the policy to the current state. It publishes the decision for puts to obey, and
+// updateDecision applies the policy to the current state. It publishes the decision for puts to obey, and
 // sets the rate at which the reaper frees deleted files. The caller holds the lock.
-func (c *Cleaner) decide(now time.Time) (State, Decision) {
+func (c *Cleaner) updateDecision(now time.Time) (State, Decision) {
 	// Read the flag first, so that it is never cleared because of an older measurement.
-	noSpace := c.noSpace.Load()
-	state := c.observe(now)
+	noSpace := c.putFoundNoSpace.Load()
+	state := c.measureState(now)
 	if noSpace {
-		c.markExhausted(state.Disks)
+		c.markFullIfNoFileFits(state.Disks)
 	}
 	decision := c.Policy.Decide(state)
-	c.Reaper.SetLeastRate(decision.FreeRate)
+	c.Reaper.SetMinFreeRate(decision.MinFreeRate)
 	if !c.Manual { // with Manual, puts must not wait for a deletion that may never be requested
 		c.decision.Store(&decision)
-		c.unsettled = decision.Urgent || state.Full || state.Freeing
+		c.decisionMayChange = decision.Urgent || state.DiskFull || state.FreeingSpace
 	}
-	if noSpace && !decision.Relief {
-		c.noSpace.Store(false)
+	if noSpace && !decision.FreesSpaceSoon {
+		c.putFoundNoSpace.Store(false)
 	}
 	return state, decision
 }
@@ -215,35 +215,35 @@ func (c *Cleaner) decide(now time.Time) (State, Decision) {
 // ones only help to date the first.
 const observedFiles = 8
 
-// observe returns the current state of the log, the disks and the clock, as input for the policy.
+// measureState returns the current state of the log, the disks and the clock, as input for the policy.
 // It logs a forward jump of the clock. The caller holds the lock.
-func (c *Cleaner) observe(now time.Time) State {
-	trustedNow, jumped := c.clock.At(now, now.Sub(c.began))
+func (c *Cleaner) measureState(now time.Time) State {
+	trustedNow, jumped := c.clock.TrustedTime(now, now.Sub(c.createdAt))
 	if jumped {
 		c.Logger.Warn("the system clock jumped forward; for one hour, retention computes file ages as if it had not, "+
 			"in case the jump is a mistake", "now", now, "untilThen", trustedNow)
 	}
 	state := State{
-		Now:        now,
-		Ahead:      now.Sub(trustedNow),
-		Appended:   c.Log.Appended(),
-		Growth:     c.growth.perSecond,
-		Backlog:    c.Log.Waiting(),
-		Obstructed: c.obstructed,
-		Limit:      c.Limit(),
-		Delayed:    OldestDelayed(c.Delivery, c.Log.Min()),
+		Now:                  now,
+		UntrustedJump:        now.Sub(trustedNow),
+		LogEnd:               c.Log.Appended(),
+		GrowthRate:           c.growth.bytesPerSecond,
+		UnfreedFiles:         c.Log.FilesAwaitingReaper(),
+		DeletionBlocked:      c.lastDeleteFailed,
+		DeletableBelow:       c.DeletableBelow(),
+		OldestDelayedPlusOne: OldestDelayedPlusOne(c.Delivery, c.Log.MinOffset()),
 	}
-	c.trackFreedFiles(state.Backlog, state.Appended)
-	state.FreedAt = c.freedAt
+	c.trackFreedFiles(state.UnfreedFiles, state.LogEnd)
+	state.LogEndAtLastFree = c.logEndAtLastFree
 
-	// Set Freeing before measuring the disks. In the opposite order, a file that is freed in
+	// Set FreeingSpace before measuring the disks. In the opposite order, a file that is freed in
 	// between could make a disk look full, with no space about to be freed.
-	state.Freeing = state.Backlog > 0 || c.Reaper.Backlog() > 0
+	state.FreeingSpace = state.UnfreedFiles > 0 || c.Reaper.Backlog() > 0
 	state.Disks, _ = c.Disk.measure() // the disk watch logs measurement errors
-	state.Full = c.Disk.Check() != nil
+	state.DiskFull = c.Disk.FullError() != nil
 	state.Files = c.Log.FileStates(observedFiles)
-	if len(state.Files) > 0 && c.Dispatch != nil && c.Dispatch.Blocked(state.Files[0].End) {
-		state.Obstructed = true // dispatch of the oldest file waits for a repair or replication
+	if len(state.Files) > 0 && c.Dispatch != nil && c.Dispatch.BlockedBefore(state.Files[0].End) {
+		state.DeletionBlocked = true // dispatch of the oldest file waits for a repair or replication
 	}
 	return state
 }
@@ -252,19 +252,19 @@ func (c *Cleaner) observe(now time.Time) State {
 // call. The caller holds the lock.
 func (c *Cleaner) trackFreedFiles(unfreedFiles int, logEnd int64) {
 	unfreedBytes := int64(unfreedFiles) * c.Policy.FileBytes
-	freedBelow := c.Log.Min() - unfreedBytes
-	if freedBelow > c.freedTo {
-		c.freedAt = logEnd
+	freedBelow := c.Log.MinOffset() - unfreedBytes
+	if freedBelow > c.freedBelow {
+		c.logEndAtLastFree = logEnd
 	}
-	c.freedTo = freedBelow
+	c.freedBelow = freedBelow
 }
 
-// Limit returns the log offset below which all records are flushed and dispatched. Only files below
+// DeletableBelow returns the log offset below which all records are flushed and dispatched. Only files below
 // it may be deleted.
-func (c *Cleaner) Limit() int64 {
+func (c *Cleaner) DeletableBelow() int64 {
 	limit := c.Log.Flushed()
 	if d := c.Dispatch; d != nil { // nil if dispatch is disabled
-		limit = min(limit, d.Offset())
+		limit = min(limit, d.CompleteBelow())
 	}
 	return limit
 }
@@ -275,7 +275,7 @@ type Stats struct {
 	HeldFiles   int64  // deleted files that readers still hold
 	KeptFiles   int64  // files that the last pass kept only for delayed messages
 	LostDelayed int64  // delayed messages deleted before delivery
-	Stalled     string // why the next offset of a queue keeps the oldest file; usually empty
+	StallReason string // why the next offset of a queue keeps the oldest file; usually empty
 }
 
 // Stats returns the current counters. It never blocks.
@@ -287,7 +287,7 @@ func (c *Cleaner) Stats() Stats {
 		LostDelayed: c.lostDelayed.Load(),
 	}
 	if reason := c.stallReason.Load(); reason != nil {
-		s.Stalled = *reason
+		s.StallReason = *reason
 	}
 	return s
 }
@@ -307,10 +307,10 @@ func (c *Cleaner) closing() bool {
 func (c *Cleaner) End() error {
 	c.Lock()
 	defer c.Unlock()
-	if !c.readersBlock {
+	if !c.blockedByReaders {
 		return nil
 	}
 	oldestFile := c.Log.FileStates(1)[0]
-	_, err := c.Log.Retire(oldestFile.Base, time.Now())
+	_, err := c.Log.DeleteOldest(oldestFile.Base, time.Now())
 	return err
 }

@@ -21,31 +21,31 @@ const (
 	retrySyncInterval = time.Second
 )
 
-// apply tries to delete the file that the policy has selected, and then updates the decision that
+// deleteOrReport tries to delete the file that the policy has selected, and then updates the decision that
 // puts obey. A nil file means that nothing can be deleted now. In that case it forgets earlier
 // failures and logs why files are kept. The caller holds the lock.
-func (c *Cleaner) apply(state State, file *Deletion) (deleted bool, err error) {
+func (c *Cleaner) deleteOrReport(state State, file *Deletion) (deleted bool, err error) {
 	if file == nil {
-		c.obstructed = false
+		c.lastDeleteFailed = false
 		c.stallReason.Store(nil)
-		c.reportKept(state)
-		c.reportIdle(state)
+		c.reportKeptForDelayed(state)
+		c.reportKeptAfterDowntime(state)
 		c.warnFilling(Fullest(state.Disks))
 		return false, nil
 	}
-	deleted, err = c.retire(state, *file)
-	c.obstructed = !deleted
+	deleted, err = c.tryDelete(state, *file)
+	c.lastDeleteFailed = !deleted
 	if deleted {
 		c.reportDeleted(*file)
 	}
-	c.decide(state.Now) // also after a failure, so that puts stop waiting for this deletion
+	c.updateDecision(state.Now) // also after a failure, so that puts stop waiting for this deletion
 	return deleted, err
 }
 
-// retire tries to remove the oldest file from the commit log. The file is kept for now if the next
-// offsets of the queues cannot be saved, if a recent attempt has failed, or if Blocking is set and
+// tryDelete tries to remove the oldest file from the commit log. The file is kept for now if the next
+// offsets of the queues cannot be saved, if a recent attempt has failed, or if WaitForReaders is set and
 // readers hold the file. The caller holds the lock.
-func (c *Cleaner) retire(state State, file Deletion) (retired bool, err error) {
+func (c *Cleaner) tryDelete(state State, file Deletion) (retired bool, err error) {
 	if file.AgeWarning != "" && c.warnedAgePath != file.Path {
 		c.warnedAgePath = file.Path
 		c.Logger.Warn("the age of a commit log file is uncertain", "file", file.Path, "reason", file.AgeWarning)
@@ -56,20 +56,20 @@ func (c *Cleaner) retire(state State, file Deletion) (retired bool, err error) {
 			return false, err
 		}
 		c.reportLostDelayed(file)
-	} else if state.Now.Sub(c.failedAt) < retryDeleteInterval {
+	} else if state.Now.Sub(c.deleteFailedAt) < retryDeleteInterval {
 		return false, nil
 	}
-	if c.Blocking {
+	if c.WaitForReaders {
 		// Withdraw rejects new readers, and reports whether earlier ones still hold the file.
-		c.readersBlock = c.Log.Withdraw(state.Now, c.Grace)
-		if c.readersBlock {
+		c.blockedByReaders = c.Log.CloseOldestToReaders(state.Now, c.ReaderGrace)
+		if c.blockedByReaders {
 			return false, nil
 		}
 	}
-	retired, err = c.Log.Retire(file.Base, state.Now)
+	retired, err = c.Log.DeleteOldest(file.Base, state.Now)
 	if !retired {
 		if !fsutil.IsShortage(err) { // a lack of descriptors or memory is retried without delay
-			c.failedAt = state.Now
+			c.deleteFailedAt = state.Now
 		}
 		return false, err
 	}
@@ -77,7 +77,7 @@ func (c *Cleaner) retire(state State, file Deletion) (retired bool, err error) {
 		c.Logger.Warn("a deleted commit log file could not be unmapped or closed; "+
 			"its space may stay in use until the process ends", "err", err)
 	}
-	c.failedAt = time.Time{} // no failure delays the next deletion
+	c.deleteFailedAt = time.Time{} // no failure delays the next deletion
 	return true, nil
 }
 
@@ -88,7 +88,7 @@ func (c *Cleaner) retire(state State, file Deletion) (retired bool, err error) {
 func (c *Cleaner) preserveOffsets(file Deletion, state State) (ok bool, err error) {
 	// The flusher of the queues is missing in a store without queues, and during recovery. Recovery
 	// itself protects the records that it needs.
-	if c.Ends.Flusher == nil {
+	if c.QueueEnds.Flusher == nil {
 		return true, nil
 	}
 	if state.Request == NoRequest && state.Now.Before(c.retrySyncAt) {
@@ -105,8 +105,8 @@ func (c *Cleaner) preserveOffsets(file Deletion, state State) (ok bool, err erro
 			})
 		}(time.Now())
 	}
-	if err := c.Ends.preserve(file.End); err != nil {
-		c.retrySyncAt = state.Now.Add(min(c.Interval, retrySyncInterval))
+	if err := c.QueueEnds.preserve(file.End); err != nil {
+		c.retrySyncAt = state.Now.Add(min(c.PassInterval, retrySyncInterval))
 		err = fmt.Errorf("keep %s, because the next offset of a consume queue cannot be saved without it: %w",
 			file.Path, err)
 		c.stallReason.Store(new(err.Error()))
@@ -124,14 +124,14 @@ func (c *Cleaner) finishPass(now time.Time) error {
 	if c.closing() {
 		return commitlog.ErrClosing
 	}
-	heldFiles, err := c.Log.Reap(now, c.Grace)
+	heldFiles, err := c.Log.ContinueDeletions(now, c.ReaderGrace)
 	errs := []error{err}
-	if c.readersBlock {
+	if c.blockedByReaders {
 		heldFiles++ // the oldest log file, whose deletion waits for its readers
 	}
 	if c.Queues != nil {
-		errs = append(errs, c.cleanIndexAndQueues(c.Log.Min(), now))
-		heldQueueFiles, err := c.Queues.Reap(now, c.Grace)
+		errs = append(errs, c.cleanIndexAndQueues(c.Log.MinOffset(), now))
+		heldQueueFiles, err := c.Queues.Reap(now, c.ReaderGrace)
 		heldFiles += heldQueueFiles
 		errs = append(errs, err)
 	}

@@ -17,7 +17,7 @@ func (c *Cleaner) StartClock(now time.Time, storeMs ...int64) {
 	}
 	c.Lock()
 	defer c.Unlock()
-	c.wasIdle = c.clock.Start(time.UnixMilli(newestMs), now, now.Sub(c.began))
+	c.downtimeUnreported = c.clock.Start(time.UnixMilli(newestMs), now, now.Sub(c.createdAt))
 }
 
 // MakeRoom frees disk space during Open, because recovery needs space to write. It deletes expired
@@ -32,18 +32,18 @@ func (c *Cleaner) MakeRoom(now time.Time, limit int64) {
 	policy := c.Policy
 	policy.CleanFileForcibly = false // a full disk alone is no reason to delete a file here
 	for {
-		state := c.observe(now)
+		state := c.measureState(now)
 		// Recovery may not have set the end of the log yet, so use limit as a lower bound.
-		state.Limit, state.Appended = limit, limit
-		usedPercent := Fullest(state.Disks).Percent
+		state.DeletableBelow, state.LogEnd = limit, limit
+		usedPercent := Fullest(state.Disks).UsedPercent
 		if c.isFull(usedPercent) {
-			state.Ahead = 0 // count the downtime
+			state.UntrustedJump = 0 // count the downtime
 		}
-		file := policy.Decide(state).Delete
+		file := policy.Decide(state).FileToDelete
 		if usedPercent <= policy.DiskMaxUsedPercent || file == nil {
 			return
 		}
-		retired, err := c.retire(state, *file)
+		retired, err := c.tryDelete(state, *file)
 		if err != nil {
 			c.Logger.Warn("disk usage is above diskMaxUsedPercent, and an expired commit log file cannot be deleted; "+
 				"the store opens anyway", "percent", usedPercent, "err", err)
@@ -65,5 +65,5 @@ func (c *Cleaner) isFull(percent int) bool {
 // DiskFull measures the disks and reports whether one of them is full.
 func (c *Cleaner) DiskFull() bool {
 	disks, _ := c.Disk.measure() // the disk watch logs measurement errors
-	return c.isFull(Fullest(disks).Percent)
+	return c.isFull(Fullest(disks).UsedPercent)
 }

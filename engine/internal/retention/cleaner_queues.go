@@ -21,13 +21,13 @@ type pendingQueues struct {
 func (c *Cleaner) cleanIndexAndQueues(logStart int64, now time.Time) error {
 	var indexErr error // does not stop the cleaning of the queues
 	if c.Index != nil {
-		_, indexErr = c.Index.DeleteBefore(logStart, now, c.Grace)
+		_, indexErr = c.Index.DeleteBefore(logStart, now, c.ReaderGrace)
 	}
-	// Checking all queues may take several calls, and c.pending holds the remaining ones. A new
+	// Checking all queues may take several calls, and c.toClean holds the remaining ones. A new
 	// round is needed only if the start of the log has moved since the last successful round.
-	previousRoundDone := len(c.pending.queues) == 0
-	if previousRoundDone && logStart != c.cleanedBelow {
-		c.pending = pendingQueues{queues: c.Queues.All(), logStart: logStart}
+	previousRoundDone := len(c.toClean.queues) == 0
+	if previousRoundDone && logStart != c.queuesCleanedBelow {
+		c.toClean = pendingQueues{queues: c.Queues.All(), logStart: logStart}
 	}
 	return errors.Join(indexErr, c.cleanQueues(now))
 }
@@ -36,19 +36,19 @@ func (c *Cleaner) cleanIndexAndQueues(logStart int64, now time.Time) error {
 const maxCleanTime = 20 * time.Millisecond
 
 // cleanQueues deletes consume queue files whose records have all been deleted. It takes the queues
-// from c.pending, and leaves the rest there for a later call. The caller holds the lock.
+// from c.toClean, and leaves the rest there for a later call. The caller holds the lock.
 //
-// It stops after deleting files from Policy.Batch queues, or after maxCleanTime, so that cleaning
+// It stops after deleting files from Policy.FilesPerPass queues, or after maxCleanTime, so that cleaning
 // thousands of queues does not monopolize the disk.
 func (c *Cleaner) cleanQueues(now time.Time) error {
-	pending := &c.pending
+	pending := &c.toClean
 	if len(pending.queues) == 0 || c.closing() {
 		return nil
 	}
 	var errs []error
 	began := time.Now()
 	queuesCleaned := 0
-	for len(pending.queues) > 0 && queuesCleaned < c.Policy.Batch && time.Since(began) < maxCleanTime {
+	for len(pending.queues) > 0 && queuesCleaned < c.Policy.FilesPerPass && time.Since(began) < maxCleanTime {
 		q := pending.queues[0]
 		pending.queues = pending.queues[1:]
 		if !q.MayShrink(pending.logStart) {
@@ -67,9 +67,9 @@ func (c *Cleaner) cleanQueues(now time.Time) error {
 		}
 	}
 	if len(pending.queues) > 0 {
-		c.Schedule.ResumeAt = now.Add(c.Pause)
+		c.Schedule.PausedUntil = now.Add(c.Pause)
 	} else if !pending.failed { // after a failure, the next pass checks all queues again
-		c.cleanedBelow = pending.logStart
+		c.queuesCleanedBelow = pending.logStart
 	}
 	return errors.Join(errs...)
 }
@@ -89,9 +89,9 @@ func (c *Cleaner) finishTopicDeletions(now time.Time) error {
 // forgetDeletedTopics forgets the deleted topics that have no records left in the log. The caller
 // holds the lock.
 func (c *Cleaner) forgetDeletedTopics() error {
-	// First remove the queues of deleted topics from c.Ends. Once a deletion is forgotten, recovery
-	// would recreate any of the topic's queues that c.Ends still lists.
-	if err := c.Ends.Prune(); err != nil {
+	// First remove the queues of deleted topics from c.QueueEnds. Once a deletion is forgotten, recovery
+	// would recreate any of the topic's queues that c.QueueEnds still lists.
+	if err := c.QueueEnds.Prune(); err != nil {
 		return err
 	}
 	return c.Dispatch.PruneDeletions()
@@ -108,6 +108,6 @@ func (c *Cleaner) DeleteTopic(topic string) error {
 	if err := c.Dispatch.DeleteTopic(topic); err != nil {
 		return err
 	}
-	c.Ends.forget(topic)
+	c.QueueEnds.forget(topic)
 	return nil
 }

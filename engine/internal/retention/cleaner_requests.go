@@ -7,17 +7,17 @@ import (
 	"commitlab/engine/internal/commitlog"
 )
 
-// manualBatches is the maximum number of batches of files that one DeleteExpired call deletes.
-const manualBatches = 20
+// maxManualBatches is the maximum number of batches of files that one DeleteExpired call deletes.
+const maxManualBatches = 20
 
 // DeleteExpired deletes expired commit log files at any hour, with their queue and index files. It
-// pauses after each commit log file, and returns how many it has deleted: at most manualBatches
-// times Policy.Batch.
+// pauses after each commit log file, and returns how many it has deleted: at most maxManualBatches
+// times Policy.FilesPerPass.
 func (c *Cleaner) DeleteExpired() (filesDeleted int, err error) {
 	const noOffsetLimit = math.MaxInt64
-	for filesDeleted < manualBatches*c.Policy.Batch {
+	for filesDeleted < maxManualBatches*c.Policy.FilesPerPass {
 		c.Lock()
-		deleted, err := c.deleteOnRequest(Expired, noOffsetLimit)
+		deleted, err := c.deleteOnRequest(RequestExpired, noOffsetLimit)
 		c.Unlock()
 		if err != nil {
 			return filesDeleted, err
@@ -36,7 +36,7 @@ func (c *Cleaner) cleanAllQueues() error {
 	for {
 		c.Lock()
 		err := c.finishPass(time.Now())
-		done := len(c.pending.queues) == 0
+		done := len(c.toClean.queues) == 0
 		c.Unlock()
 		if err != nil || done {
 			return err
@@ -59,15 +59,15 @@ func (c *Cleaner) sleep() {
 func (c *Cleaner) DeleteOldest(limit int64) (start int64, err error) {
 	c.Lock()
 	defer c.Unlock()
-	deleted, err := c.deleteOnRequest(Oldest, limit)
+	deleted, err := c.deleteOnRequest(RequestOldest, limit)
 	if deleted { // err is nil, so nothing is overwritten
 		err = c.finishPass(time.Now())
 	}
-	if c.readersBlock { // readers keep the oldest file on disk, although Log.Min is already past it
+	if c.blockedByReaders { // readers keep the oldest file on disk, although Log.MinOffset is already past it
 		oldestFile := c.Log.FileStates(1)[0]
 		return oldestFile.Base, err
 	}
-	return c.Log.Min(), err
+	return c.Log.MinOffset(), err
 }
 
 // deleteOnRequest deletes at most one file below the log offset limit. The caller holds the lock.
@@ -75,8 +75,8 @@ func (c *Cleaner) deleteOnRequest(request Request, limit int64) (deleted bool, e
 	if c.closing() {
 		return false, commitlog.ErrClosing
 	}
-	state := c.observe(time.Now())
+	state := c.measureState(time.Now())
 	state.Request = request
-	state.Limit = min(state.Limit, limit)
-	return c.apply(state, c.Policy.Decide(state).Delete)
+	state.DeletableBelow = min(state.DeletableBelow, limit)
+	return c.deleteOrReport(state, c.Policy.Decide(state).FileToDelete)
 }

@@ -16,10 +16,10 @@ func (c *Cleaner) reportDeleted(file Deletion) {
 		"file", file.Path, "reason", file.Reason)
 }
 
-// reportKept counts the files that are kept only because they hold or follow undelivered delayed
+// reportKeptForDelayed counts the files that are kept only because they hold or follow undelivered delayed
 // messages. It warns about them once, and warns again only after the count has returned to zero.
 // The caller holds the lock.
-func (c *Cleaner) reportKept(state State) {
+func (c *Cleaner) reportKeptForDelayed(state State) {
 	keptFiles := c.keptForDelayed(state)
 	c.keptFiles.Store(int64(len(keptFiles)))
 	if len(keptFiles) == 0 {
@@ -45,13 +45,13 @@ func (c *Cleaner) reportKept(state State) {
 func (c *Cleaner) keptForDelayed(state State) []Deletion {
 	ignoringDelayed := c.Policy
 	ignoringDelayed.KeepDelayed = false
-	ignoringDelayed.Batch = math.MaxInt // plan all due files, not only one batch
-	if len(c.Policy.Plan(state)) > 0 || len(ignoringDelayed.Plan(state)) == 0 {
+	ignoringDelayed.FilesPerPass = math.MaxInt // plan all due files, not only one batch
+	if len(c.Policy.DueFiles(state)) > 0 || len(ignoringDelayed.DueFiles(state)) == 0 {
 		return nil
 	}
 	// So far, state has listed only the oldest few files. Plan again with all of them.
 	state.Files = c.Log.FileStates(math.MaxInt)
-	return ignoringDelayed.Plan(state)
+	return ignoringDelayed.DueFiles(state)
 }
 
 // reportLostDelayed counts and logs the undelivered delayed messages in a commit log file that is
@@ -71,31 +71,31 @@ func (c *Cleaner) reportLostDelayed(file Deletion) {
 // DiskMaxUsedPercent. It does not warn again until usage has dropped. The caller holds the lock.
 func (c *Cleaner) warnFilling(disk Disk) {
 	p := &c.Policy
-	filling := disk.Percent > p.DiskMaxUsedPercent
+	filling := disk.UsedPercent > p.DiskMaxUsedPercent
 	if filling && c.Reaper.Backlog() > 0 {
 		return // deleted files are about to free space
 	}
 	if filling && !c.warnedFilling {
 		c.Logger.Warn("the disk is filling up, but no commit log file can be deleted because none has expired or only the last one is left; puts are rejected above diskWarningPercent",
-			"disk", disk.Path, "percent", disk.Percent, "diskMaxUsedPercent", p.DiskMaxUsedPercent,
+			"disk", disk.Path, "percent", disk.UsedPercent, "diskMaxUsedPercent", p.DiskMaxUsedPercent,
 			"fileReserved", p.FileReserved, "diskWarningPercent", c.Disk.warningPercent)
 	}
 	c.warnedFilling = filling
 }
 
-// reportIdle logs, once, that files which expired while the store was closed or idle are being
+// reportKeptAfterDowntime logs, once, that files which expired while the store was closed or idle are being
 // kept. The caller holds the lock.
 //
 // A long gap between the last record and Open may mean that the system clock is wrong. That gap,
-// state.Ahead, therefore does not count toward the age of a file for the first hour.
-func (c *Cleaner) reportIdle(state State) {
-	if !c.wasIdle || state.Ahead == 0 {
+// state.UntrustedJump, therefore does not count toward the age of a file for the first hour.
+func (c *Cleaner) reportKeptAfterDowntime(state State) {
+	if !c.downtimeUnreported || state.UntrustedJump == 0 {
 		return
 	}
-	trustedNow := state.Now.Add(-state.Ahead)
-	state.Ahead = 0 // find the files that would be due if the gap counted
-	if keptFiles := c.Policy.Plan(state); len(keptFiles) > 0 {
-		c.wasIdle = false // log only once
+	trustedNow := state.Now.Add(-state.UntrustedJump)
+	state.UntrustedJump = 0 // find the files that would be due if the gap counted
+	if keptFiles := c.Policy.DueFiles(state); len(keptFiles) > 0 {
+		c.downtimeUnreported = false // log only once
 		c.Logger.Info("commit log files that expired while the store was closed or idle are kept for the first hour after it was opened, as a precaution against a wrong system time",
 			"firstFile", keptFiles[0].Path, "now", state.Now, "untilThen", trustedNow)
 	}

@@ -13,16 +13,16 @@ import "time"
 // A clock that stays wrong for more than an hour is trusted, since that cannot be distinguished
 // from a store that really was idle for years. The zero value is ready for use.
 type Clock struct {
-	running   bool
-	wall      time.Time     // wall clock at the last call, without a monotonic reading
-	elapsed   time.Duration // monotonic clock at the last call
-	untrusted time.Duration // how much of the wall clock is not trusted yet
-	jumpedAt  time.Duration // monotonic clock at the last forward jump
+	hasReading    bool
+	lastWall      time.Time     // wall clock at the last call, without a monotonic reading
+	lastElapsed   time.Duration // monotonic clock at the last call
+	untrustedJump time.Duration // how much of the wall clock is not trusted yet
+	jumpedAt      time.Duration // monotonic clock at the last forward jump
 }
 
 const (
-	// settleTime is how long a forward jump of the wall clock must last before it is trusted.
-	settleTime = time.Hour
+	// trustJumpAfter is how long a forward jump of the wall clock must last before it is trusted.
+	trustJumpAfter = time.Hour
 	// jumpThreshold is the largest change of the wall clock that does not count as a jump.
 	jumpThreshold = time.Minute
 )
@@ -31,41 +31,41 @@ const (
 // the newest record, is so long ago that the gap is treated as a forward jump of the wall clock.
 // The other arguments are as for [Clock.TrustedTime].
 func (c *Clock) Start(lastStoreTime, wall time.Time, elapsed time.Duration) (jumped bool) {
-	c.running = true
-	c.wall = wall.Round(0) // drops the monotonic reading
-	c.elapsed = elapsed
+	c.hasReading = true
+	c.lastWall = wall.Round(0) // drops the monotonic reading
+	c.lastElapsed = elapsed
 	c.jumpedAt = elapsed
-	if idle := c.wall.Sub(lastStoreTime); idle > jumpThreshold {
-		c.untrusted = idle
+	if idle := c.lastWall.Sub(lastStoreTime); idle > jumpThreshold {
+		c.untrustedJump = idle
 	}
-	return c.untrusted > 0
+	return c.untrustedJump > 0
 }
 
-// At returns the time to use for computing file ages, given readings of the wall clock and of a
+// TrustedTime returns the time to use for computing file ages, given readings of the wall clock and of a
 // monotonic clock (elapsed). It also reports whether the wall clock has jumped forward since the
 // last call.
 //
-// A forward jump may be a mistake. Such jumps add up in c.untrusted, which is subtracted from the
-// wall clock until settleTime has passed since the last one.
-func (c *Clock) At(wall time.Time, elapsed time.Duration) (now time.Time, jumped bool) {
+// A forward jump may be a mistake. Such jumps add up in c.untrustedJump, which is subtracted from the
+// wall clock until trustJumpAfter has passed since the last one.
+func (c *Clock) TrustedTime(wall time.Time, elapsed time.Duration) (now time.Time, jumped bool) {
 	wall = wall.Round(0) // drops the monotonic reading
-	if c.running {
+	if c.hasReading {
 		// Without a jump, both clocks have advanced equally since the last call.
-		jump := wall.Sub(c.wall) - (elapsed - c.elapsed)
+		jump := wall.Sub(c.lastWall) - (elapsed - c.lastElapsed)
 		switch {
 		case jump > jumpThreshold:
-			c.untrusted += jump
+			c.untrustedJump += jump
 			c.jumpedAt = elapsed
 			jumped = true
 		case jump < -jumpThreshold: // a backward jump offsets earlier forward jumps
-			c.untrusted = max(0, c.untrusted+jump)
+			c.untrustedJump = max(0, c.untrustedJump+jump)
 		}
 	}
-	c.running = true
-	c.wall = wall
-	c.elapsed = elapsed
-	if elapsed-c.jumpedAt >= settleTime {
-		c.untrusted = 0
+	c.hasReading = true
+	c.lastWall = wall
+	c.lastElapsed = elapsed
+	if elapsed-c.jumpedAt >= trustJumpAfter {
+		c.untrustedJump = 0
 	}
-	return wall.Add(-c.untrusted), jumped
+	return wall.Add(-c.untrustedJump), jumped
 }

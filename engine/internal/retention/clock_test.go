@@ -13,7 +13,7 @@ func TestClock_FollowsAForwardStepAfterAnHour(t *testing.T) {
 	// It returns how far the clock lags behind the wall clock.
 	at := func(passed, step time.Duration) (lag time.Duration, stepped bool) {
 		wall := four.Add(passed + step)
-		now, stepped := c.At(wall, passed)
+		now, stepped := c.TrustedTime(wall, passed)
 		return wall.Sub(now), stepped
 	}
 	for _, s := range []struct {
@@ -61,7 +61,7 @@ func TestClock_TreatsIdleTimeBeforeOpenAsAStep(t *testing.T) {
 			t.Errorf("%s: Start returned %v", name, stepped)
 		}
 		wall := four.Add(c.later + c.set)
-		now, _ := clock.At(wall, opened+c.later)
+		now, _ := clock.TrustedTime(wall, opened+c.later)
 		if lag := wall.Sub(now); lag != c.lag {
 			t.Errorf("%s: the clock lags by %v, want %v", name, lag, c.lag)
 		}

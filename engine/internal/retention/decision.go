@@ -7,27 +7,27 @@ import (
 
 // A Decision says what to delete, how urgently, and how far puts may proceed meanwhile.
 type Decision struct {
-	// Delete is the oldest file, if it is due and can be deleted now. Otherwise it is nil.
-	Delete *Deletion
+	// FileToDelete is the oldest file, if it is due and can be deleted now. Otherwise it is nil.
+	FileToDelete *Deletion
 	// Urgent means that a file is due and space is short. Its deletion waits for no pass or pause.
 	Urgent bool
-	// Relief means that space is about to be freed, by an urgent deletion or by an earlier one.
-	Relief bool
-	// FreeRate is the least speed, in bytes per second, at which deleted files must be freed. It is
+	// FreesSpaceSoon means that space is about to be freed, by an urgent deletion or by an earlier one.
+	FreesSpaceSoon bool
+	// MinFreeRate is the least speed, in bytes per second, at which deleted files must be freed. It is
 	// infinite while puts wait.
-	FreeRate float64
+	MinFreeRate float64
 
-	// ReviewAt is the log offset at which the next decision is needed.
-	ReviewAt int64
-	// WaitAt is the log offset from which puts wait for the next decision.
-	WaitAt int64
-	// Reject means that puts must fail, because a disk is full and no space is about to be freed.
-	Reject bool
+	// NextDecisionOffset is the log offset at which the next decision is needed.
+	NextDecisionOffset int64
+	// PutsWaitOffset is the log offset from which puts wait for the next decision.
+	PutsWaitOffset int64
+	// RejectPuts means that puts must fail, because a disk is full and no space is about to be freed.
+	RejectPuts bool
 }
 
 const (
-	// unlimited is more room than any log needs. Adding it to an offset does not overflow.
-	unlimited = math.MaxInt64 / 4
+	// unlimitedBytes is more room than any log needs. Adding it to an offset does not overflow.
+	unlimitedBytes = math.MaxInt64 / 4
 	// maxAmplification is the disk space that one byte of log may take with its queue entries and
 	// index items. If it takes more, it uses the margin above DiskWarningPercent.
 	maxAmplification = 4
@@ -40,9 +40,9 @@ const (
 	// freeWithin is the time in which deleted files are to be freed even if nothing needs the
 	// space.
 	freeWithin = time.Minute
-	// MaxBacklog is the number of deleted commit log files that may wait to be freed. Each one
+	// MaxUnfreedFiles is the number of deleted commit log files that may wait to be freed. Each one
 	// still has disk space, a mapping and a descriptor, so deleting more would gain nothing.
-	MaxBacklog = 32
+	MaxUnfreedFiles = 32
 )
 
 // Decide determines whether the oldest file is deleted now, and how far puts may extend the log
@@ -55,28 +55,28 @@ const (
 func (p Policy) Decide(s State) Decision {
 	var d Decision
 	oldestFile, due := p.oldestDue(s)
-	if due && oldestFile.End <= s.Limit && s.Backlog < MaxBacklog {
-		d.Delete = &oldestFile
+	if due && oldestFile.End <= s.DeletableBelow && s.UnfreedFiles < MaxUnfreedFiles {
+		d.FileToDelete = &oldestFile
 	}
 	bytesUntilOversize := p.bytesUntilOversize(s)
-	spaceIsShort := bytesUntilOversize <= 0 || Fullest(s.Disks).Percent > p.urgentPercent()
+	spaceIsShort := bytesUntilOversize <= 0 || Fullest(s.Disks).UsedPercent > p.urgentPercent()
 	d.Urgent = due && spaceIsShort
 
-	deletesSoon := d.Urgent && !s.Obstructed
-	d.Relief = s.Freeing || deletesSoon
-	d.Reject = s.Full && !d.Relief
+	deletesSoon := d.Urgent && !s.DeletionBlocked
+	d.FreesSpaceSoon = s.FreeingSpace || deletesSoon
+	d.RejectPuts = s.DiskFull && !d.FreesSpaceSoon
 
 	logRoom := p.logRoom(s, deletesSoon)
-	diskRoom, growthOnDisks := p.diskRoom(s.Disks, d.Relief)
+	diskRoom, growthOnDisks := p.diskRoom(s.Disks, d.FreesSpaceSoon)
 	allowedGrowth := min(logRoom, growthOnDisks)
-	d.WaitAt = s.Appended + allowedGrowth
+	d.PutsWaitOffset = s.LogEnd + allowedGrowth
 	// Decide again halfway there, after one file, or at the size limit, whichever comes first.
-	d.ReviewAt = s.Appended + min(allowedGrowth/2, p.FileBytes)
+	d.NextDecisionOffset = s.LogEnd + min(allowedGrowth/2, p.FileBytes)
 	if bytesUntilOversize > 0 {
-		d.ReviewAt = min(d.ReviewAt, s.Appended+bytesUntilOversize)
+		d.NextDecisionOffset = min(d.NextDecisionOffset, s.LogEnd+bytesUntilOversize)
 	}
-	unfreedBytes := int64(s.Backlog) * p.FileBytes
-	d.FreeRate = freeRate(unfreedBytes, min(logRoom, diskRoom), s.Growth)
+	unfreedBytes := int64(s.UnfreedFiles) * p.FileBytes
+	d.MinFreeRate = freeRate(unfreedBytes, min(logRoom, diskRoom), s.GrowthRate)
 	return d
 }
 
@@ -84,14 +84,14 @@ func (p Policy) Decide(s State) Decision {
 func (p Policy) logRoom(s State, deletesSoon bool) int64 {
 	bytesUntilOversize := p.bytesUntilOversize(s)
 	if bytesUntilOversize <= 0 && !deletesSoon {
-		return unlimited // puts would wait in vain
+		return unlimitedBytes // puts would wait in vain
 	}
 	// The log may exceed its limit by one file, counting the deleted files that wait to be freed.
-	unfreedBytes := int64(s.Backlog) * p.FileBytes
+	unfreedBytes := int64(s.UnfreedFiles) * p.FileBytes
 	roomInLimit := bytesUntilOversize + p.FileBytes - unfreedBytes
 	// A log far above its limit must shrink without stopping all puts. They may therefore write
 	// half a file each time that a file is freed.
-	writtenSinceLastFree := s.Appended - s.FreedAt
+	writtenSinceLastFree := s.LogEnd - s.LogEndAtLastFree
 	roomWhileShrinking := p.FileBytes/2 - writtenSinceLastFree
 	return max(roomInLimit, roomWhileShrinking, 0)
 }
@@ -99,7 +99,7 @@ func (p Policy) logRoom(s State, deletesSoon bool) int64 {
 // oldestDue reports whether the policy wants the oldest file deleted, and returns that file if so.
 // The caller must still check that the file is flushed and dispatched.
 func (p Policy) oldestDue(s State) (oldest Deletion, due bool) {
-	if len(s.Files) < LeastFiles { // the last file is always kept
+	if len(s.Files) < MinLogFiles { // the last file is always kept
 		return oldest, false
 	}
 	return p.due(s, 0)
@@ -110,7 +110,7 @@ func (p Policy) oldestDue(s State) (oldest Deletion, due bool) {
 func (p Policy) bytesUntilOversize(s State) int64 {
 	logBytes := int64(0)
 	if len(s.Files) > 0 {
-		logBytes = s.Appended - s.Files[0].Base
+		logBytes = s.LogEnd - s.Files[0].Base
 	}
 	smallestOversize := p.logSizeLimit() + 1
 	return smallestOversize - logBytes
@@ -120,8 +120,8 @@ func (p Policy) bytesUntilOversize(s State) int64 {
 // MaxLogBytes. With very large files it is higher, so that at least three quarters of MaxLogBytes
 // remain after a deletion. A MaxLogBytes of 0 means no limit.
 func (p Policy) logSizeLimit() int64 {
-	if p.MaxLogBytes == 0 || p.MaxLogBytes > unlimited {
-		return unlimited
+	if p.MaxLogBytes == 0 || p.MaxLogBytes > unlimitedBytes {
+		return unlimitedBytes
 	}
 	threeQuarters := p.MaxLogBytes - p.MaxLogBytes/4
 	return max(p.MaxLogBytes, threeQuarters+p.FileBytes)
@@ -143,7 +143,7 @@ func (p Policy) urgentPercent() int {
 // spaceComing means that space is about to be freed. Only then does a disk without room stop all
 // growth, because otherwise puts would wait in vain.
 func (p Policy) diskRoom(disks []Disk, spaceComing bool) (room, allowedGrowth int64) {
-	room, allowedGrowth = unlimited, unlimited
+	room, allowedGrowth = unlimitedBytes, unlimitedBytes
 	for _, disk := range disks {
 		bytesLeft := disk.RoomBelow(p.waitPercent())
 		if bytesLeft == 0 && spaceComing {
@@ -152,7 +152,7 @@ func (p Policy) diskRoom(disks []Disk, spaceComing bool) (room, allowedGrowth in
 		room = min(room, bytesLeft)
 		// With its queue entries and index items, one byte of log may take maxAmplification bytes
 		// of disk. A small fraction of the disk is always allowed.
-		minGrowth := max(disk.Capacity/stepsPerDisk, 1)
+		minGrowth := max(disk.CapacityBytes/stepsPerDisk, 1)
 		growthOnDisk := max(bytesLeft/maxAmplification, minGrowth)
 		allowedGrowth = min(allowedGrowth, growthOnDisk)
 	}

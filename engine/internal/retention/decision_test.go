@@ -42,7 +42,7 @@ func drawSimulation(seed uint64) *simulation {
 	}
 	m.policy.FileBytes = DefaultFileBytes(room, 4<<20)
 	if random.IntN(2) == 0 {
-		m.policy.FileBytes = room / int64(draw(LeastFiles, 100))
+		m.policy.FileBytes = room / int64(draw(MinLogFiles, 100))
 	}
 	if random.IntN(4) == 0 { // only expired files may be deleted
 		m.policy.CleanFileForcibly, m.policy.FileReserved = false, 0
@@ -55,15 +55,15 @@ func (m *simulation) state() State {
 	used := int64(float64(m.appended-m.start)*m.amplification) + m.unfreed
 	percent := int((100*used + m.capacity - 1) / m.capacity)
 	s := State{
-		Now:      now,
-		Disks:    []Disk{{Percent: percent, Used: used, Capacity: m.capacity}},
-		Full:     percent > m.policy.DiskWarningPercent,
-		Appended: m.appended,
-		FreedAt:  m.freedAt,
-		Limit:    m.limit,
-		Growth:   m.putRate,
-		Backlog:  m.backlog(),
-		Freeing:  m.unfreed > 0,
+		Now:              now,
+		Disks:            []Disk{{UsedPercent: percent, UsedBytes: used, CapacityBytes: m.capacity}},
+		DiskFull:         percent > m.policy.DiskWarningPercent,
+		LogEnd:           m.appended,
+		LogEndAtLastFree: m.freedAt,
+		DeletableBelow:   m.limit,
+		GrowthRate:       m.putRate,
+		UnfreedFiles:     m.backlog(),
+		FreeingSpace:     m.unfreed > 0,
 	}
 	for base := m.start; base <= m.appended && len(s.Files) < 2; base += file {
 		s.Files = append(s.Files, commitlog.FileState{Base: base, End: base + file, FirstMs: now.UnixMilli()})
@@ -73,13 +73,13 @@ func (m *simulation) state() State {
 
 // advance lets the writer and the reaper work until the cleaner makes its next decision.
 func (m *simulation) advance(d Decision) {
-	freeRate := min(max(d.FreeRate, m.freeRate/3), m.freeRate)
-	seconds := float64(d.ReviewAt-m.appended)/m.putRate + m.reaction
-	if d.WaitAt == m.appended { // nothing changes until a file has been freed
+	freeRate := min(max(d.MinFreeRate, m.freeRate/3), m.freeRate)
+	seconds := float64(d.NextDecisionOffset-m.appended)/m.putRate + m.reaction
+	if d.PutsWaitOffset == m.appended { // nothing changes until a file has been freed
 		seconds += float64(m.policy.FileBytes) / freeRate
 	}
 	m.limit = m.appended
-	m.appended = min(m.appended+int64(seconds*m.putRate), d.WaitAt)
+	m.appended = min(m.appended+int64(seconds*m.putRate), d.PutsWaitOffset)
 	before := m.backlog()
 	m.unfreed = max(m.unfreed-int64(seconds*freeRate), 0)
 	if m.backlog() < before {
@@ -100,19 +100,19 @@ func TestDecide_NeverRejectsAPutOrDeletesTooMuch(t *testing.T) {
 		for decisions := 0; m.appended < total; decisions++ {
 			s := m.state()
 			d := m.policy.Decide(s)
-			percent := s.Disks[0].Percent
+			percent := s.Disks[0].UsedPercent
 			switch {
-			case d.Reject || percent >= 100:
+			case d.RejectPuts || percent >= 100:
 				t.Fatalf("seed %d: a put fails at %d %%: %+v", seed, percent, m)
 			case limit > 0 && m.appended-m.start+m.unfreed > limit+2*file:
 				t.Fatalf("seed %d: the log is far above its limit: %+v", seed, m)
 			case decisions > 1e6:
 				t.Fatalf("seed %d: puts wait forever: %+v", seed, m)
-			case !d.Urgent || d.Delete == nil:
+			case !d.Urgent || d.FileToDelete == nil:
 				m.advance(d)
 				continue
 			}
-			m.start = d.Delete.End
+			m.start = d.FileToDelete.End
 			m.unfreed += file
 			forLimit := percent <= m.policy.DiskCleanForciblyPercent
 			if forLimit && (limit == 0 || m.appended-m.start < limit/4*3) {
@@ -126,7 +126,7 @@ func TestDecide_FreesFasterAsSpaceRunsShort(t *testing.T) {
 	m := &simulation{policy: defaults, capacity: 100 * planFile, amplification: 1, putRate: planFile, unfreed: planFile}
 	last := m.putRate
 	for ; m.appended < 90*planFile; m.appended += planFile {
-		rate := m.policy.Decide(m.state()).FreeRate
+		rate := m.policy.Decide(m.state()).MinFreeRate
 		if rate <= last {
 			t.Fatalf("with %d bytes the rate is %g, after %g", m.appended, rate, last)
 		}

@@ -2,11 +2,11 @@ package retention
 
 import "commitlab/engine/internal/schedule"
 
-// OldestDelayed returns the log offset of the oldest undelivered delayed message plus one.
+// OldestDelayedPlusOne returns the log offset of the oldest undelivered delayed message plus one.
 // It returns 0 if there is no such message, or no delivery service.
-func OldestDelayed(delivery *schedule.Service, logStart int64) int64 {
+func OldestDelayedPlusOne(delivery *schedule.Service, logStart int64) int64 {
 	if delivery != nil {
-		if logOffset, ok := delivery.Oldest(logStart); ok {
+		if logOffset, ok := delivery.OldestUndelivered(logStart); ok {
 			return logOffset + 1
 		}
 	}
@@ -21,8 +21,8 @@ func waitingDelayed(delivery *schedule.Service, from, to int64) (messages, first
 	}
 	for i, w := range delivery.Waiting(from, to) {
 		messages += w.Messages
-		if i == 0 || w.DueMs < firstDueMs {
-			firstDueMs = w.DueMs
+		if i == 0 || w.EarliestDueMs < firstDueMs {
+			firstDueMs = w.EarliestDueMs
 		}
 	}
 	return messages, firstDueMs

@@ -9,10 +9,10 @@ import (
 
 // A Disk describes how full the file system that contains Path is.
 type Disk struct {
-	Path    string
-	Percent int // used space, rounded up as df does
+	Path        string
+	UsedPercent int // used space, rounded up as df does
 
-	Used, Capacity int64 // bytes, without the free blocks that are reserved for root
+	UsedBytes, CapacityBytes int64 // bytes, without the free blocks that are reserved for root
 }
 
 // NewDisk converts a measurement of the file system that contains path. It fails if the measurement
@@ -23,25 +23,25 @@ func NewDisk(path string, usage fsutil.DiskUsage) (Disk, error) {
 		return Disk{}, err
 	}
 	// Cap both values, so that they and their sum fit in an int64.
-	used := int64(min(usage.Total-usage.Free, unlimited))
-	available := int64(min(usage.Available, unlimited))
-	return Disk{Path: path, Percent: int(math.Round(ratio * 100)), Used: used, Capacity: used + available}, nil
+	used := int64(min(usage.Total-usage.Free, unlimitedBytes))
+	available := int64(min(usage.Available, unlimitedBytes))
+	return Disk{Path: path, UsedPercent: int(math.Round(ratio * 100)), UsedBytes: used, CapacityBytes: used + available}, nil
 }
 
 // BytesAt returns the bytes in use at a usage of percent.
-func (d Disk) BytesAt(percent int) int64 { return d.Capacity / 100 * int64(percent) }
+func (d Disk) BytesAt(percent int) int64 { return d.CapacityBytes / 100 * int64(percent) }
 
 // RoomBelow returns the bytes that can be written until the usage reaches percent, or 0.
-func (d Disk) RoomBelow(percent int) int64 { return max(d.BytesAt(percent)-d.Used, 0) }
+func (d Disk) RoomBelow(percent int) int64 { return max(d.BytesAt(percent)-d.UsedBytes, 0) }
 
 func (d Disk) String() string {
-	return fmt.Sprintf("the disk of %s is %d %% full", d.Path, d.Percent)
+	return fmt.Sprintf("the disk of %s is %d %% full", d.Path, d.UsedPercent)
 }
 
 // Fullest returns the disk with the highest usage, or the zero Disk if there is none.
 func Fullest(disks []Disk) (fullest Disk) {
 	for _, d := range disks {
-		if d.Percent > fullest.Percent {
+		if d.UsedPercent > fullest.UsedPercent {
 			fullest = d
 		}
 	}

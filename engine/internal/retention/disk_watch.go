@@ -19,25 +19,25 @@ var ErrDiskFull = errors.New("disk is full")
 // A disk is too full from the moment when its usage exceeds DiskWarningPercent, until the usage has
 // fallen to DiskCleanForciblyPercent. A disk that cannot be measured keeps its previous state.
 type DiskWatch struct {
-	paths                           []string
-	usage                           func(path string) (fsutil.DiskUsage, error)
-	warningPercent, forciblyPercent int
+	paths                         []string
+	usage                         func(path string) (fsutil.DiskUsage, error)
+	warningPercent, resumePercent int
 
-	mu   sync.Mutex
-	full map[string]Disk // guarded by mu; the disks that are too full, by path
+	mu         sync.Mutex
+	fullByPath map[string]Disk // guarded by mu; the disks that are too full, by path
 
-	percent   atomic.Int64          // last measured usage of the fullest disk
-	rejection atomic.Pointer[error] // the error for puts; nil unless a disk is too full
+	usedPercent atomic.Int64          // last measured usage of the fullest disk
+	rejection   atomic.Pointer[error] // the error for puts; nil unless a disk is too full
 }
 
 // NewDiskWatch returns a DiskWatch that measures the given paths with the function usage.
 func NewDiskWatch(p Policy, usage func(path string) (fsutil.DiskUsage, error), paths ...string) *DiskWatch {
 	return &DiskWatch{
-		paths:           paths,
-		usage:           usage,
-		warningPercent:  p.DiskWarningPercent,
-		forciblyPercent: p.DiskCleanForciblyPercent,
-		full:            make(map[string]Disk),
+		paths:          paths,
+		usage:          usage,
+		warningPercent: p.DiskWarningPercent,
+		resumePercent:  p.DiskCleanForciblyPercent,
+		fullByPath:     make(map[string]Disk),
 	}
 }
 
@@ -64,9 +64,9 @@ func (d *DiskWatch) measure() (disks []Disk, err error) {
 		}
 		disks = append(disks, disk)
 	}
-	d.evaluate(disks)
+	d.updateRejection(disks)
 	if len(disks) > 0 { // otherwise keep the last known usage
-		d.percent.Store(int64(Fullest(disks).Percent))
+		d.usedPercent.Store(int64(Fullest(disks).UsedPercent))
 	}
 	return disks, errors.Join(errs...)
 }
@@ -80,36 +80,36 @@ func (d *DiskWatch) measurePath(path string) (Disk, error) {
 	return NewDisk(path, usage)
 }
 
-// Percent returns the last measured usage of the fullest disk.
-func (d *DiskWatch) Percent() int { return int(d.percent.Load()) }
+// UsedPercent returns the last measured usage of the fullest disk.
+func (d *DiskWatch) UsedPercent() int { return int(d.usedPercent.Load()) }
 
-// evaluate updates the set of disks that are too full, and with it the error for puts. The caller
+// updateRejection updates the set of disks that are too full, and with it the error for puts. The caller
 // holds mu.
-func (d *DiskWatch) evaluate(disks []Disk) {
+func (d *DiskWatch) updateRejection(disks []Disk) {
 	for _, disk := range disks {
-		_, wasFull := d.full[disk.Path]
-		stillFull := wasFull && disk.Percent > d.forciblyPercent
-		if disk.Percent > d.warningPercent || stillFull {
-			d.full[disk.Path] = disk
+		_, wasFull := d.fullByPath[disk.Path]
+		stillFull := wasFull && disk.UsedPercent > d.resumePercent
+		if disk.UsedPercent > d.warningPercent || stillFull {
+			d.fullByPath[disk.Path] = disk
 		} else {
-			delete(d.full, disk.Path)
+			delete(d.fullByPath, disk.Path)
 		}
 	}
-	if len(d.full) == 0 {
+	if len(d.fullByPath) == 0 {
 		d.rejection.Store(nil)
 		return
 	}
 	var fullDisks []Disk
 	for _, path := range d.paths {
-		fullDisks = append(fullDisks, d.full[path]) // a zero Disk if it is not full
+		fullDisks = append(fullDisks, d.fullByPath[path]) // a zero Disk if it is not full
 	}
 	err := fmt.Errorf("%w: %s; puts are rejected above diskWarningPercent (%d) until usage falls to diskCleanForciblyPercent (%d)",
-		ErrDiskFull, Fullest(fullDisks), d.warningPercent, d.forciblyPercent)
+		ErrDiskFull, Fullest(fullDisks), d.warningPercent, d.resumePercent)
 	d.rejection.Store(&err)
 }
 
-// Check returns an error that wraps ErrDiskFull while a disk is too full, and nil otherwise.
-func (d *DiskWatch) Check() error {
+// FullError returns an error that wraps ErrDiskFull while a disk is too full, and nil otherwise.
+func (d *DiskWatch) FullError() error {
 	if rejection := d.rejection.Load(); rejection != nil {
 		return *rejection
 	}

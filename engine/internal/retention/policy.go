@@ -18,7 +18,7 @@ import (
 // engine options of the same names.
 type Policy struct {
 	FileReserved             time.Duration
-	Hours                    Hours // when expired files are deleted
+	DeleteHours              Hours // when expired files are deleted
 	FileBytes                int64 // size of a commit log file
 	MaxLogBytes              int64
 	DiskMaxUsedPercent       int
@@ -26,45 +26,45 @@ type Policy struct {
 	DiskWarningPercent       int
 	CleanFileForcibly        bool
 	KeepDelayed              bool
-	Batch                    int // maximum number of files in one plan or pass
+	FilesPerPass             int // maximum number of files in one plan or pass
 }
 
 // A State describes the commit log and its disks at the moment when a Policy is applied.
 type State struct {
-	Now   time.Time             // wall clock time
-	Ahead time.Duration         // how much of Now is not trusted yet; see Clock
-	Disks []Disk                // the disks that could be measured
-	Files []commitlog.FileState // the oldest commit log files, in order; the last one is kept
-	Full  bool                  // a disk is too full for puts; see DiskWatch
+	Now           time.Time             // wall clock time
+	UntrustedJump time.Duration         // how much of Now is not trusted yet; see Clock
+	Disks         []Disk                // the disks that could be measured
+	Files         []commitlog.FileState // the oldest commit log files, in order; the last one is kept
+	DiskFull      bool                  // a disk is too full for puts; see DiskWatch
 
-	Appended int64   // log offset after the last record
-	FreedAt  int64   // value of Appended when a file was last freed, or else at Open
-	Growth   float64 // recent growth of the log, in bytes per second
-	Backlog  int     // deleted commit log files that wait to be freed
+	LogEnd           int64   // log offset after the last record
+	LogEndAtLastFree int64   // value of LogEnd when a file was last freed, or else at Open
+	GrowthRate       float64 // recent growth of the log, in bytes per second
+	UnfreedFiles     int     // deleted commit log files that wait to be freed
 
-	// Obstructed means that the oldest file cannot be deleted soon. The last attempt failed or met
+	// DeletionBlocked means that the oldest file cannot be deleted soon. The last attempt failed or met
 	// readers, or its dispatch waits for a repair or for replication.
-	Obstructed bool
-	// Limit is the log offset below which records are flushed and dispatched. A file that ends past
+	DeletionBlocked bool
+	// DeletableBelow is the log offset below which records are flushed and dispatched. A file that ends past
 	// it is kept.
-	Limit int64
-	// Delayed is the log offset of the first undelivered delayed message plus one, or 0 if there is
+	DeletableBelow int64
+	// OldestDelayedPlusOne is the log offset of the first undelivered delayed message plus one, or 0 if there is
 	// none.
-	Delayed int64
+	OldestDelayedPlusOne int64
 	// Request is what the user has asked to delete.
 	Request Request
-	// Freeing means that files deleted earlier have not released their blocks yet, so disk usage is
+	// FreeingSpace means that files deleted earlier have not released their blocks yet, so disk usage is
 	// about to drop without further deletions.
-	Freeing bool
+	FreeingSpace bool
 }
 
 // A Request widens the set of files that are due. It never overrides a reason to keep a file.
 type Request int
 
 const (
-	NoRequest Request = iota
-	Expired           // the expired files, at any hour
-	Oldest            // the oldest file, whatever its age
+	NoRequest      Request = iota
+	RequestExpired         // the expired files, at any hour
+	RequestOldest          // the oldest file, whatever its age
 )
 
 // A Deletion is a commit log file that is due to be deleted, with the reason.
@@ -75,15 +75,15 @@ type Deletion struct {
 	AgeWarning string // why the file's age is uncertain; usually empty
 }
 
-// Plan returns the commit log files to delete, oldest first. The result is always a prefix of
-// s.Files, has at most p.Batch files and never includes the last file.
-func (p Policy) Plan(s State) []Deletion {
+// DueFiles returns the commit log files to delete, oldest first. The result is always a prefix of
+// s.Files, has at most p.FilesPerPass files and never includes the last file.
+func (p Policy) DueFiles(s State) []Deletion {
 	if len(s.Files) == 0 {
 		return nil
 	}
 	var dueFiles []Deletion
 	for i, f := range s.Files[:len(s.Files)-1] {
-		if len(dueFiles) == p.Batch || f.End > s.Limit {
+		if len(dueFiles) == p.FilesPerPass || f.End > s.DeletableBelow {
 			break
 		}
 		file, ok := p.due(s, i)
@@ -104,30 +104,30 @@ func (p Policy) due(s State, i int) (file Deletion, isDue bool) {
 	}
 	fullestDisk := Fullest(s.Disks)
 	// High usage is not critical while earlier deletions are still freeing space.
-	diskCritical := fullestDisk.Percent > p.DiskCleanForciblyPercent && !s.Freeing
-	holdsDelayed := s.Delayed > 0 && file.End >= s.Delayed
+	diskCritical := fullestDisk.UsedPercent > p.DiskCleanForciblyPercent && !s.FreeingSpace
+	holdsDelayed := s.OldestDelayedPlusOne > 0 && file.End >= s.OldestDelayedPlusOne
 	if p.KeepDelayed && holdsDelayed && !diskCritical {
 		return file, false
 	}
-	if s.Request == Oldest && i == 0 {
+	if s.Request == RequestOldest && i == 0 {
 		file.Reason = "the application asked for it"
 		return file, true
 	}
-	if size := s.Appended - file.Base; size > p.logSizeLimit() {
+	if size := s.LogEnd - file.Base; size > p.logSizeLimit() {
 		file.Reason = fmt.Sprintf("the commit log has %d bytes, which exceeds maxLogBytes (%d)", size, p.MaxLogBytes)
 		return file, true
 	}
 	var newestStoreTime time.Time
-	trustedNow := s.Now.Add(-s.Ahead)
+	trustedNow := s.Now.Add(-s.UntrustedJump)
 	newestStoreTime, file.AgeWarning = newestRecordTime(s.Files, i, trustedNow)
 	if age := trustedNow.Sub(newestStoreTime); age >= p.FileReserved {
 		file.Reason = fmt.Sprintf("expired: the newest record is %v old, fileReserved is %v",
 			age.Truncate(time.Millisecond), p.FileReserved)
 		// An expired file is deleted only on request, in the set hours, or if the disk fills up.
-		if s.Request == Expired || p.Hours.Contains(s.Now) {
+		if s.Request == RequestExpired || p.DeleteHours.Contains(s.Now) {
 			return file, true
 		}
-		if fullestDisk.Percent > p.DiskMaxUsedPercent {
+		if fullestDisk.UsedPercent > p.DiskMaxUsedPercent {
 			file.Reason += fmt.Sprintf("; %s, diskMaxUsedPercent is %d", fullestDisk, p.DiskMaxUsedPercent)
 			return file, true
 		}
@@ -141,8 +141,8 @@ func (p Policy) due(s State, i int) (file Deletion, isDue bool) {
 	return file, false
 }
 
-// implausible is how far in the future a store time must be for retention to ignore it.
-const implausible = 24 * time.Hour
+// maxFutureSkew is how far in the future a store time must be for retention to ignore it.
+const maxFutureSkew = 24 * time.Hour
 
 // newestRecordTime estimates the store time of the newest record in files[i], without reading that
 // file.
@@ -153,7 +153,7 @@ const implausible = 24 * time.Hour
 // In case the clock was set back, the estimate is never earlier than the first record of this or
 // any older file.
 func newestRecordTime(files []commitlog.FileState, i int, now time.Time) (newest time.Time, warning string) {
-	maxPlausibleMs := now.Add(implausible).UnixMilli()
+	maxPlausibleMs := now.Add(maxFutureSkew).UnixMilli()
 	estimateMs, warning := firstPlausibleMs(files[i+1:], maxPlausibleMs)
 	if estimateMs == 0 {
 		warning += "; the file's modification time is used instead"

@@ -39,8 +39,8 @@ const hour = time.Hour
 
 // defaults is the policy of a store with default options.
 var defaults = Policy{
-	FileReserved: 72 * hour, Hours: Hours{4: true}, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85,
-	CleanFileForcibly: true, KeepDelayed: true, Batch: 10, DiskWarningPercent: 90, FileBytes: planFile,
+	FileReserved: 72 * hour, DeleteHours: Hours{4: true}, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85,
+	CleanFileForcibly: true, KeepDelayed: true, FilesPerPass: 10, DiskWarningPercent: 90, FileBytes: planFile,
 }
 
 func TestPlan_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
@@ -51,7 +51,7 @@ func TestPlan_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 		return p
 	}
 	at := func(percent int) []Disk {
-		return []Disk{{Path: "/log", Percent: percent}, {Path: "/queue", Percent: percent / 2}}
+		return []Disk{{Path: "/log", UsedPercent: percent}, {Path: "/queue", UsedPercent: percent / 2}}
 	}
 	for name, c := range map[string]struct {
 		policy  Policy
@@ -78,27 +78,27 @@ func TestPlan_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 		},
 		"expired even by the trusted time": {
 			defaults,
-			State{Now: four, Ahead: 5 * hour, Files: same(four, 4, 77*hour)},
+			State{Now: four, UntrustedJump: 5 * hour, Files: same(four, 4, 77*hour)},
 			3, "expired", false,
 		},
 		"expired only by the untrusted time": {
 			defaults,
-			State{Now: four, Ahead: 5 * hour, Files: same(four, 4, 76*hour)},
+			State{Now: four, UntrustedJump: 5 * hour, Files: same(four, 4, 76*hour)},
 			0, "", false,
 		},
 		"the hour comes from the wall clock": {
 			defaults,
-			State{Now: noon, Ahead: 8 * hour, Files: same(noon, 4, 99*hour)},
+			State{Now: noon, UntrustedJump: 8 * hour, Files: same(noon, 4, 99*hour)},
 			0, "", false,
 		},
 		"expired, manual deletion": {
 			defaults,
-			State{Now: noon, Files: same(noon, 4, 73*hour), Request: Expired},
+			State{Now: noon, Files: same(noon, 4, 73*hour), Request: RequestExpired},
 			3, "expired", false,
 		},
 		"young, manual deletion": {
 			defaults,
-			State{Now: noon, Files: same(noon, 4, 71*hour), Request: Expired},
+			State{Now: noon, Files: same(noon, 4, 71*hour), Request: RequestExpired},
 			0, "", false,
 		},
 		"expired, disk at its limit": {
@@ -116,7 +116,7 @@ func TestPlan_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 			State{
 				Now:   noon,
 				Files: same(noon, 4, 73*hour),
-				Disks: []Disk{{Path: "/log", Percent: 10}, {Path: "/queue", Percent: 80}},
+				Disks: []Disk{{Path: "/log", UsedPercent: 10}, {Path: "/queue", UsedPercent: 80}},
 			},
 			3, "/queue", false,
 		},
@@ -152,12 +152,12 @@ func TestPlan_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 		},
 		"young, space is being freed": {
 			defaults,
-			State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(99), Freeing: true},
+			State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(99), FreeingSpace: true},
 			0, "", false,
 		},
 		"expired, space is being freed": {
 			defaults,
-			State{Now: noon, Files: same(noon, 4, 99*hour), Disks: at(99), Freeing: true},
+			State{Now: noon, Files: same(noon, 4, 99*hour), Disks: at(99), FreeingSpace: true},
 			3, "expired", false,
 		},
 		"disk unknown": {
@@ -182,41 +182,41 @@ func TestPlan_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 		},
 		"not yet dispatched": {
 			defaults,
-			State{Now: four, Files: same(four, 4, 73*hour), Limit: 2*planFile - 1},
+			State{Now: four, Files: same(four, 4, 73*hour), DeletableBelow: 2*planFile - 1},
 			1, "expired", false,
 		},
 		"too large, but not yet flushed": {
 			with(func(p *Policy) { p.MaxLogBytes = 1 }),
-			State{Now: noon, Files: same(noon, 5, 0), Limit: 1},
+			State{Now: noon, Files: same(noon, 5, 0), DeletableBelow: 1},
 			0, "", false,
 		},
 		"expired, delayed message in file 3": {
 			defaults,
-			State{Now: four, Files: same(four, 5, 73*hour), Delayed: 2*planFile + 1},
+			State{Now: four, Files: same(four, 5, 73*hour), OldestDelayedPlusOne: 2*planFile + 1},
 			2, "expired", false,
 		},
 		"too large, delayed message in file 1": {
 			with(func(p *Policy) { p.MaxLogBytes = 1 }),
-			State{Now: noon, Files: same(noon, 5, 0), Delayed: 1, Disks: at(85)},
+			State{Now: noon, Files: same(noon, 5, 0), OldestDelayedPlusOne: 1, Disks: at(85)},
 			0, "", false,
 		},
 		"delayed message, but disk too full": {
 			with(func(p *Policy) { p.MaxLogBytes = 1 }),
-			State{Now: noon, Files: same(noon, 5, 0), Delayed: 1, Disks: at(86)},
+			State{Now: noon, Files: same(noon, 5, 0), OldestDelayedPlusOne: 1, Disks: at(86)},
 			4, "maxLogBytes", false,
 		},
 		"delayed message, space is being freed": {
 			defaults,
-			State{Now: four, Files: same(four, 5, 73*hour), Delayed: 1, Disks: at(86), Freeing: true},
+			State{Now: four, Files: same(four, 5, 73*hour), OldestDelayedPlusOne: 1, Disks: at(86), FreeingSpace: true},
 			0, "", false,
 		},
 		"delayed message, keepDelayed off": {
 			with(func(p *Policy) { p.KeepDelayed = false }),
-			State{Now: four, Files: same(four, 5, 73*hour), Delayed: 1},
+			State{Now: four, Files: same(four, 5, 73*hour), OldestDelayedPlusOne: 1},
 			4, "expired", false,
 		},
 		"several hours": {
-			with(func(p *Policy) { p.Hours = Hours{2: true, 12: true} }),
+			with(func(p *Policy) { p.DeleteHours = Hours{2: true, 12: true} }),
 			State{Now: noon, Files: same(noon, 2, 73*hour)},
 			1, "expired", false,
 		},
@@ -242,11 +242,11 @@ func TestPlan_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if c.s.Limit == 0 {
-				c.s.Limit = 1 << 40
+			if c.s.DeletableBelow == 0 {
+				c.s.DeletableBelow = 1 << 40
 			}
-			c.s.Appended = int64(len(c.s.Files)) * planFile
-			due := c.policy.Plan(c.s)
+			c.s.LogEnd = int64(len(c.s.Files)) * planFile
+			due := c.policy.DueFiles(c.s)
 			if len(due) != c.deleted {
 				t.Fatalf("%d files are deleted, want %d: %+v", len(due), c.deleted, due)
 			}
@@ -279,7 +279,7 @@ func TestPlan_UsesStoreTimesRatherThanFileTimes(t *testing.T) {
 		for i := range files {
 			files[i].ModifiedMs = four.Add(-c.file).UnixMilli()
 		}
-		if due := defaults.Plan(State{Now: four, Files: files, Limit: 1 << 40}); len(due) != c.deleted {
+		if due := defaults.DueFiles(State{Now: four, Files: files, DeletableBelow: 1 << 40}); len(due) != c.deleted {
 			t.Errorf("records %v old, files %v old: %d files are deleted, want %d",
 				c.records, c.file, len(due), c.deleted)
 		}
@@ -331,7 +331,7 @@ func TestPlan_IgnoresStoreTimesInTheFuture(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			files := same(four, 6, 5*hour)
 			c.change(files)
-			due := policy.Plan(State{Now: four, Files: files, Limit: 1 << 40})
+			due := policy.DueFiles(State{Now: four, Files: files, DeletableBelow: 1 << 40})
 			if len(due) != c.deleted || c.deleted > 0 && !strings.Contains(due[0].AgeWarning, c.warning) {
 				t.Errorf("%d files are deleted, want %d: %+v", len(due), c.deleted, due)
 			}

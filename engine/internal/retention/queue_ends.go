@@ -41,15 +41,15 @@ func NewQueueEnds(dir storedir.Layout, log *commitlog.Log, queues *consumequeue.
 func (q *QueueEnds) Restore(durableBelow int64, dispatcher *dispatch.Dispatcher, logger *slog.Logger) {
 	q.durableBelow = durableBelow
 	for _, saved := range q.Saved {
-		if saved.LogEnd > q.log.Min() {
+		if saved.LogEnd > q.log.MinOffset() {
 			continue // the queue's last record is still in the log
 		}
 		// The deleted record is never read. Only its end matters, so a size of one byte is enough.
 		lastEntry := consumequeue.Entry{PhysicalOffset: saved.LogEnd - 1, Size: 1}
-		if err := dispatcher.RestoreExpired(saved.Topic, saved.ID, saved.Next-1, lastEntry); err != nil {
+		if err := dispatcher.RestoreExpired(saved.Topic, saved.ID, saved.NextOffset-1, lastEntry); err != nil {
 			logger.Warn("cannot restore the end of a consume queue whose messages have all expired; its next message still gets the right offset",
 				"topic", saved.Topic, "queue", saved.ID, "err", err)
-			q.log.RaiseQueueOffset(saved.Topic, saved.ID, saved.Next)
+			q.log.RaiseQueueOffset(saved.Topic, saved.ID, saved.NextOffset)
 			q.unrestored = append(q.unrestored, saved)
 		}
 		q.durableBelow = min(q.durableBelow, lastEntry.PhysicalOffset) // the new entry is not synced
@@ -72,7 +72,7 @@ func (q *QueueEnds) preserve(logStart int64) error {
 	syncErr := q.Flusher.SyncAll()
 	// A queue whose sync failed is still recoverable if it has a record from logStart on, because
 	// every record contains its queue offset.
-	if !q.queues.Recoverable(logStart) {
+	if !q.queues.CanDeleteLogBelow(logStart) {
 		return errors.Join(saveErr, syncErr)
 	}
 	return q.log.Flush() // such records must survive a crash
@@ -105,7 +105,7 @@ func (q *QueueEnds) save(logStart int64) error {
 			maxRecordEnd = max(maxRecordEnd, lastRecordEnd)
 			entryUnsynced := q.durableBelow < lastRecordEnd
 			if entryUnsynced && lastRecordEnd <= logStart {
-				end := storedir.QueueEnd{Topic: queue.Topic, ID: queue.ID, Next: nextOffset, LogEnd: lastRecordEnd}
+				end := storedir.QueueEnd{Topic: queue.Topic, ID: queue.ID, NextOffset: nextOffset, LogEnd: lastRecordEnd}
 				ends = append(ends, end)
 			}
 		}
@@ -131,7 +131,7 @@ func (q *QueueEnds) Prune() error {
 	if len(q.Saved) == 0 {
 		return nil
 	}
-	return q.save(q.log.Min())
+	return q.save(q.log.MinOffset())
 }
 
 // forget drops a deleted topic from q.unrestored, so that the next offsets of its queues are not

@@ -12,7 +12,7 @@ import (
 // is zero if the volume cannot be measured.
 func VolumeOf(dir storedir.Layout) Disk {
 	// The directory may not exist yet, so try its parents too.
-	for path := dir.CommitLog(); ; path = filepath.Dir(path) {
+	for path := dir.CommitLogDir(); ; path = filepath.Dir(path) {
 		usage, err := fsutil.Usage(path)
 		isRoot := path == filepath.Dir(path)
 		if err == nil || isRoot {
@@ -25,16 +25,16 @@ func VolumeOf(dir storedir.Layout) Disk {
 // UsageWithoutReserve measures the disk that holds path. Space that the log has allocated there for
 // future appends (its reserve) counts as free.
 func UsageWithoutReserve(log *commitlog.Log, dir storedir.Layout, path string) (fsutil.DiskUsage, error) {
-	reservedBefore := log.Reserved() // it may grow or shrink during the measurement
+	reservedBefore := log.ReservedBytes() // it may grow or shrink during the measurement
 	usage, err := fsutil.Usage(path)
 	if err != nil {
 		return usage, err
 	}
 	// A path that cannot be examined gives device 0, which matches no real device.
 	device, _, _ := fsutil.DeviceAndSize(path)
-	logDevice, _, _ := fsutil.DeviceAndSize(dir.CommitLog())
+	logDevice, _, _ := fsutil.DeviceAndSize(dir.CommitLogDir())
 	if device == logDevice {
-		reserved := uint64(max(reservedBefore, log.Reserved()))
+		reserved := uint64(max(reservedBefore, log.ReservedBytes()))
 		used := usage.Total - usage.Free
 		// The consume queues cannot use the reserve, so a disk with no other room must still count
 		// as full. The available space is therefore at most doubled.

@@ -92,7 +92,7 @@ func TestVerify_AgreesWithOpenOnBrokerStores(t *testing.T) {
 			}
 		})
 	}
-	if listed := storedir.Layout(brokerStore(t, "default")).ListedTopics(); !listed["T"] {
+	if listed := storedir.Layout(brokerStore(t, "default")).BrokerTopics(); !listed["T"] {
 		t.Errorf("the broker's table has topic T, got %v", listed)
 	}
 }

@@ -62,7 +62,7 @@ func TestPut_WaitsWhileTheBacklogIsAtItsBound(t *testing.T) {
 			}
 			defer resume()
 			m := newMessage("t", 0, text("large", 1<<20))
-			for logOf(s).Appended() < logOf(s).MaxBacklog() {
+			for logOf(s).Appended() < logOf(s).MaxUnflushedBytes() {
 				put(t, s, m)
 			}
 			end, waiting := logOf(s).Appended(), make(chan error, 1)
@@ -103,7 +103,7 @@ func TestPut_DoesNotWaitForMessagesThatCannotBeDispatched(t *testing.T) {
 			o = withMapper(o, disk)
 			s := openUnaudited(t, scratch(t), overloadable(o), "the log is large")
 			m := keyedMessage("t", "", "key", text("large", 1<<20))
-			for logOf(s).Appended() < logOf(s).MaxBacklog()+4<<20 {
+			for logOf(s).Appended() < logOf(s).MaxUnflushedBytes()+4<<20 {
 				put(t, s, m)
 			}
 		})
@@ -171,7 +171,7 @@ func TestPut_KeepsItsTurnWhileItWaitsForTheBacklog(t *testing.T) {
 		resume := stall(disk, isSync)
 		defer resume()
 		m := newMessage("t", 0, text("large", 1<<20))
-		for logOf(s).Appended() < logOf(s).MaxBacklog() {
+		for logOf(s).Appended() < logOf(s).MaxUnflushedBytes() {
 			put(t, s, m)
 		}
 		earlier := make(chan error, 1)

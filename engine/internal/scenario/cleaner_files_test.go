@@ -31,8 +31,8 @@ func thresholds(o Options, disk *fakeDisk) Options {
 // touch sets the modification time of every log file of a store.
 func touch(t testing.TB, dir string, at time.Time) {
 	t.Helper()
-	for _, name := range names(t, storedir.Layout(dir).CommitLog()) {
-		if err := os.Chtimes(filepath.Join(storedir.Layout(dir).CommitLog(), name), at, at); err != nil {
+	for _, name := range names(t, storedir.Layout(dir).CommitLogDir()) {
+		if err := os.Chtimes(filepath.Join(storedir.Layout(dir).CommitLogDir(), name), at, at); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -41,7 +41,7 @@ func touch(t testing.TB, dir string, at time.Time) {
 // fileTime returns the modification time of the first log file of a store.
 func fileTime(t testing.TB, s *Store) time.Time {
 	t.Helper()
-	info, err := os.Stat(filepath.Join(layoutOf(s).CommitLog(), segment.FileName(logOf(s).Min())))
+	info, err := os.Stat(filepath.Join(layoutOf(s).CommitLogDir(), segment.FileName(logOf(s).MinOffset())))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,8 +63,8 @@ func TestRetention_IgnoresFileModificationTimes(t *testing.T) {
 	if got := fileTime(t, s); got.Unix() != old.Unix() {
 		t.Fatalf("the first file has modification time %v, want %v", got, old)
 	}
-	if logOf(s).Min() != 0 {
-		t.Errorf("Open deleted unexpired records: the log begins at %d", logOf(s).Min())
+	if logOf(s).MinOffset() != 0 {
+		t.Errorf("Open deleted unexpired records: the log begins at %d", logOf(s).MinOffset())
 	}
 	if n := pass(t, s, time.Now()); n != 0 {
 		t.Errorf("%d files with unexpired records were deleted", n)
@@ -106,7 +106,7 @@ func TestRetention_DeletesFilesWithFutureStoreTimes(t *testing.T) {
 	o.Logger = log.logger()
 	s = openStore(t, dir, o)
 	doubts := func(file int64) int {
-		return log.count("is uncertain", filepath.Join(layoutOf(s).CommitLog(), segment.FileName(file*size)))
+		return log.count("is uncertain", filepath.Join(layoutOf(s).CommitLogDir(), segment.FileName(file*size)))
 	}
 	later := time.Now().Add(2 * hour)
 	touch(t, dir, later)
@@ -162,8 +162,8 @@ func TestOpen_SucceedsIfAnExpiredFileCannotBeDeleted(t *testing.T) {
 		if n != 1 {
 			t.Errorf("killed %v: logged %d times, want once:\n%s", killed, n, log)
 		}
-		if logOf(again).Min() != size {
-			t.Errorf("killed %v: the log begins at %d, want %d", killed, logOf(again).Min(), size)
+		if logOf(again).MinOffset() != size {
+			t.Errorf("killed %v: the log begins at %d, want %d", killed, logOf(again).MinOffset(), size)
 		}
 		if _, err := again.At(0); !errors.Is(err, ErrNotFound) {
 			t.Errorf("killed %v: read from the file that awaits deletion: %v", killed, err)
@@ -172,7 +172,7 @@ func TestOpen_SucceedsIfAnExpiredFileCannotBeDeleted(t *testing.T) {
 		dispatched(t, again)
 		disk.SetRule(nil)
 		pass(t, again, time.Now().Add(10*time.Minute))
-		if left := logOf(again).End() - logOf(again).Min(); left != size {
+		if left := logOf(again).LastFileEnd() - logOf(again).MinOffset(); left != size {
 			t.Errorf("killed %v: %d files are left, want one", killed, left/size)
 		}
 		checkNames(t, again)
@@ -187,7 +187,7 @@ func TestOpen_SucceedsIfAnExpiredFileCannotBeDeleted(t *testing.T) {
 // a mapping and a descriptor. Here deletion pauses at a limit, however full the disk is, and
 // resumes once the files are unmapped.
 func TestRetention_BoundsFilesWaitingToBeUnmapped(t *testing.T) {
-	const files = retention.MaxBacklog + 10
+	const files = retention.MaxUnfreedFiles + 10
 	goOn := make(chan struct{})
 	release := sync.OnceFunc(func() { close(goOn) })
 	defer release()
@@ -204,26 +204,26 @@ func TestRetention_BoundsFilesWaitingToBeUnmapped(t *testing.T) {
 	disk.set(99, nil)
 	var deleted int64
 	for range files {
-		v, err := s.At(logOf(s).Min()) // a reader leaves the file to the reaper
+		v, err := s.At(logOf(s).MinOffset()) // a reader leaves the file to the reaper
 		if err != nil {
 			t.Fatal(err)
 		}
 		deleted += pass(t, s, time.Now())
 		v.Release()
 	}
-	if deleted != retention.MaxBacklog {
-		t.Errorf("%d files were deleted, want %d", deleted, retention.MaxBacklog)
+	if deleted != retention.MaxUnfreedFiles {
+		t.Errorf("%d files were deleted, want %d", deleted, retention.MaxUnfreedFiles)
 	}
 	if d, err := s.DeleteExpired(); d.Files != 0 || err != nil {
 		t.Errorf("DeleteExpired: %+v, %v", d, err)
 	}
-	if n := s.Snapshot().Retention.ReaperBacklog; n != retention.MaxBacklog {
-		t.Errorf("%d files wait to be unmapped, want %d", n, retention.MaxBacklog)
+	if n := s.Snapshot().Retention.ReaperBacklog; n != retention.MaxUnfreedFiles {
+		t.Errorf("%d files wait to be unmapped, want %d", n, retention.MaxUnfreedFiles)
 	}
 	release()
 	eventually(t, "all files but the last are deleted", func() bool {
 		pass(t, s, time.Now())
-		return logOf(s).End()-logOf(s).Min() == s.Options().CommitLogFileBytes
+		return logOf(s).LastFileEnd()-logOf(s).MinOffset() == s.Options().CommitLogFileBytes
 	})
 }
 
@@ -236,8 +236,8 @@ func TestAt_FindsNothingBelowTheMinimumWhileAFileIsUnlinked(t *testing.T) {
 			unlinked = true
 			v, err := s.At(first.Base)
 			v.Release()
-			if logOf(s).Min() > first.Base && !errors.Is(err, ErrNotFound) {
-				t.Errorf("the log starts at %d, and At(%d) returned %v", logOf(s).Min(), first.Base, err)
+			if logOf(s).MinOffset() > first.Base && !errors.Is(err, ErrNotFound) {
+				t.Errorf("the log starts at %d, and At(%d) returned %v", logOf(s).MinOffset(), first.Base, err)
 			}
 		}
 		return nil

@@ -75,7 +75,7 @@ func TestRetention_AppliesThresholdsOnARealDisk(t *testing.T) {
 			})
 			o.Logger = log.logger()
 			s := openStore(t, filepath.Join(dir, "store"), o)
-			for i := 0; logOf(s).End() < 20*size; i++ {
+			for i := 0; logOf(s).LastFileEnd() < 20*size; i++ {
 				put(t, s, newMessage("t", int32(i%4), text(body(i), 10_000)))
 			}
 			dispatched(t, s)
@@ -83,7 +83,7 @@ func TestRetention_AppliesThresholdsOnARealDisk(t *testing.T) {
 
 			fillTo(t, s, dir, 83) // above the reclaim threshold, but no file has expired
 			quiet()
-			if logOf(s).Min() != 0 {
+			if logOf(s).MinOffset() != 0 {
 				t.Fatalf("at %d %% disk usage, unexpired files were deleted", percentUsed(t, s, dir))
 			}
 			put(t, s, newMessage("t", 0, "accepted"))
@@ -103,18 +103,18 @@ func TestRetention_AppliesThresholdsOnARealDisk(t *testing.T) {
 			}
 			put(t, s, newMessage("t", 0, "accepted"))
 
-			tail := logOf(s).End() - size
+			tail := logOf(s).LastFileEnd() - size
 			eventually(t, "only the active log file is left", func() bool {
 				fillTo(t, s, dir, 97) // refill the disk as fast as files are deleted
-				return logOf(s).Min() == logOf(s).End()-size
+				return logOf(s).MinOffset() == logOf(s).LastFileEnd()-size
 			})
 			fillTo(t, s, dir, 92)
 			eventually(t, "puts are rejected", func() bool {
 				_, err := s.Put(newMessage("t", 0, "x"))
 				return errors.Is(err, ErrDiskFull)
 			})
-			if logOf(s).End() < tail+size {
-				t.Errorf("the active log file was deleted: the log ends at %d", logOf(s).End())
+			if logOf(s).LastFileEnd() < tail+size {
+				t.Errorf("the active log file was deleted: the log ends at %d", logOf(s).LastFileEnd())
 			}
 			if got := scan(t, s); len(got) == 0 {
 				t.Error("the active log file has no records left")
@@ -156,14 +156,14 @@ func TestRetention_ReclaimsExpiredFilesOnARealDisk(t *testing.T) {
 		DisableCleanFileForcibly: true,
 		Destroy:                  DestroyBlocking,
 	}))
-	for i := 0; logOf(s).End() < 20*size; i++ {
+	for i := 0; logOf(s).LastFileEnd() < 20*size; i++ {
 		put(t, s, newMessage("t", 0, text(body(i), 10_000)))
 	}
 	if err := s.Flush(); err != nil {
 		t.Fatal(err)
 	}
 	runCleaningSteps(t, s)
-	if logOf(s).Min() != 0 {
+	if logOf(s).MinOffset() != 0 {
 		t.Fatalf("at %d %% disk usage, files were deleted outside the deletion hour", percentUsed(t, s, dir))
 	}
 	fillTo(t, s, dir, 80)
@@ -185,7 +185,7 @@ func TestOpen_DeletesExpiredFilesOnAFullDisk(t *testing.T) {
 		const size = 1 << 20
 		o := small(Options{CommitLogFileBytes: size, DeleteWhen: fmt.Sprint((time.Now().Hour() + 12) % 24)})
 		s := openStore(t, filepath.Join(dir, "store"), o)
-		for i := 0; logOf(s).End() < 6*size; i++ {
+		for i := 0; logOf(s).LastFileEnd() < 6*size; i++ {
 			put(t, s, newMessage("t", int32(i%4), text(body(i), 10_000)))
 		}
 		dispatched(t, s)
@@ -203,7 +203,7 @@ func TestOpen_DeletesExpiredFilesOnAFullDisk(t *testing.T) {
 		o.DiskCleanForciblyPercent = 85
 		o.DiskWarningPercent = 100
 		again := openStore(t, dirOf(s), o)
-		if logOf(again).Min() == 0 {
+		if logOf(again).MinOffset() == 0 {
 			t.Errorf("killed %v: no file was deleted", killed)
 		}
 		put(t, again, newMessage("t", 0, "writable"))
@@ -233,7 +233,7 @@ func TestForcedDeletion_FreesSpaceImmediately(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for logOf(s).End() < 3*size {
+		for logOf(s).LastFileEnd() < 3*size {
 			put(t, s, newMessage("t", 0, text("x", 100_000)))
 		}
 		eventually(t, string(way)+": the space of two files is free", func() bool {

@@ -35,7 +35,7 @@ func TestRetention_EnforcesMaxLogBytes(t *testing.T) {
 					all = append(all, put(t, s, newMessage("t", int32(i%3), text(body(i), 500))))
 				}
 				eventually(t, "the log meets its limit", func() bool {
-					return logOf(s).Appended()-logOf(s).Min() <= 4*size
+					return logOf(s).Appended()-logOf(s).MinOffset() <= 4*size
 				})
 				left := scan(t, s)
 				for i, kept := range all[len(all)-len(left):] {
@@ -56,7 +56,7 @@ func storeForRetention(t testing.TB, o Options, files int64) (s *Store, all []Pu
 	o.CleanInterval, o.DeleteFileInterval = never, time.Millisecond
 	s = openStore(t, scratch(t), small(o))
 	stopService(s, "clean") // a late first pass could delete files during the test
-	for i := 0; logOf(s).End() < files*s.Options().CommitLogFileBytes; i++ {
+	for i := 0; logOf(s).LastFileEnd() < files*s.Options().CommitLogFileBytes; i++ {
 		m := newMessage("t", int32(i%2), text(body(i), 500))
 		m.Properties = message.Properties(fmt.Sprintf("KEYS\x01k%d\x02", i))
 		all = append(all, put(t, s, m))
@@ -93,7 +93,7 @@ func pass(t testing.TB, s *Store, now time.Time) (files int64) {
 			t.Fatal(err)
 		}
 		c.Lock()
-		more = c.Schedule.Left > 0
+		more = c.Schedule.FilesLeft > 0
 		c.Unlock()
 	}
 	return logOf(s).Snapshot().RetiredFiles - before
@@ -111,7 +111,7 @@ func at(days, hour int) time.Time {
 func TestRetention_DeletesInBatchesDuringTheDeletionHour(t *testing.T) {
 	s, all := storeForRetention(t, Options{ConsumeQueueFileBytes: 20 * 20, IndexSlots: 10, IndexItems: 40}, 16)
 	queue := partsOf(s).Queues.Get("t", 0).Dir()
-	queueFiles, indexFiles := len(names(t, queue)), len(names(t, layoutOf(s).Index()))
+	queueFiles, indexFiles := len(names(t, queue)), len(names(t, layoutOf(s).IndexDir()))
 	if n := pass(t, s, at(2, 4)); n != 0 {
 		t.Errorf("%d files were deleted after two days, want none", n)
 	}
@@ -123,13 +123,13 @@ func TestRetention_DeletesInBatchesDuringTheDeletionHour(t *testing.T) {
 			t.Errorf("pass %d: %d files were deleted, want %d", i, n, want)
 		}
 	}
-	if logOf(s).Min() != 15*s.Options().CommitLogFileBytes {
-		t.Errorf("the log begins at %d", logOf(s).Min())
+	if logOf(s).MinOffset() != 15*s.Options().CommitLogFileBytes {
+		t.Errorf("the log begins at %d", logOf(s).MinOffset())
 	}
 	if after := len(names(t, queue)); after >= queueFiles || after == 0 {
 		t.Errorf("queue has %d files, had %d", after, queueFiles)
 	}
-	if after := len(names(t, layoutOf(s).Index())); after >= indexFiles || after == 0 {
+	if after := len(names(t, layoutOf(s).IndexDir())); after >= indexFiles || after == 0 {
 		t.Errorf("index has %d files, had %d", after, indexFiles)
 	}
 	left := int64(0)
@@ -142,7 +142,7 @@ func TestRetention_DeletesInBatchesDuringTheDeletionHour(t *testing.T) {
 	}
 	var want int64
 	for _, p := range all {
-		if p.PhysicalOffset >= logOf(s).Min() {
+		if p.PhysicalOffset >= logOf(s).MinOffset() {
 			want++
 		}
 	}
@@ -174,7 +174,7 @@ func TestRetention_KeepsTheActiveFile(t *testing.T) {
 	if got := scan(t, s); len(got) == 0 || got[0].offset != 0 {
 		t.Error("the first message was deleted")
 	}
-	for logOf(s).End() < 2*s.Options().CommitLogFileBytes {
+	for logOf(s).LastFileEnd() < 2*s.Options().CommitLogFileBytes {
 		put(t, s, newMessage("t", 0, text("roll", 500)))
 	}
 	if err := s.Flush(); err != nil {
@@ -195,7 +195,7 @@ func TestRetention_ContinuesAfterAFailedTopicDeletion(t *testing.T) {
 	put(t, s, newMessage("gone", 0, "x"))
 	dispatched(t, s)
 	disk.SetRule(func(op mmaptest.Op, path string) error {
-		if op == mmaptest.OpRemove && strings.HasPrefix(path, filepath.Join(layoutOf(s).ConsumeQueue(), "gone")) {
+		if op == mmaptest.OpRemove && strings.HasPrefix(path, filepath.Join(layoutOf(s).ConsumeQueueDir(), "gone")) {
 			return os.ErrPermission
 		}
 		return nil
@@ -219,13 +219,13 @@ func TestRetention_ContinuesAfterAFailedTopicDeletion(t *testing.T) {
 		t.Errorf("the pass returned %v, want the error that prevented the topic's removal", err)
 	}
 	if partsOf(s).Queues.Get("t", 0).Min() == 0 {
-		t.Errorf("the queues were not cleaned up to %d, where the log begins", logOf(s).Min())
+		t.Errorf("the queues were not cleaned up to %d, where the log begins", logOf(s).MinOffset())
 	}
 	disk.SetRule(nil)
 	if err := step(); err != nil {
 		t.Errorf("the pass returned %v", err)
 	}
-	if got := names(t, layoutOf(s).ConsumeQueue()); fmt.Sprint(got) != "[t]" {
+	if got := names(t, layoutOf(s).ConsumeQueueDir()); fmt.Sprint(got) != "[t]" {
 		t.Errorf("topics with queues: %v, want only t", got)
 	}
 }
@@ -298,15 +298,15 @@ func TestForcedDeletion_IsBoundedAndLogged(t *testing.T) {
 	now := time.Now()
 	partsOf(s).Cleaner.Lock()
 	// The cleaner's own first pass may have just finished.
-	partsOf(s).Cleaner.Schedule.PassAt, partsOf(s).Cleaner.Schedule.ResumeAt = now, now
+	partsOf(s).Cleaner.Schedule.NextPassAt, partsOf(s).Cleaner.Schedule.PausedUntil = now, now
 	partsOf(s).Cleaner.Unlock()
 	for i := range 3 {
 		if _, err := partsOf(s).Cleaner.Step(now); err != nil {
 			t.Fatal(err)
 		}
 		now = now.Add(time.Second)
-		if want := int64(i+1) * s.Options().CommitLogFileBytes; logOf(s).Min() != want {
-			t.Errorf("the log begins at %d, want %d", logOf(s).Min(), want)
+		if want := int64(i+1) * s.Options().CommitLogFileBytes; logOf(s).MinOffset() != want {
+			t.Errorf("the log begins at %d, want %d", logOf(s).MinOffset(), want)
 		}
 	}
 	disk.set(85, nil)
@@ -352,7 +352,7 @@ func TestRetention_KeepsDelayedMessagesWhoseQueueCannotBeRead(t *testing.T) {
 	deliverAt(t, s, time.Now().Add(2*time.Hour).UnixMilli())
 	for i := range 3 {
 		put(t, s, delayedMessage("t", 0, 1, body(i)))
-		for end := logOf(s).End(); logOf(s).End() == end; { // one message in each file
+		for end := logOf(s).LastFileEnd(); logOf(s).LastFileEnd() == end; { // one message in each file
 			put(t, s, newMessage("other", 0, text("filler", 500)))
 		}
 	}
@@ -416,7 +416,7 @@ func TestRetention_KeepsOrReportsPendingDelayedMessages(t *testing.T) {
 			stopService(s, "schedule")
 			put(t, s, delayedMessage("t", 0, 2, "two hours"))
 			first := put(t, s, delayedMessage("t", 0, 1, "an hour")) // not due yet
-			for i := 0; logOf(s).End() < 5*s.Options().CommitLogFileBytes; i++ {
+			for i := 0; logOf(s).LastFileEnd() < 5*s.Options().CommitLogFileBytes; i++ {
 				put(t, s, newMessage("other", 0, text(body(i), 500)))
 			}
 			dispatched(t, s)
@@ -474,7 +474,7 @@ func TestRetention_DeletesQueueFilesInBatches(t *testing.T) {
 	s := openStore(t, scratch(t), small(o))
 	stopService(s, "clean")
 	const queues = 25
-	for i := 0; i < 2*queues || logOf(s).End() < 3*s.Options().CommitLogFileBytes; i++ {
+	for i := 0; i < 2*queues || logOf(s).LastFileEnd() < 3*s.Options().CommitLogFileBytes; i++ {
 		put(t, s, newMessage("t", int32(i%queues), text(body(i), 500)))
 	}
 	dispatched(t, s)
@@ -533,7 +533,7 @@ func TestDiskWatch_IsNotDelayedBySlowDeletion(t *testing.T) {
 	removing, goOn := make(chan struct{}), make(chan struct{})
 	var once sync.Once
 	seam.SetRule(func(op mmaptest.Op, path string) error {
-		if op == mmaptest.OpRemove && filepath.Dir(path) == layoutOf(s).CommitLog() {
+		if op == mmaptest.OpRemove && filepath.Dir(path) == layoutOf(s).CommitLogDir() {
 			once.Do(func() { close(removing) })
 			<-goOn
 		}
@@ -559,17 +559,17 @@ func TestRetention_PausesBetweenFiles(t *testing.T) {
 	s, _ := storeForRetention(t, Options{DisableDispatch: true}, 30)
 	c := partsOf(s).Cleaner
 	c.Lock()
-	c.Interval, c.Pause = 10*time.Second, 100*time.Millisecond
+	c.PassInterval, c.Pause = 10*time.Second, 100*time.Millisecond
 	begin := at(4, 4)
 	c.Schedule = retention.Schedule{}
 	c.Unlock()
 	var went []time.Duration
 	for passed := time.Duration(0); passed < 21*time.Second; passed += 10 * time.Millisecond {
-		before := logOf(s).Min()
+		before := logOf(s).MinOffset()
 		if _, err := c.Step(begin.Add(passed)); err != nil {
 			t.Fatal(err)
 		}
-		switch n := (logOf(s).Min() - before) / s.Options().CommitLogFileBytes; n {
+		switch n := (logOf(s).MinOffset() - before) / s.Options().CommitLogFileBytes; n {
 		case 0:
 		case 1:
 			went = append(went, passed)
@@ -601,20 +601,20 @@ func TestRetention_RetriesAFailedDeletion(t *testing.T) {
 	}
 	dispatched(t, s)
 	seam.SetRule(func(op mmaptest.Op, path string) error {
-		if op == mmaptest.OpRemove && filepath.Dir(path) == layoutOf(s).CommitLog() {
+		if op == mmaptest.OpRemove && filepath.Dir(path) == layoutOf(s).CommitLogDir() {
 			return os.ErrPermission
 		}
 		return nil
 	})
 	now := at(4, 4)
 	partsOf(s).Cleaner.Lock()
-	partsOf(s).Cleaner.Schedule.PassAt = now
+	partsOf(s).Cleaner.Schedule.NextPassAt = now
 	partsOf(s).Cleaner.Unlock()
 	if _, err := partsOf(s).Cleaner.Step(now); !errors.Is(err, os.ErrPermission) {
 		t.Fatalf("with a file that cannot be removed: %v", err)
 	}
-	if logOf(s).Min() != size {
-		t.Errorf("the log begins at %d, want %d", logOf(s).Min(), size)
+	if logOf(s).MinOffset() != size {
+		t.Errorf("the log begins at %d, want %d", logOf(s).MinOffset(), size)
 	}
 	if _, err := s.At(all[0].PhysicalOffset); !errors.Is(err, ErrNotFound) {
 		t.Errorf("read before the start of the log: %v", err)
@@ -636,11 +636,11 @@ func TestRetention_RetriesAFailedDeletion(t *testing.T) {
 	verified(t, s)
 }
 
-// checkNames checks that the log directory holds every file from Min onward, without a gap.
+// checkNames checks that the log directory holds every file from MinOffset onward, without a gap.
 func checkNames(t testing.TB, s *Store) {
 	t.Helper()
-	base := logOf(s).Min()
-	for _, name := range names(t, layoutOf(s).CommitLog()) {
+	base := logOf(s).MinOffset()
+	for _, name := range names(t, layoutOf(s).CommitLogDir()) {
 		if name != segment.FileName(base) {
 			t.Errorf("the directory holds %s, want %s", name, segment.FileName(base))
 		}
@@ -703,8 +703,8 @@ func TestDestroyBlocking_WaitsForReaders(t *testing.T) {
 		}
 		want, now := string(held.Body), at(4, 4)
 		for range 2 {
-			if n := pass(t, s, now); n != 0 || names(t, layoutOf(s).CommitLog())[0] != segment.FileName(0) {
-				t.Fatalf("%d files were deleted; remaining files: %v", n, names(t, layoutOf(s).CommitLog()))
+			if n := pass(t, s, now); n != 0 || names(t, layoutOf(s).CommitLogDir())[0] != segment.FileName(0) {
+				t.Fatalf("%d files were deleted; remaining files: %v", n, names(t, layoutOf(s).CommitLogDir()))
 			}
 			now = now.Add(10 * time.Second)
 		}
@@ -712,8 +712,8 @@ func TestDestroyBlocking_WaitsForReaders(t *testing.T) {
 			t.Errorf("the held body became %.30q", held.Body)
 		}
 		secondFile := s.Options().CommitLogFileBytes
-		if _, err := s.At(all[1].PhysicalOffset); !errors.Is(err, ErrNotFound) || logOf(s).Min() != secondFile {
-			t.Errorf("a new reader: %v, of a log that begins at %d", err, logOf(s).Min())
+		if _, err := s.At(all[1].PhysicalOffset); !errors.Is(err, ErrNotFound) || logOf(s).MinOffset() != secondFile {
+			t.Errorf("a new reader: %v, of a log that begins at %d", err, logOf(s).MinOffset())
 		}
 		if patient {
 			held.Release()
@@ -749,7 +749,7 @@ func TestClose_DeletesAFileHeldByReaders(t *testing.T) {
 		t.Fatal(err)
 	}
 	verified(t, s)
-	if first := names(t, layoutOf(s).CommitLog())[0]; first == segment.FileName(0) {
+	if first := names(t, layoutOf(s).CommitLogDir())[0]; first == segment.FileName(0) {
 		t.Errorf("the deleted file is still on disk")
 	}
 }
@@ -769,7 +769,7 @@ func TestRetention_ReportsDelayedMessagesInAHeldFile(t *testing.T) {
 	s := openStore(t, scratch(t), small(o))
 	stopService(s, "clean")
 	waits := put(t, s, delayedMessage("t", 0, 1, "an hour"))
-	for i := 0; logOf(s).End() < 3*s.Options().CommitLogFileBytes; i++ {
+	for i := 0; logOf(s).LastFileEnd() < 3*s.Options().CommitLogFileBytes; i++ {
 		put(t, s, newMessage("other", 0, text(body(i), 500)))
 	}
 	dispatched(t, s)
@@ -807,8 +807,8 @@ func TestRetention_LeavesAnExpiredQueueEmpty(t *testing.T) {
 	}
 	dispatched(t, s)
 	pass(t, s, at(4, 4))
-	if min := logOf(s).Min(); min != logOf(s).End()-size {
-		t.Fatalf("the log begins at %d of %d", min, logOf(s).End())
+	if min := logOf(s).MinOffset(); min != logOf(s).LastFileEnd()-size {
+		t.Fatalf("the log begins at %d of %d", min, logOf(s).LastFileEnd())
 	}
 	left := 0
 	for topic := range 3 {
@@ -838,12 +838,12 @@ func TestRetention_WaitsForDispatchAndFlush(t *testing.T) {
 	}))
 	for i := range 150 {
 		put(t, s, newMessage("t", 0, text(body(i), 500)))
-		if first := logOf(s).Min(); first > min(logOf(s).Flushed(), s.Dispatched()) {
+		if first := logOf(s).MinOffset(); first > min(logOf(s).Flushed(), s.Dispatched()) {
 			t.Fatalf("the log begins at %d, but is durable up to %d and dispatched up to %d",
 				first, logOf(s).Flushed(), s.Dispatched())
 		}
 	}
-	eventually(t, "the log meets its limit", func() bool { return logOf(s).Appended()-logOf(s).Min() <= 5*size/2 })
+	eventually(t, "the log meets its limit", func() bool { return logOf(s).Appended()-logOf(s).MinOffset() <= 5*size/2 })
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}

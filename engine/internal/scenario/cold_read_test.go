@@ -70,7 +70,7 @@ func TestColdRead_FailsOnATruncatedFile(t *testing.T) {
 			if err := s.Flush(); err != nil {
 				t.Fatal(err)
 			}
-			path := filepath.Join(layoutOf(s).CommitLog(), segment.FileName(size))
+			path := filepath.Join(layoutOf(s).CommitLogDir(), segment.FileName(size))
 			if err := os.Truncate(path, size/2); err != nil {
 				t.Fatal(err)
 			}

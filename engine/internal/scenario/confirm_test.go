@@ -64,7 +64,7 @@ func TestConfirm_LimitsWhatReadersSee(t *testing.T) {
 					t.Fatal(err)
 				}
 				if end == "queues lost" {
-					remove(t, layoutOf(s).ConsumeQueue())
+					remove(t, layoutOf(s).ConsumeQueueDir())
 				}
 				s = open(dir)
 				check(3)
@@ -132,7 +132,7 @@ func TestDispatch_HoldsNoFileWhileItWaitsForARecord(t *testing.T) {
 		if _, err := s.DeleteExpired(); err != nil {
 			t.Fatal(err)
 		}
-		return logOf(s).Min() == fileBytes && partsOf(s).Cleaner.Stats().HeldFiles == 0
+		return logOf(s).MinOffset() == fileBytes && partsOf(s).Cleaner.Stats().HeldFiles == 0
 	})
 }
 
@@ -176,7 +176,7 @@ func TestQuarantine_WorksWhileMessagesAreUnconfirmed(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	remove(t, layoutOf(s).Index()) // forces dispatch from the start of the log, for the index only
+	remove(t, layoutOf(s).IndexDir()) // forces dispatch from the start of the log, for the index only
 	loseEntries(t, dirOf(s), "t", 20, 10)
 	s = openUnaudited(t, dirOf(s), o, "the audit does not confirm messages")
 	eventually(t, "the lost entries are restored", func() bool {
@@ -187,7 +187,7 @@ func TestQuarantine_WorksWhileMessagesAreUnconfirmed(t *testing.T) {
 	if got := bodies(t, s, "t", 0); !slices.Equal(got, want) {
 		t.Errorf("readers see %q, want %q", got, want)
 	}
-	obstacle := filepath.Join(layoutOf(s).ConsumeQueue(), "blocked")
+	obstacle := filepath.Join(layoutOf(s).ConsumeQueueDir(), "blocked")
 	if err := os.WriteFile(obstacle, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}

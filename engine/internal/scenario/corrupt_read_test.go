@@ -63,7 +63,7 @@ func overwrite(t *testing.T, path string, at int64, b []byte) {
 }
 
 func (u *oldStore) logFile(offset int64) string {
-	return filepath.Join(storedir.Layout(u.dir).CommitLog(), segment.FileName(offset-offset%u.o.CommitLogFileBytes))
+	return filepath.Join(storedir.Layout(u.dir).CommitLogDir(), segment.FileName(offset-offset%u.o.CommitLogFileBytes))
 }
 
 // overwriteLog changes the log at an offset, and returns the messages that overlap the change.
@@ -82,7 +82,7 @@ func (u *oldStore) overwriteLog(t *testing.T, offset int64, b []byte) (hit []int
 func (u *oldStore) overwriteEntries(t *testing.T, offset int64, b []byte) {
 	t.Helper()
 	at, size := offset*consumequeue.EntryBytes, u.o.ConsumeQueueFileBytes
-	path := filepath.Join(storedir.Layout(u.dir).ConsumeQueue(), "t", "0", segment.FileName(at-at%size))
+	path := filepath.Join(storedir.Layout(u.dir).ConsumeQueueDir(), "t", "0", segment.FileName(at-at%size))
 	overwrite(t, path, at%size, b)
 }
 
@@ -280,7 +280,7 @@ func TestQuery_ReportsCorruptIndexItems(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			u := newOldStore(t, Options{}, 500)
 			s := u.open(t)
-			path := filepath.Join(layoutOf(s).Index(), names(t, layoutOf(s).Index())[0])
+			path := filepath.Join(layoutOf(s).IndexDir(), names(t, layoutOf(s).IndexDir())[0])
 			itemAt := int64(index.HeaderBytes + u.o.IndexSlots*index.SlotBytes + item*index.ItemBytes)
 			overwrite(t, path, itemAt+change.at, change.bytes(u))
 			found, err := tryQuery(s, Query{Topic: "t", Key: "key7", Limit: 2})
@@ -328,7 +328,7 @@ func TestOpen_KeepsAllMessagesIfAQueueOffsetOccursTwice(t *testing.T) {
 			case "verified":
 				u.o.RecoverFrom = RecoverFirst
 			case "rebuilt":
-				if err := os.RemoveAll(storedir.Layout(u.dir).ConsumeQueue()); err != nil {
+				if err := os.RemoveAll(storedir.Layout(u.dir).ConsumeQueueDir()); err != nil {
 					t.Fatal(err)
 				}
 				forgetDurable(t, u.dir)
@@ -378,7 +378,7 @@ func TestGet_ReportsAMessageThatTheLogDoesNotHave(t *testing.T) {
 	u := newOldStore(t, Options{OnCorruption: CorruptionSkip, RecoverFrom: RecoverFirst}, 10)
 	u.overwriteLog(t, u.all[1].offset+inBodyAt, []byte{0})
 	u.overwriteLog(t, u.all[5].offset+queueIDAt, []byte{0, 0, 0, 1})
-	if err := os.RemoveAll(storedir.Layout(u.dir).ConsumeQueue()); err != nil {
+	if err := os.RemoveAll(storedir.Layout(u.dir).ConsumeQueueDir()); err != nil {
 		t.Fatal(err)
 	}
 	s := u.open(t)
@@ -396,7 +396,7 @@ func TestGet_ReportsAQueueFileThatCannotBeOpened(t *testing.T) {
 	for _, mapped := range []int{1, AllQueues} {
 		u := newOldStore(t, Options{MaxMappedQueues: mapped}, 500)
 		s := u.open(t)
-		path := filepath.Join(layoutOf(s).ConsumeQueue(), "t", "0", segment.FileName(2*u.o.ConsumeQueueFileBytes))
+		path := filepath.Join(layoutOf(s).ConsumeQueueDir(), "t", "0", segment.FileName(2*u.o.ConsumeQueueFileBytes))
 		if err := errors.Join(os.Rename(path, path+".away"), os.Mkdir(path, 0o755)); err != nil {
 			t.Fatal(err)
 		}

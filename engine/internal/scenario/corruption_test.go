@@ -161,7 +161,7 @@ func TestOnCorruption_SkipKeepsAllValidRecords(t *testing.T) {
 					mustReject(t, dir, o, fmt.Sprintf("offset %d", all[lost[0]].offset))
 					if rebuild {
 						layout := storedir.Layout(dir)
-						err := errors.Join(os.RemoveAll(layout.ConsumeQueue()), os.RemoveAll(layout.Index()))
+						err := errors.Join(os.RemoveAll(layout.ConsumeQueueDir()), os.RemoveAll(layout.IndexDir()))
 						if err != nil {
 							t.Fatal(err)
 						}
@@ -267,7 +267,7 @@ func TestOnCorruption_AppliesToAMissingLogFile(t *testing.T) {
 				dir, all, _ := corruptStore(t, o, killed)
 				gap := commitlog.Range{From: files[0] * fileBytes, To: (files[len(files)-1] + 1) * fileBytes}
 				for _, n := range files {
-					remove(t, filepath.Join(storedir.Layout(dir).CommitLog(), segment.FileName(n*fileBytes)))
+					remove(t, filepath.Join(storedir.Layout(dir).CommitLogDir(), segment.FileName(n*fileBytes)))
 				}
 				mustReject(t, dir, o, segment.FileName(gap.From), "the file is missing")
 				var lost []int
@@ -318,8 +318,8 @@ func TestCorruption_InATrustedFileIsDetectedOnRead(t *testing.T) {
 	o := small(Options{CommitLogFileBytes: fileBytes})
 	dir, all, _ := corruptStore(t, o, false, 2)
 	s := openUnaudited(t, dir, o, "its log is corrupt")
-	if r := s.Snapshot().Recovery; r.FilesScanned != recovery.NormalFiles || r.StartOffset <= all[2].offset {
-		t.Errorf("%d files were read from %d on, want the last %d", r.FilesScanned, r.StartOffset, recovery.NormalFiles)
+	if r := s.Snapshot().Recovery; r.FilesScanned != recovery.CleanVerifyFiles || r.StartOffset <= all[2].offset {
+		t.Errorf("%d files were read from %d on, want the last %d", r.FilesScanned, r.StartOffset, recovery.CleanVerifyFiles)
 	}
 	for i, r := range all {
 		if i != 2 && read(t, s, r.offset) != r {
@@ -422,7 +422,7 @@ func TestOpen_IgnoresStaleRecordsLeftByRocketMQ(t *testing.T) {
 	dir, all := written(t, o, false, fiveFiles()[:14]...)
 	// The original tail has two records of 1000 bytes in the last file.
 	last := segment.FileName(all[12].offset / fileBytes * fileBytes)
-	path := filepath.Join(storedir.Layout(dir).CommitLog(), last)
+	path := filepath.Join(storedir.Layout(dir).CommitLogDir(), last)
 	old, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -443,7 +443,7 @@ func TestOpen_IgnoresStaleRecordsLeftByRocketMQ(t *testing.T) {
 	}
 	end := records[12].offset + int64(records[12].size)
 	copy(b[end%fileBytes:], old[end%fileBytes:])
-	first := filepath.Join(storedir.Layout(dir).CommitLog(), segment.FileName(0))
+	first := filepath.Join(storedir.Layout(dir).CommitLogDir(), segment.FileName(0))
 	filled, err := os.ReadFile(first)
 	if err != nil {
 		t.Fatal(err)
@@ -486,28 +486,28 @@ func TestRebuild_ReadsTrustedFilesWhenNeeded(t *testing.T) {
 	})
 	for name, lose := range map[string]func(t *testing.T, dir storedir.Layout){
 		"nothing": func(*testing.T, storedir.Layout) {},
-		"a queue": func(t *testing.T, dir storedir.Layout) { remove(t, filepath.Join(dir.ConsumeQueue(), "t", "1")) },
-		"a topic": func(t *testing.T, dir storedir.Layout) { remove(t, filepath.Join(dir.ConsumeQueue(), "t")) },
-		"queues":  func(t *testing.T, dir storedir.Layout) { remove(t, dir.ConsumeQueue()) },
-		"index":   func(t *testing.T, dir storedir.Layout) { remove(t, dir.Index()) },
+		"a queue": func(t *testing.T, dir storedir.Layout) { remove(t, filepath.Join(dir.ConsumeQueueDir(), "t", "1")) },
+		"a topic": func(t *testing.T, dir storedir.Layout) { remove(t, filepath.Join(dir.ConsumeQueueDir(), "t")) },
+		"queues":  func(t *testing.T, dir storedir.Layout) { remove(t, dir.ConsumeQueueDir()) },
+		"index":   func(t *testing.T, dir storedir.Layout) { remove(t, dir.IndexDir()) },
 		"the last index file": func(t *testing.T, dir storedir.Layout) {
-			all := names(t, dir.Index())
-			remove(t, filepath.Join(dir.Index(), all[len(all)-1]))
+			all := names(t, dir.IndexDir())
+			remove(t, filepath.Join(dir.IndexDir(), all[len(all)-1]))
 		},
 		"a middle index file": func(t *testing.T, dir storedir.Layout) {
-			remove(t, filepath.Join(dir.Index(), names(t, dir.Index())[1]))
+			remove(t, filepath.Join(dir.IndexDir(), names(t, dir.IndexDir())[1]))
 		},
 		"the first index file": func(t *testing.T, dir storedir.Layout) {
-			remove(t, filepath.Join(dir.Index(), names(t, dir.Index())[0]))
+			remove(t, filepath.Join(dir.IndexDir(), names(t, dir.IndexDir())[0]))
 		},
 		"a middle file of a queue": func(t *testing.T, dir storedir.Layout) {
-			remove(t, filepath.Join(dir.ConsumeQueue(), "t", "0", segment.FileName(2*4*consumequeue.EntryBytes)))
+			remove(t, filepath.Join(dir.ConsumeQueueDir(), "t", "0", segment.FileName(2*4*consumequeue.EntryBytes)))
 		},
 		"the first file of a queue": func(t *testing.T, dir storedir.Layout) {
-			remove(t, filepath.Join(dir.ConsumeQueue(), "t", "0", segment.FileName(0)))
+			remove(t, filepath.Join(dir.ConsumeQueueDir(), "t", "0", segment.FileName(0)))
 		},
 		"the last file of a queue": func(t *testing.T, dir storedir.Layout) {
-			q := filepath.Join(dir.ConsumeQueue(), "t", "0")
+			q := filepath.Join(dir.ConsumeQueueDir(), "t", "0")
 			all := names(t, q)
 			remove(t, filepath.Join(q, all[len(all)-1]))
 		},
@@ -519,10 +519,10 @@ func TestRebuild_ReadsTrustedFilesWhenNeeded(t *testing.T) {
 				s := openStore(t, dir, o)
 				checkDerived(t, s)
 				r := s.Snapshot().Recovery
-				extraWork := r.FilesScanned != recovery.NormalFiles || r.RecordsDispatched != 0
+				extraWork := r.FilesScanned != recovery.CleanVerifyFiles || r.RecordsDispatched != 0
 				if name == "nothing" && !killed && extraWork {
 					t.Errorf("%d of %d files were read, %d records dispatched; want the last %d, and none",
-						r.FilesScanned, r.Files, r.RecordsDispatched, recovery.NormalFiles)
+						r.FilesScanned, r.Files, r.RecordsDispatched, recovery.CleanVerifyFiles)
 				}
 				for i := range 2 {
 					p := put(t, s, newMessage("t", int32(i), "next"))

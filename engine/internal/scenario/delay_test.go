@@ -222,7 +222,7 @@ func TestDelay_DeliversOnceAcrossRestartsAndKills(t *testing.T) {
 				}
 				dir := kill(t, s)
 				if rng.IntN(3) == 0 {
-					os.Remove(storedir.Layout(dir).DelayOffset())
+					os.Remove(storedir.Layout(dir).DelayOffsetsPath())
 				}
 				if err := s.Close(); err != nil {
 					t.Fatal(err)
@@ -278,7 +278,7 @@ func TestPowerCut_KeepsDelayedMessages(t *testing.T) {
 			}
 			due := time.Now().UnixMilli() + 2*time.Hour.Milliseconds()
 			if rng.IntN(3) > 0 {
-				eventually(t, "dispatch", func() bool { return partsOf(s).Dispatcher.Offset() == logOf(s).Appended() })
+				eventually(t, "dispatch", func() bool { return partsOf(s).Dispatcher.CompleteBelow() == logOf(s).Appended() })
 				for range 1 + rng.IntN(2) {
 					if _, err := partsOf(s).Delivery.Step(time.UnixMilli(due)); err != nil {
 						t.Fatal(err)
@@ -676,7 +676,7 @@ func TestDelay_KeepsDueTimesInARepairedQueue(t *testing.T) {
 	s = openByHand(t, dirOf(s), Options{DelayLevels: "2h"})
 	put(t, s, delayedMessage("t", 0, 1, "new"))
 	dispatched(t, s)
-	err := os.Truncate(filepath.Join(layoutOf(s).ConsumeQueue(), message.ScheduleTopic, "0", segment.FileName(0)), 30)
+	err := os.Truncate(filepath.Join(layoutOf(s).ConsumeQueueDir(), message.ScheduleTopic, "0", segment.FileName(0)), 30)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -707,7 +707,7 @@ func TestGet_TriggersRepairOfATruncatedQueue(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, topic := range []string{message.ScheduleTopic, "read"} {
-			err := os.Truncate(filepath.Join(layoutOf(s).ConsumeQueue(), topic, "0", segment.FileName(0)), 30)
+			err := os.Truncate(filepath.Join(layoutOf(s).ConsumeQueueDir(), topic, "0", segment.FileName(0)), 30)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -766,7 +766,7 @@ func TestDelay_ContinuesAfterALostMessage(t *testing.T) {
 		t.Fatal(err)
 	}
 	patch(t, dirOf(s), s.Options().CommitLogFileBytes, lost.PhysicalOffset+100, func(b []byte) { b[0] ^= 1 })
-	if err := os.RemoveAll(layoutOf(s).ConsumeQueue()); err != nil {
+	if err := os.RemoveAll(layoutOf(s).ConsumeQueueDir()); err != nil {
 		t.Fatal(err)
 	}
 	o := small(Options{DelayLevels: "1h", OnCorruption: CorruptionSkip})
@@ -844,7 +844,7 @@ func TestDelay_UsesTheRecordIfTheEntryHasNoDueTime(t *testing.T) {
 // closed.
 func clearDueTime(t *testing.T, s *Store, level int) {
 	t.Helper()
-	path := filepath.Join(layoutOf(s).ConsumeQueue(), message.ScheduleTopic, strconv.Itoa(level-1), segment.FileName(0))
+	path := filepath.Join(layoutOf(s).ConsumeQueueDir(), message.ScheduleTopic, strconv.Itoa(level-1), segment.FileName(0))
 	b, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -907,7 +907,7 @@ func TestDelay_RestoresZeroedEntries(t *testing.T) {
 // loseEntries zeroes n entries in the first file of queue 0 of a closed store.
 func loseEntries(t *testing.T, dir, topic string, from, n int64) {
 	t.Helper()
-	path := filepath.Join(storedir.Layout(dir).ConsumeQueue(), topic, "0", segment.FileName(0))
+	path := filepath.Join(storedir.Layout(dir).ConsumeQueueDir(), topic, "0", segment.FileName(0))
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err == nil {
 		_, err = f.WriteAt(make([]byte, n*consumequeue.EntryBytes), from*consumequeue.EntryBytes)

@@ -33,7 +33,7 @@ func TestDeleteOldest_DeletesOneFileBelowTheLimit(t *testing.T) {
 func TestDeleteOldest_KeepsUndeliveredDelayedMessages(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{DelayLevels: "1h"}))
 	put(t, s, &message.Message{Topic: "t", Properties: message.Properties("DELAY\x011\x02")})
-	for logOf(s).End() < 2*s.Options().CommitLogFileBytes {
+	for logOf(s).LastFileEnd() < 2*s.Options().CommitLogFileBytes {
 		put(t, s, newMessage("t", 0, text("filler", 500)))
 	}
 	dispatched(t, s)

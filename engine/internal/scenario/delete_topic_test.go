@@ -163,7 +163,7 @@ func TestDeleteTopic_IsForgottenWithTheLastRecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, err := layoutOf(s).LoadDeletedTopics()
-	if err != nil || got["gone"].Before == 0 || got["gone"].Before > logOf(s).Flushed() {
+	if err != nil || got["gone"].BeforeOffset == 0 || got["gone"].BeforeOffset > logOf(s).Flushed() {
 		t.Fatalf("recorded deletions: %v, %v; the log is durable up to %d", got, err, logOf(s).Flushed())
 	}
 	for i := range 200 {
@@ -198,8 +198,8 @@ func TestDeleteTopic_SparesMessagesPutAfterAPowerCut(t *testing.T) {
 		t.Fatal(err)
 	}
 	again := openUnaudited(t, dir, o, "a power cut left a gap in a topic's queue offsets")
-	if p := put(t, again, newMessage("gone", 0, "after")); p.PhysicalOffset >= deleted["gone"].Before {
-		t.Fatalf("put at %d, want an offset below %d", p.PhysicalOffset, deleted["gone"].Before)
+	if p := put(t, again, newMessage("gone", 0, "after")); p.PhysicalOffset >= deleted["gone"].BeforeOffset {
+		t.Fatalf("put at %d, want an offset below %d", p.PhysicalOffset, deleted["gone"].BeforeOffset)
 	}
 	for range 2 {
 		dispatched(t, again)
@@ -252,9 +252,9 @@ func TestDeleteTopic_DoesNotMakeOpenReadMore(t *testing.T) {
 				t.Fatal(err)
 			}
 			s = openStore(t, dir, o)
-			if r := s.Snapshot().Recovery; r.FilesScanned > recovery.NormalFiles || r.Files <= 2*recovery.NormalFiles {
+			if r := s.Snapshot().Recovery; r.FilesScanned > recovery.CleanVerifyFiles || r.Files <= 2*recovery.CleanVerifyFiles {
 				t.Errorf("%d files of %d were read (%s), want at most %d",
-					r.FilesScanned, r.Files, r.Reason, recovery.NormalFiles)
+					r.FilesScanned, r.Files, r.Reason, recovery.CleanVerifyFiles)
 			}
 			for id := range int32(2) {
 				if p := put(t, s, newMessage("gone", id, "after")); p.QueueOffset != 30 {
@@ -311,13 +311,13 @@ func TestDeleteTopic_RecordsConsistentQueueOffsets(t *testing.T) {
 	for _, deletion := range remembered {
 		want := make(map[int32]int64)
 		for _, r := range records {
-			if r.offset < deletion.Before {
+			if r.offset < deletion.BeforeOffset {
 				want[r.id] = r.queueOffset + 1
 			}
 		}
-		if !maps.Equal(deletion.Next, want) {
+		if !maps.Equal(deletion.NextQueueOffsets, want) {
 			t.Errorf("at log offset %d the next queue offsets are %v, but %v were recorded",
-				deletion.Before, want, deletion.Next)
+				deletion.BeforeOffset, want, deletion.NextQueueOffsets)
 		}
 	}
 }
@@ -338,7 +338,7 @@ func TestOpen_ContinuesAfterReusedQueueOffsets(t *testing.T) {
 			binary.BigEndian.PutUint64(b, uint64(i))
 		})
 	}
-	if err := os.RemoveAll(storedir.Layout(dir).ConsumeQueue()); err != nil {
+	if err := os.RemoveAll(storedir.Layout(dir).ConsumeQueueDir()); err != nil {
 		t.Fatal(err)
 	}
 	forgetDurable(t, dir) // as RocketMQ does
@@ -358,7 +358,7 @@ func TestOpen_RemovesDeletedMessagesThatRocketMQRestored(t *testing.T) {
 	o := small(Options{})
 	newer := newMessage("t", 0, "new")
 	dir, records := written(t, o, false, newMessage("t", 0, body(0)), newMessage("t", 0, body(1)), newer)
-	deleted := storedir.DeletedTopics{"t": {Before: records[2].offset, Next: map[int32]int64{0: 2}}}
+	deleted := storedir.DeletedTopics{"t": {BeforeOffset: records[2].offset, NextQueueOffsets: map[int32]int64{0: 2}}}
 	if err := storedir.Layout(dir).SaveDeletedTopics(deleted); err != nil {
 		t.Fatal(err)
 	}
@@ -390,7 +390,7 @@ func TestOpen_DoesNotRecreateQueuesOfADeletedTopic(t *testing.T) {
 					t.Fatal(err)
 				}
 				s = openStore(t, dir, o)
-				if got := names(t, layoutOf(s).ConsumeQueue()); fmt.Sprint(got) != "[kept]" {
+				if got := names(t, layoutOf(s).ConsumeQueueDir()); fmt.Sprint(got) != "[kept]" {
 					t.Errorf("topics with queues: %v, want only kept", got)
 				}
 				if p := put(t, s, newMessage("gone", 1, "after")); p.QueueOffset != 3 {

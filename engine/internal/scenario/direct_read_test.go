@@ -166,7 +166,7 @@ func TestDirectRead_HeldMessagesOutliveTheirFileAndTheStore(t *testing.T) {
 				}
 			}
 			var later []stored
-			for logOf(s).Min() <= all[len(all)/2].offset {
+			for logOf(s).MinOffset() <= all[len(all)/2].offset {
 				later = putMiB(t, s, 1)
 			}
 			if _, err := s.At(all[0].offset); !errors.Is(err, ErrNotFound) {
@@ -274,7 +274,7 @@ func TestDirectRead_ConsumersShareOnePass(t *testing.T) {
 // cachedLogBytes returns how much of the commit log is in the page cache.
 func cachedLogBytes(t *testing.T, s *Store) (n int64) {
 	t.Helper()
-	for base, size := logOf(s).Min(), s.Options().CommitLogFileBytes; base < logOf(s).End(); base += size {
+	for base, size := logOf(s).MinOffset(), s.Options().CommitLogFileBytes; base < logOf(s).LastFileEnd(); base += size {
 		f, err := os.Open(filepath.Join(dirOf(s), "commitlog", segment.FileName(base)))
 		if err != nil {
 			t.Fatal(err)

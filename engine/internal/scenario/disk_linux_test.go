@@ -211,9 +211,9 @@ func TestFullDisk_DoesNotPreventOpen(t *testing.T) {
 						t.Fatal(err)
 					}
 					if bare {
-						remove(t, storedir.Layout(dir).ConsumeQueue())
-						remove(t, storedir.Layout(dir).Index())
-						remove(t, storedir.Layout(dir).Checkpoint())
+						remove(t, storedir.Layout(dir).ConsumeQueueDir())
+						remove(t, storedir.Layout(dir).IndexDir())
+						remove(t, storedir.Layout(dir).CheckpointPath())
 					}
 					fillerPath := fill(t, filepath.Dir(dir), keep)
 					s := openStore(t, dir, o)
@@ -266,7 +266,7 @@ func TestFullDisk_AcknowledgesAPutWithoutACheckpoint(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	remove(t, storedir.Layout(dir).Checkpoint())
+	remove(t, storedir.Layout(dir).CheckpointPath())
 	fillerPath := fill(t, filepath.Dir(dir), 0)
 	s = openStore(t, dir, o)
 	put(t, s, newMessage("t", 0, "second"))
@@ -291,7 +291,7 @@ func TestFullDisk_AllowsSkippingCorruption(t *testing.T) {
 				}
 				from, all, ranges := corruptStore(t, o, killed, lost...)
 				if missing {
-					remove(t, filepath.Join(storedir.Layout(from).CommitLog(), segment.FileName(fileBytes)))
+					remove(t, filepath.Join(storedir.Layout(from).CommitLogDir(), segment.FileName(fileBytes)))
 					ranges = commitlog.Ranges{{From: fileBytes, To: 2 * fileBytes}}
 					for i, r := range all {
 						if ranges[0].Contains(r.offset) {
@@ -338,7 +338,7 @@ func TestFullDisk_KeepsLightQueueOffsets(t *testing.T) {
 	if err := os.CopyFS(dir, os.DirFS(from)); err != nil {
 		t.Fatal(err)
 	}
-	remove(t, storedir.Layout(dir).ConsumeQueue())
+	remove(t, storedir.Layout(dir).ConsumeQueueDir())
 	fillerPath := fill(t, filepath.Dir(dir), 0)
 	s := openStore(t, dir, o)
 	put(t, s, lightMessage("t", 0, "new", lightA))
@@ -467,7 +467,7 @@ func TestLog_ReportsExternalTruncationAsAnError(t *testing.T) {
 					t.Fatal(err)
 				}
 				cut := func(index int64) {
-					path := filepath.Join(layoutOf(s).CommitLog(), segment.FileName(index*size))
+					path := filepath.Join(layoutOf(s).CommitLogDir(), segment.FileName(index*size))
 					if err := os.Truncate(path, size/2); err != nil {
 						t.Fatal(err)
 					}

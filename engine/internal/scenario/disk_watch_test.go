@@ -72,7 +72,7 @@ func TestDiskWatch_RejectsAndAcceptsWithHysteresis(t *testing.T) {
 		if !errors.Is(err, c.err) {
 			t.Errorf("%d: step returned %v, want %v", i, err, c.err)
 		}
-		refusal := d.Check()
+		refusal := d.FullError()
 		if (refusal != nil) != c.refuses || refusal != nil && !errors.Is(refusal, ErrDiskFull) {
 			t.Errorf("%d: at %d %%: %v, want rejection %v", i, c.percent, refusal, c.refuses)
 		}
@@ -108,7 +108,7 @@ func TestDiskWatch_ReportsTheFullestDisk(t *testing.T) {
 		if _, err := d.Step(time.Time{}); err != nil && !errors.Is(err, errNoDisk) {
 			t.Fatal(err)
 		}
-		if err := d.Check(); (err != nil) != (c.named != "") || err != nil && !strings.Contains(err.Error(), c.named) {
+		if err := d.FullError(); (err != nil) != (c.named != "") || err != nil && !strings.Contains(err.Error(), c.named) {
 			t.Errorf("%d: with %d and %d %%: %v, want %q", i, c.log, c.queue, err, c.named)
 		}
 	}
@@ -135,7 +135,7 @@ func TestDiskWatch_LogsTheEffectiveLimits(t *testing.T) {
 		_, err = s.Put(newMessage("t", 0, "x"))
 		return err != nil
 	})
-	for _, want := range []string{"92 % full", "diskWarningPercent (90)", layoutOf(s).CommitLog()} {
+	for _, want := range []string{"92 % full", "diskWarningPercent (90)", layoutOf(s).CommitLogDir()} {
 		if !errors.Is(err, ErrDiskFull) || !strings.Contains(err.Error(), want) {
 			t.Errorf("put returned %q, want ErrDiskFull and %q", err, want)
 		}
@@ -167,7 +167,7 @@ func TestDiskWatch_RecoversAndIgnoresFailedMeasurements(t *testing.T) {
 	}
 	dispatched(t, s)
 	disk.waitForChecks(t, 20)
-	if logOf(s).Min() != 0 {
+	if logOf(s).MinOffset() != 0 {
 		t.Error("files were deleted, though nothing is known of the disk")
 	}
 	if n := log.count("measure disk usage", errNoDisk.Error()); n != 1 {

@@ -44,7 +44,7 @@ func TestPut_SyncsANewFileBeforeAcknowledging(t *testing.T) {
 					p := put(t, s, newMessage("t", 0, text(body(i), 1000)))
 					size := s.Options().CommitLogFileBytes
 					name := segment.FileName(p.PhysicalOffset / size * size)
-					m.Record(mmaptest.Event{Op: acknowledged, Path: filepath.Join(layoutOf(s).CommitLog(), name)})
+					m.Record(mmaptest.Event{Op: acknowledged, Path: filepath.Join(layoutOf(s).CommitLogDir(), name)})
 				}
 				trace := m.Trace()
 				first := func(op mmaptest.Op, path string, from int) int {
@@ -58,7 +58,7 @@ func TestPut_SyncsANewFileBeforeAcknowledging(t *testing.T) {
 				}
 				files := s.Snapshot().CommitLog.Rolls
 				for i := range files {
-					file := filepath.Join(layoutOf(s).CommitLog(), segment.FileName(i*s.Options().CommitLogFileBytes))
+					file := filepath.Join(layoutOf(s).CommitLogDir(), segment.FileName(i*s.Options().CommitLogFileBytes))
 					at := 0
 					for _, step := range []struct {
 						op   mmaptest.Op
@@ -66,7 +66,7 @@ func TestPut_SyncsANewFileBeforeAcknowledging(t *testing.T) {
 					}{
 						{mmaptest.OpAllocate, file},
 						{mmaptest.OpSyncFile, file},
-						{mmaptest.OpSyncDir, layoutOf(s).CommitLog()},
+						{mmaptest.OpSyncDir, layoutOf(s).CommitLogDir()},
 						{mmaptest.OpMap, file}, {acknowledged, file},
 					} {
 						at = first(step.op, step.path, at) + 1
@@ -76,7 +76,7 @@ func TestPut_SyncsANewFileBeforeAcknowledging(t *testing.T) {
 					}
 				}
 				at := first(mmaptest.OpSyncDir, dir, 0)
-				if at > first(acknowledged, filepath.Join(layoutOf(s).CommitLog(), segment.FileName(0)), 0) {
+				if at > first(acknowledged, filepath.Join(layoutOf(s).CommitLogDir(), segment.FileName(0)), 0) {
 					t.Errorf("the name of the log directory was made durable after the first acknowledgement")
 				}
 			})
@@ -397,7 +397,7 @@ func TestPut_LeavesNoFilesWhenMappingFails(t *testing.T) {
 			if _, err := s.Put(newMessage("t", 0, body(i))); !errors.Is(err, syscall.ENOMEM) {
 				t.Fatalf("preallocate %v: put %d: got %v, want ENOMEM", preallocate, i, err)
 			}
-			if left := names(t, layoutOf(s).CommitLog()); len(left) > 1 {
+			if left := names(t, layoutOf(s).CommitLogDir()); len(left) > 1 {
 				t.Fatalf("preallocate %v: put %d left %v", preallocate, i, left)
 			}
 		}

@@ -37,27 +37,27 @@ func TestScan_OmitsDurableDataDespiteASkippedRange(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	log, err := commitlog.Open(layoutOf(s).CommitLog(), partsOf(s).LogOptions())
+	log, err := commitlog.Open(layoutOf(s).CommitLogDir(), partsOf(s).LogOptions())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer log.Close()
 	scans, err := log.Scan(commitlog.ScanOptions{
-		Offset:  last.PhysicalOffset,
-		History: commitlog.History{Skipped: commitlog.Ranges{{To: int64(last.Size)}}},
+		VerifyFrom: last.PhysicalOffset,
+		History:    commitlog.History{Skipped: commitlog.Ranges{{To: int64(last.Size)}}},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if scans[0].Omitted != last.PhysicalOffset {
-		t.Errorf("the scan omitted %d bytes, want %d", scans[0].Omitted, last.PhysicalOffset)
+	if scans[0].OmittedBytes != last.PhysicalOffset {
+		t.Errorf("the scan omitted %d bytes, want %d", scans[0].OmittedBytes, last.PhysicalOffset)
 	}
 }
 
 func TestQuarantine_DoesNotKeepTheLogInThePageCache(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{}))
 	stopService(s, "dispatch")
-	obstacle := filepath.Join(layoutOf(s).ConsumeQueue(), "sick")
+	obstacle := filepath.Join(layoutOf(s).ConsumeQueueDir(), "sick")
 	if err := os.WriteFile(obstacle, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}

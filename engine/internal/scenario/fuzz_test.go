@@ -109,7 +109,7 @@ func (u *fuzzRun) run(t *testing.T) {
 	u.checkQueues(t, s)
 	u.checkKeys(t, s)
 	derived := u.derivedIntact()
-	if derived && len(logOf(s).Skipped()) == 0 {
+	if derived && len(logOf(s).SkippedRanges()) == 0 {
 		checkDerived(t, s)
 	}
 	if derived {
@@ -119,7 +119,7 @@ func (u *fuzzRun) run(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatalf("close: %v", err)
 	}
-	if derived && len(logOf(s).Skipped()) == 0 {
+	if derived && len(logOf(s).SkippedRanges()) == 0 {
 		auditClosed(t, s)
 	}
 	again, err := Open(u.dir, u.opt)
@@ -180,7 +180,7 @@ func (u *fuzzRun) checkAgreement(t *testing.T) {
 	checkAgreement(t, dir, u.opt, func(s *Store) bool {
 		for i, r := range u.records {
 			// Missing files at the start of the log cannot be distinguished from expired ones.
-			if r.offset >= logOf(s).Min() && u.durable(i) && !hasRecordAt(s, r.offset) {
+			if r.offset >= logOf(s).MinOffset() && u.durable(i) && !hasRecordAt(s, r.offset) {
 				return false
 			}
 		}

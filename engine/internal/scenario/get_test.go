@@ -197,7 +197,7 @@ func TestGet_SkipsDeletedRecords(t *testing.T) {
 	}
 	for _, r := range records[:600] { // a skipped range reads like a file that is deleted during Get
 		size := s.Options().CommitLogFileBytes
-		path := filepath.Join(layoutOf(s).CommitLog(), segment.FileName(r.PhysicalOffset/size*size))
+		path := filepath.Join(layoutOf(s).CommitLogDir(), segment.FileName(r.PhysicalOffset/size*size))
 		f, err := os.OpenFile(path, os.O_WRONLY, 0)
 		if err != nil {
 			t.Fatal(err)
@@ -258,7 +258,7 @@ func TestGet_StartsAtTheEndOfAnExpiredQueue(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i := range int64(5) {
-		err := os.Remove(filepath.Join(layoutOf(s).CommitLog(), segment.FileName(i*s.Options().CommitLogFileBytes)))
+		err := os.Remove(filepath.Join(layoutOf(s).CommitLogDir(), segment.FileName(i*s.Options().CommitLogFileBytes)))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -92,7 +92,7 @@ func TestGoldenStores_MatchRocketMQ(t *testing.T) {
 				t.Fatal(err)
 			}
 			auditClosed(t, s)
-			for _, dir := range []string{layoutOf(s).ConsumeQueue(), layoutOf(s).Index()} {
+			for _, dir := range []string{layoutOf(s).ConsumeQueueDir(), layoutOf(s).IndexDir()} {
 				if err := os.RemoveAll(dir); err != nil {
 					t.Fatal(err)
 				}
@@ -107,7 +107,7 @@ func TestGoldenStores_MatchRocketMQ(t *testing.T) {
 
 // checkLog compares every record byte for byte.
 func (g *golden) checkLog(t *testing.T, s *Store) {
-	if first, end := logOf(s).Min(), logOf(s).Appended(); first != g.meta.MinPhyOffset || end != g.meta.MaxPhyOffset {
+	if first, end := logOf(s).MinOffset(), logOf(s).Appended(); first != g.meta.MinPhyOffset || end != g.meta.MaxPhyOffset {
 		t.Errorf("log is [%d, %d), want [%d, %d)", first, end, g.meta.MinPhyOffset, g.meta.MaxPhyOffset)
 	}
 	for _, r := range g.records {

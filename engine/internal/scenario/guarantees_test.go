@@ -101,7 +101,7 @@ func TestWait_ReturnsOnlyWhenTheKeyIsIndexed(t *testing.T) {
 	s := openStore(t, scratch(t), heap.options(Options{}))
 	indexing, resume := make(chan struct{}, 1), make(chan struct{})
 	heap.SetRule(func(_ mmaptest.Op, path string) error {
-		if filepath.Dir(path) == layoutOf(s).Index() {
+		if filepath.Dir(path) == layoutOf(s).IndexDir() {
 			select {
 			case indexing <- struct{}{}:
 			default:
@@ -204,13 +204,13 @@ func TestPut_RollsAFileThatHasNoRoomForABlankRecord(t *testing.T) {
 // The cleaner visits the queues only after a batch of files, and in batches of its own.
 func TestQueueBounds_NeverPointAtADeletedMessage(t *testing.T) {
 	s, all := storeForRetention(t, Options{}, 4)
-	partsOf(s).Cleaner.Schedule.PassAt = time.Time{}
-	if _, err := partsOf(s).Cleaner.Step(at(4, 4)); err != nil || logOf(s).Min() == 0 {
+	partsOf(s).Cleaner.Schedule.NextPassAt = time.Time{}
+	if _, err := partsOf(s).Cleaner.Step(at(4, 4)); err != nil || logOf(s).MinOffset() == 0 {
 		t.Fatalf("no file was deleted: %v", err)
 	}
 	want := int64(-1)
 	for i := 0; want < 0; i += 2 { // every other message is in queue 0
-		if all[i].PhysicalOffset >= logOf(s).Min() {
+		if all[i].PhysicalOffset >= logOf(s).MinOffset() {
 			want = all[i].QueueOffset
 		}
 	}
@@ -225,8 +225,8 @@ func TestQueueBounds_NeverPointAtADeletedMessage(t *testing.T) {
 
 func TestGet_OfRecentMessagesDoesNotSearchForTheOldest(t *testing.T) {
 	s, _ := storeForRetention(t, Options{}, 4)
-	partsOf(s).Cleaner.Schedule.PassAt = time.Time{}
-	if _, err := partsOf(s).Cleaner.Step(at(4, 4)); err != nil || logOf(s).Min() == 0 {
+	partsOf(s).Cleaner.Schedule.NextPassAt = time.Time{}
+	if _, err := partsOf(s).Cleaner.Step(at(4, 4)); err != nil || logOf(s).MinOffset() == 0 {
 		t.Fatalf("no file was deleted: %v", err)
 	}
 	q := partsOf(s).Queues.Get("t", 0)

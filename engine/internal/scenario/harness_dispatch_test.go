@@ -26,7 +26,7 @@ import (
 //   - Every index file is valid, and has one item for each occurrence of a key in a record.
 func checkDerived(t testing.TB, s *Store) {
 	t.Helper()
-	if at, end := partsOf(s).Dispatcher.Offset(), logOf(s).Committed(); at != end {
+	if at, end := partsOf(s).Dispatcher.CompleteBelow(), logOf(s).Committed(); at != end {
 		t.Fatalf("dispatched up to %d of %d", at, end)
 	}
 	type placed struct {
@@ -108,16 +108,16 @@ func auditClosed(t testing.TB, s *Store) {
 	}
 }
 
-// eachRecord calls f for every record from Min to Committed.
+// eachRecord calls f for every record from MinOffset to Committed.
 func eachRecord(t testing.TB, s *Store, f func(v *View)) {
 	t.Helper()
 	limit := logOf(s).Committed()
-	for offset := logOf(s).Min(); offset < limit; {
-		if gap, ok := logOf(s).Skipped().At(offset); ok && gap.Contains(offset) {
+	for offset := logOf(s).MinOffset(); offset < limit; {
+		if gap, ok := logOf(s).SkippedRanges().AtOrAfter(offset); ok && gap.Contains(offset) {
 			offset = gap.To
 			continue
 		}
-		rest, fileEnd, err := logOf(s).Readable(offset, limit)
+		rest, fileEnd, err := logOf(s).ViewRange(offset, limit)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -145,8 +145,8 @@ func eachRecord(t testing.TB, s *Store, f func(v *View)) {
 func checkIndex(t testing.TB, s *Store, items map[index.Item]int) {
 	t.Helper()
 	layout := index.Layout{Slots: s.Options().IndexSlots, Items: s.Options().IndexItems}
-	for _, name := range names(t, layoutOf(s).Index()) {
-		b, err := os.ReadFile(filepath.Join(layoutOf(s).Index(), name))
+	for _, name := range names(t, layoutOf(s).IndexDir()) {
+		b, err := os.ReadFile(filepath.Join(layoutOf(s).IndexDir(), name))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -163,7 +163,7 @@ func checkIndex(t testing.TB, s *Store, items map[index.Item]int) {
 				}
 				c.Release()
 			}
-			if item.Physical < logOf(s).Min() {
+			if item.Physical < logOf(s).MinOffset() {
 				continue
 			}
 			key := index.Item{Hash: item.Hash, Physical: item.Physical}
@@ -210,16 +210,16 @@ func eventually(t testing.TB, what string, holds func() bool) {
 func derivedFiles(t testing.TB, dir storedir.Layout) map[string][]byte {
 	t.Helper()
 	files := make(map[string][]byte)
-	err := filepath.WalkDir(dir.ConsumeQueue(), func(path string, e fs.DirEntry, err error) error {
+	err := filepath.WalkDir(dir.ConsumeQueueDir(), func(path string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() {
 			return err
 		}
 		files[strings.TrimPrefix(path, string(dir))], err = os.ReadFile(path)
 		return err
 	})
-	for i, name := range names(t, dir.Index()) {
+	for i, name := range names(t, dir.IndexDir()) {
 		if err == nil {
-			files[fmt.Sprintf("index/%d", i)], err = os.ReadFile(filepath.Join(dir.Index(), name))
+			files[fmt.Sprintf("index/%d", i)], err = os.ReadFile(filepath.Join(dir.IndexDir(), name))
 		}
 	}
 	if err != nil {

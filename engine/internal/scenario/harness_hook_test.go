@@ -28,7 +28,7 @@ func stopService(s *Store, name string) { partsOf(s).Loop(name).Stop() }
 func setBatch(s *Store, files int) {
 	partsOf(s).Cleaner.Lock()
 	defer partsOf(s).Cleaner.Unlock()
-	partsOf(s).Cleaner.Policy.Batch = files
+	partsOf(s).Cleaner.Policy.FilesPerPass = files
 }
 
 type readLimits = testhook.ReadLimits

@@ -225,10 +225,10 @@ func checkFiles(t testing.TB, s *Store, end int64) {
 	}
 	var want []string
 	size := s.Options().CommitLogFileBytes
-	for base := logOf(s).Min(); base < end; base += size {
+	for base := logOf(s).MinOffset(); base < end; base += size {
 		want = append(want, segment.FileName(base))
 	}
-	got := slices.DeleteFunc(names(t, layoutOf(s).CommitLog()), func(name string) bool {
+	got := slices.DeleteFunc(names(t, layoutOf(s).CommitLogDir()), func(name string) bool {
 		return len(name) != 20 // other names were created by the test
 	})
 	if n := len(got); n == len(want)+1 && got[n-1] == segment.FileName(end) {
@@ -267,7 +267,7 @@ type stored struct {
 	queued              bool // false for prepared and rolled-back transactions
 }
 
-// scan reads every record from Min to Committed. It validates each with message.Check, through At,
+// scan reads every record from MinOffset to Committed. It validates each with message.Check, through At,
 // and against its neighbours in its queue. If the store deletes a file meanwhile, scan continues
 // after that file.
 func scan(t testing.TB, s *Store) []stored {
@@ -278,10 +278,10 @@ func scan(t testing.TB, s *Store) []stored {
 	var all []stored
 	next := make(map[queue]int64)
 	limit := logOf(s).Committed()
-	for offset := logOf(s).Min(); offset < limit; {
-		rest, fileEnd, err := logOf(s).Readable(offset, limit)
+	for offset := logOf(s).MinOffset(); offset < limit; {
+		rest, fileEnd, err := logOf(s).ViewRange(offset, limit)
 		view, atErr := s.At(offset) // fails at a blank record
-		if first := logOf(s).Min(); offset < first {
+		if first := logOf(s).MinOffset(); offset < first {
 			rest.Release()
 			view.Release()
 			offset, next = first, make(map[queue]int64)
@@ -296,7 +296,7 @@ func scan(t testing.TB, s *Store) []stored {
 		rest.Release()
 		switch kind {
 		case message.KindInvalid:
-			t.Fatalf("scan: at %d of [%d, %d): %v", offset, logOf(s).Min(), limit, err)
+			t.Fatalf("scan: at %d of [%d, %d): %v", offset, logOf(s).MinOffset(), limit, err)
 		case message.KindBlank:
 			offset = fileEnd
 			continue
@@ -389,10 +389,10 @@ func asStored(m *message.Message, p PutResult) stored {
 func kill(t testing.TB, s *Store) (dir string) {
 	t.Helper()
 	for range 100 {
-		before := names(t, layoutOf(s).CommitLog())
+		before := names(t, layoutOf(s).CommitLogDir())
 		dir = filepath.Join(scratch(t), "killed")
 		err := os.CopyFS(dir, os.DirFS(dirOf(s)))
-		after := names(t, layoutOf(s).CommitLog())
+		after := names(t, layoutOf(s).CommitLogDir())
 		gone := slices.ContainsFunc(before, func(n string) bool { return !slices.Contains(after, n) })
 		if gone || errors.Is(err, os.ErrNotExist) {
 			continue
@@ -470,7 +470,7 @@ func readCheckpoint(t testing.TB, dir string) storedir.Checkpoint {
 // patch modifies one log file of a closed store.
 func patch(t testing.TB, dir string, fileBytes, offset int64, change func(b []byte)) {
 	t.Helper()
-	path := filepath.Join(storedir.Layout(dir).CommitLog(), segment.FileName(offset/fileBytes*fileBytes))
+	path := filepath.Join(storedir.Layout(dir).CommitLogDir(), segment.FileName(offset/fileBytes*fileBytes))
 	b, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)

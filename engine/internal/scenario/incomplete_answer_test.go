@@ -57,7 +57,7 @@ func TestQuery_ReportsAQuarantinedIndex(t *testing.T) {
 		put(t, s, keyedMessage("t", "", "all", body(i)))
 		dispatched(t, s)
 		if i == 0 {
-			if err := indexFailures["directory replaced by a file"].begin(layoutOf(s).Index()); err != nil {
+			if err := indexFailures["directory replaced by a file"].begin(layoutOf(s).IndexDir()); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -126,9 +126,9 @@ func TestRead_ReportsWhatOpenCouldNotRebuild(t *testing.T) {
 	for _, full := range []bool{true, false} {
 		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 		u := newOldStore(t, withSystem(Options{}, disk), 20)
-		queue := filepath.Join(storedir.Layout(u.dir).ConsumeQueue(), "t")
+		queue := filepath.Join(storedir.Layout(u.dir).ConsumeQueueDir(), "t")
 		remove(t, queue)
-		remove(t, storedir.Layout(u.dir).Index())
+		remove(t, storedir.Layout(u.dir).IndexDir())
 		if full {
 			disk.SetRule(func(op mmaptest.Op, path string) error {
 				if op == mmaptest.OpAllocate && filepath.Base(filepath.Dir(path)) == "0" {

@@ -74,7 +74,7 @@ func (p *peerPack) list(t *testing.T, topics ...string) {
 		table = append(table, fmt.Sprintf(`%q:{"topicName":%[1]q,"perm":6}`, topic))
 	}
 	text := `{"dataVersion":{"counter":3},"topicConfigTable":{` + strings.Join(table, ",") + "}}"
-	if err := storedir.Layout(p.dir).MakeConfig(); err != nil {
+	if err := storedir.Layout(p.dir).MakeConfigDir(); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(filepath.Join(p.dir, "config", "topics.json"), []byte(text), 0o644); err != nil {

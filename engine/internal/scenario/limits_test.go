@@ -30,13 +30,13 @@ func TestMaxLogBytes_HoldsAtAnyPutRate(t *testing.T) {
 			Flush: flush, CommitLogFileBytes: fileBytes, MaxLogBytes: files * fileBytes,
 			FlushInterval: time.Minute,
 		}, disk)))
-		for logOf(s).End() < 60*fileBytes {
+		for logOf(s).LastFileEnd() < 60*fileBytes {
 			put(t, s, newMessage("t", 0, text("filler", 4000)))
-			if got := logOf(s).End() - logOf(s).Min(); got > (files+2)*fileBytes { // one more is preallocated
+			if got := logOf(s).LastFileEnd() - logOf(s).MinOffset(); got > (files+2)*fileBytes { // one more is preallocated
 				t.Fatalf("%s: the log has %d bytes, and the limit is %d", flush, got, files*fileBytes)
 			}
 		}
-		eventually(t, "the last deletion", func() bool { return logOf(s).Appended()-logOf(s).Min() <= files*fileBytes })
+		eventually(t, "the last deletion", func() bool { return logOf(s).Appended()-logOf(s).MinOffset() <= files*fileBytes })
 	}
 }
 
@@ -48,10 +48,10 @@ func TestMaxLogBytes_DoesNotBlockPutsForAFileThatMustBeKept(t *testing.T) {
 			m.Properties, _ = m.Properties.Set(message.PropertyDelay, "1")
 			put(t, s, m)
 		}
-		for logOf(s).End() < 8*s.Options().MaxLogBytes {
+		for logOf(s).LastFileEnd() < 8*s.Options().MaxLogBytes {
 			put(t, s, newMessage("t", 0, text("filler", 4000)))
 		}
-		if logOf(s).Min() > 0 {
+		if logOf(s).MinOffset() > 0 {
 			t.Errorf("replicated %v: the first file was deleted", replicated)
 		}
 	}

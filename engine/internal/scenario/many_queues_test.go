@@ -88,7 +88,7 @@ func TestBufferedQueues_KeepTheirOffsetsIfKilledAfterADeletion(t *testing.T) {
 		put(t, s, newMessage("busy", 0, text(body(i), 1000)))
 	}
 	dispatched(t, s)
-	eventually(t, "the deletion of the first log file", func() bool { return logOf(s).Min() > 0 })
+	eventually(t, "the deletion of the first log file", func() bool { return logOf(s).MinOffset() > 0 })
 	killed := openStore(t, kill(t, s), o)
 	if got := put(t, killed, newMessage("quiet", 0, body(1))).QueueOffset; got != 1 {
 		t.Errorf("the second message of the queue got offset %d", got)
@@ -112,7 +112,7 @@ func withUnsyncedQueues(t *testing.T, o Options, synced int) *Store {
 			noErrors(t, partsOf(s).QueueFlusher.SyncAll())
 		}
 	}
-	for logOf(s).End() < 4*o.CommitLogFileBytes {
+	for logOf(s).LastFileEnd() < 4*o.CommitLogFileBytes {
 		put(t, s, newMessage("busy", 0, text("filler", 1000)))
 	}
 	dispatched(t, s)
@@ -128,7 +128,7 @@ func TestBufferedQueues_KeepTheirOffsetsIfOpenNeedsRoom(t *testing.T) {
 			o := thresholds(s.Options(), &fakeDisk{percent: percent})
 			o.FileReserved, o.DeleteFileInterval = time.Millisecond, never
 			killed := openStore(t, kill(t, s), o)
-			if deleted := logOf(killed).Min() > 0; deleted != deletes {
+			if deleted := logOf(killed).MinOffset() > 0; deleted != deletes {
 				t.Errorf("%d%% full: Open deleted files: %v", percent, deleted)
 			}
 			for _, s := range []*Store{openStore(t, kill(t, killed), s.Options()), killed} {
@@ -152,9 +152,9 @@ func TestOpen_KeepsUndispatchedQueuesIfItNeedsRoom(t *testing.T) {
 	o.FileReserved, o.DeleteFileInterval, o.Replicated = time.Millisecond, never, true
 	dir := kill(t, s)
 	killed := openStore(t, dir, o)
-	if logOf(killed).Min() == 0 || partsOf(killed).Dispatcher.Offset() > confirmed {
+	if logOf(killed).MinOffset() == 0 || partsOf(killed).Dispatcher.CompleteBelow() > confirmed {
 		t.Fatalf("the log starts at %d and is dispatched up to %d",
-			logOf(killed).Min(), partsOf(killed).Dispatcher.Offset())
+			logOf(killed).MinOffset(), partsOf(killed).Dispatcher.CompleteBelow())
 	}
 	if q := partsOf(killed).Queues.Get("late", 0); q != nil && q.Min() > 0 {
 		t.Errorf("the queue starts at offset %d, after its only message", q.Min())
@@ -187,7 +187,7 @@ func TestRetention_KeepsTheLastRecordOfAQueueThatCannotBeSynced(t *testing.T) {
 		o.DiskWarningPercent = 100 // the test puts a message on the full disk
 		s := withUnsyncedQueues(t, o, 0)
 		disk.SetRule(failQueueWrites(c.err))
-		noErrors(t, os.MkdirAll(filepath.Join(layoutOf(s).QueueEnds()+".tmp", "obstacle"), 0o755))
+		noErrors(t, os.MkdirAll(filepath.Join(layoutOf(s).QueueEndsPath()+".tmp", "obstacle"), 0o755))
 		usage.set(c.percent, nil)
 		if d, err := s.DeleteExpired(); d.Files > 0 || !errors.Is(err, c.err) || s.Snapshot().Retention.Stalled == "" {
 			t.Errorf("%v, %d%% full: deleted %d files, error %v, %+v",
@@ -255,7 +255,7 @@ func TestQueueSync_WaitsForMoreDataAfterAFailedSync(t *testing.T) {
 	disk.SetRule(failQueueWrites(syscall.EMFILE))
 	defer disk.SetRule(nil)
 	var saved storedir.Checkpoint
-	saved.Positions.QueuesDurable = -commitlog.MostFlushBytes // as if that much had been written since
+	saved.Positions.QueuesDurable = -commitlog.MaxFlushBytes // as if that much had been written since
 	parts := partsOf(s)
 	syncer := checkpoint.NewQueueSyncer(checkpoint.SyncerConfig{
 		Queues:      parts.Queues,
@@ -284,7 +284,7 @@ func TestBufferedQueues_AreRebuiltIfTheirDirectoryIsRemoved(t *testing.T) {
 	if err := partsOf(s).QueueFlusher.SyncAll(); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.RemoveAll(filepath.Join(layoutOf(s).ConsumeQueue(), "t")); err != nil {
+	if err := os.RemoveAll(filepath.Join(layoutOf(s).ConsumeQueueDir(), "t")); err != nil {
 		t.Fatal(err)
 	}
 	put(t, s, newMessage("t", 0, body(3)))
@@ -309,9 +309,9 @@ func TestOpen_IgnoresStaleEntriesAfterTheEndOfAQueue(t *testing.T) {
 	}
 	dispatched(t, s)
 	noErrors(t, s.Close())
-	other, err := os.ReadFile(filepath.Join(layoutOf(s).ConsumeQueue(), "other", "0", segment.FileName(0)))
+	other, err := os.ReadFile(filepath.Join(layoutOf(s).ConsumeQueueDir(), "other", "0", segment.FileName(0)))
 	noErrors(t, err)
-	f, err := os.OpenFile(filepath.Join(layoutOf(s).ConsumeQueue(), "t", "0", segment.FileName(0)), os.O_WRONLY, 0)
+	f, err := os.OpenFile(filepath.Join(layoutOf(s).ConsumeQueueDir(), "t", "0", segment.FileName(0)), os.O_WRONLY, 0)
 	noErrors(t, err)
 	_, err = f.WriteAt(other[:400*entry], 300*entry)
 	noErrors(t, err, f.Close())

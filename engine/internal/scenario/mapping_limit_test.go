@@ -28,13 +28,13 @@ func TestOpen_WarnsNearTheMappingLimit(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := reportedMappings(t, dir, o)
-	if want := len(names(t, layoutOf(s).CommitLog())); n.Log != want {
+	if want := len(names(t, layoutOf(s).CommitLogDir())); n.Log != want {
 		t.Errorf("%d files of the log, want %d", n.Log, want)
 	}
 	if want := 1 + 3*4; n.Queues != want || n.Ahead != want+3 {
 		t.Errorf("%d files of queues and %d ahead, want %d and %d", n.Queues, n.Ahead, want, want+3)
 	}
-	if want := len(names(t, layoutOf(s).Index())); n.Index != want || want < 2 {
+	if want := len(names(t, layoutOf(s).IndexDir())); n.Index != want || want < 2 {
 		t.Errorf("%d files of the index, want %d", n.Index, want)
 	}
 	need := n.Need

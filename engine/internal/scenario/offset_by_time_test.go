@@ -158,7 +158,7 @@ func TestOffsetByTime_FailsIfACandidateCannotBeRead(t *testing.T) {
 	}
 	s := storeWithTimes(t, 1, times)
 	const wanted = 55 // in the second file of the log
-	secondFile := filepath.Join(layoutOf(s).CommitLog(), segment.FileName(s.Options().CommitLogFileBytes))
+	secondFile := filepath.Join(layoutOf(s).CommitLogDir(), segment.FileName(s.Options().CommitLogFileBytes))
 	restore := truncateFile(t, secondFile, 0)
 	if got, err := s.OffsetByTime("t", 0, times[wanted], Lower); !errors.Is(err, ErrUnreadable) {
 		t.Errorf("got %d, %v; want ErrUnreadable", got, err)

@@ -119,7 +119,7 @@ func TestOpen_CostsLittlePerQueue(t *testing.T) {
 					shortest[i] = d
 				}
 				r := s.Snapshot().Recovery
-				scannedTooMuch := i == 0 && r.FilesScanned > recovery.NormalFiles
+				scannedTooMuch := i == 0 && r.FilesScanned > recovery.CleanVerifyFiles
 				if r.Queues != queues || r.Files < 50 || scannedTooMuch {
 					t.Errorf("%d queues, %d of %d files read (%s)", r.Queues, r.FilesScanned, r.Files, r.Reason)
 				}
@@ -235,7 +235,7 @@ func TestOpen_AfterAKillCompletesTheKeysOfAnOldRecord(t *testing.T) {
 	}
 	checkpointAll(t, s)
 	dir := storedir.Layout(kill(t, s))
-	if err := os.Remove(filepath.Join(dir.Index(), names(t, dir.Index())[1])); err != nil {
+	if err := os.Remove(filepath.Join(dir.IndexDir(), names(t, dir.IndexDir())[1])); err != nil {
 		t.Fatal(err)
 	}
 	checkDerived(t, openStore(t, string(dir), o))

@@ -56,7 +56,7 @@ func mustReject(t testing.TB, dir string, o Options, words ...string) (err error
 func TestOpen_AcceptsAnEmptyLogFileOnlyAtTheEnd(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	empty := func(dir string, index int64) string {
-		path := filepath.Join(storedir.Layout(dir).CommitLog(), segment.FileName(index*fileBytes))
+		path := filepath.Join(storedir.Layout(dir).CommitLogDir(), segment.FileName(index*fileBytes))
 		if err := os.WriteFile(path, nil, 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -94,7 +94,7 @@ func TestOpen_AcceptsAnEmptyLogFileOnlyAtTheEnd(t *testing.T) {
 func TestOpen_IgnoresForeignFilesWithAWarning(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	dir, want := written(t, o, false, fiveFiles()...)
-	log := storedir.Layout(dir).CommitLog()
+	log := storedir.Layout(dir).CommitLogDir()
 	foreign := []string{
 		"notes.txt", ".DS_Store", segment.FileName(0) + ".bak", "+0000000000000000000", "-0000000000000000000",
 	}
@@ -136,7 +136,7 @@ func TestOpen_ReportsBothSizesOfAWrongSizedFile(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	for _, index := range []int64{0, 2, 4} {
 		dir, _ := written(t, o, false, fiveFiles()...)
-		path := filepath.Join(storedir.Layout(dir).CommitLog(), segment.FileName(index*fileBytes))
+		path := filepath.Join(storedir.Layout(dir).CommitLogDir(), segment.FileName(index*fileBytes))
 		if err := os.Truncate(path, 1234); err != nil {
 			t.Fatal(err)
 		}
@@ -400,7 +400,7 @@ func openInChild(t *testing.T, dir string) {
 func TestOpen_IgnoresAStaleLockFile(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	dir, records := written(t, o, true, fiveFiles()...)
-	if err := os.WriteFile(storedir.Layout(dir).Lock(), []byte("4711"), 0o644); err != nil {
+	if err := os.WriteFile(storedir.Layout(dir).LockPath(), []byte("4711"), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	checkContinues(t, dir, o, records)
@@ -411,7 +411,7 @@ func TestOpen_IgnoresAStaleLockFile(t *testing.T) {
 func TestLogFile_IsCreatedOnlyOnce(t *testing.T) {
 	dir := scratch(t)
 	s := openStore(t, dir, logOnly(withPreallocation(Options{}, false)))
-	path := filepath.Join(layoutOf(s).CommitLog(), segment.FileName(0))
+	path := filepath.Join(layoutOf(s).CommitLogDir(), segment.FileName(0))
 	o := partsOf(s).LogOptions().Files
 	results := make(chan error, 2)
 	files := make(chan *segment.File, 2)
@@ -447,7 +447,7 @@ func TestOpen_AcceptsACorruptBodyWithoutChecksums(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	path := filepath.Join(layoutOf(s).CommitLog(), segment.FileName(0))
+	path := filepath.Join(layoutOf(s).CommitLogDir(), segment.FileName(0))
 	flip := func() {
 		b, err := os.ReadFile(path)
 		if err == nil {

@@ -135,8 +135,8 @@ func keepsAll(t *testing.T, o Options) {
 		}
 		dispatched(t, s)
 		pass(t, s, time.Now().Add(time.Minute))
-		if got := len(scan(t, s)); got != 10 || logOf(s).Min() != 0 {
-			t.Errorf("opened %d times: %d messages, want 10; the log begins at %d", opened+1, got, logOf(s).Min())
+		if got := len(scan(t, s)); got != 10 || logOf(s).MinOffset() != 0 {
+			t.Errorf("opened %d times: %d messages, want 10; the log begins at %d", opened+1, got, logOf(s).MinOffset())
 		}
 		if err := s.Close(); err != nil {
 			t.Fatal(err)

@@ -95,7 +95,7 @@ func TestPeerPacks_MatchRocketMQ(t *testing.T) {
 			s := p.open(t)
 			got := p.check(t, s)
 			n, err := interop.CheckAcknowledged(p.script, bytes.NewReader(p.results), strings.NewReader(got))
-			if err != nil || n < p.script.Header.Operations {
+			if err != nil || n < p.script.Header.OperationCount {
 				t.Errorf("%d of the messages that RocketMQ acknowledged are there: %v", n, err)
 			}
 			more := interop.Generate(interop.Spec{Seed: 8, Operations: 50})

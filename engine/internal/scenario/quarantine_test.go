@@ -56,7 +56,7 @@ func TestQuarantine_IndexFailureAffectsOnlyKeyQueries(t *testing.T) {
 					dispatched(t, s)
 				}
 				putSome()
-				if err := failure.begin(layoutOf(s).Index()); err != nil {
+				if err := failure.begin(layoutOf(s).IndexDir()); err != nil {
 					t.Fatal(err)
 				}
 				putSome()
@@ -74,7 +74,7 @@ func TestQuarantine_IndexFailureAffectsOnlyKeyQueries(t *testing.T) {
 					}
 					s = openStore(t, dirOf(s), o)
 				}
-				if err := failure.heal(layoutOf(s).Index()); err != nil {
+				if err := failure.heal(layoutOf(s).IndexDir()); err != nil {
 					t.Fatal(err)
 				}
 				putSome()
@@ -102,7 +102,7 @@ func TestQuarantine_FailedQueueDoesNotBlockOthers(t *testing.T) {
 
 func testFailedQueue(t *testing.T, failing string) {
 	s := openStore(t, t.TempDir(), small(Options{}))
-	dir := filepath.Join(layoutOf(s).ConsumeQueue(), failing)
+	dir := filepath.Join(layoutOf(s).ConsumeQueueDir(), failing)
 	const n = 250
 	puts := 0
 	putBoth := func() {
@@ -186,7 +186,7 @@ func TestQueue_ContinuesAfterItsDirectoryIsRemoved(t *testing.T) {
 		eventually(t, "dispatch", func() bool { _, max := s.QueueBounds("t", 0); return max == end })
 	}
 	fill(150)
-	if err := os.RemoveAll(filepath.Join(layoutOf(s).ConsumeQueue(), "t")); err != nil {
+	if err := os.RemoveAll(filepath.Join(layoutOf(s).ConsumeQueueDir(), "t")); err != nil {
 		t.Fatal(err)
 	}
 	fill(300)
@@ -211,7 +211,7 @@ func TestDispatch_ReportsThatItIsStuck(t *testing.T) {
 	s := openStore(t, t.TempDir(), o)
 	stopService(s, "lag-watch")
 	first := put(t, s, newMessage("t", 0, "dispatched, and the last one for long"))
-	eventually(t, "dispatch of the first message", func() bool { return partsOf(s).Dispatcher.Offset() > 0 })
+	eventually(t, "dispatch of the first message", func() bool { return partsOf(s).Dispatcher.CompleteBelow() > 0 })
 	for range 300 { // more than one log file, so that the lag includes a blank record
 		put(t, s, newMessage("t", 0, "waits"))
 	}

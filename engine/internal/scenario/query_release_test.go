@@ -31,7 +31,7 @@ func TestQuery_HoldsOnlyWhatItReturns(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if n := calls(heap, mmaptest.OpUnmap, layoutOf(s).Index()); n != 1 {
+	if n := calls(heap, mmaptest.OpUnmap, layoutOf(s).IndexDir()); n != 1 {
 		t.Errorf("Close unmapped %d index files, want 1, which no cursor should still hold", n)
 	}
 	if len(views) != len(keys) {
@@ -43,9 +43,9 @@ func TestQuery_HoldsOnlyWhatItReturns(t *testing.T) {
 			t.Errorf("answer %d: record at %d with body %q in %d bytes", i, v.PhysicalOffset, v.Body, len(v.Bytes()))
 		}
 	}
-	before := calls(heap, mmaptest.OpUnmap, layoutOf(s).CommitLog()) // the preallocated file
+	before := calls(heap, mmaptest.OpUnmap, layoutOf(s).CommitLogDir()) // the preallocated file
 	found.Release()
-	if n := calls(heap, mmaptest.OpUnmap, layoutOf(s).CommitLog()); n != before+1 {
+	if n := calls(heap, mmaptest.OpUnmap, layoutOf(s).CommitLogDir()); n != before+1 {
 		t.Errorf("%d log files unmapped after the last release, want 1: a skipped candidate is still held", n-before)
 	}
 }

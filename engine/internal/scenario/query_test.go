@@ -254,7 +254,7 @@ func reopenWithTimes(t testing.TB, s *Store, times map[int64]int64) *Store {
 // removeQueuesAndIndex removes the consume queues and the index of a closed store.
 func removeQueuesAndIndex(t testing.TB, s *Store) {
 	t.Helper()
-	if err := errors.Join(os.RemoveAll(layoutOf(s).ConsumeQueue()), os.RemoveAll(layoutOf(s).Index())); err != nil {
+	if err := errors.Join(os.RemoveAll(layoutOf(s).ConsumeQueueDir()), os.RemoveAll(layoutOf(s).IndexDir())); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -331,7 +331,7 @@ func TestQuery_StopsAtACorruptLink(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	path := filepath.Join(layoutOf(s).Index(), names(t, layoutOf(s).Index())[0])
+	path := filepath.Join(layoutOf(s).IndexDir(), names(t, layoutOf(s).IndexDir())[0])
 	b, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -507,8 +507,8 @@ func TestQuery_ReturnsNoDuplicatesFromACorruptIndex(t *testing.T) {
 				t.Fatal(err)
 			}
 			var files []string
-			for _, name := range names(t, layoutOf(s).Index()) {
-				files = append(files, filepath.Join(layoutOf(s).Index(), name))
+			for _, name := range names(t, layoutOf(s).IndexDir()) {
+				files = append(files, filepath.Join(layoutOf(s).IndexDir(), name))
 			}
 			if err := change.do(files); err != nil {
 				t.Fatal(err)

@@ -22,13 +22,13 @@ import (
 // of the log, and not the whole last file.
 func TestRecovery_AfterAKillIsBoundedByBytes(t *testing.T) {
 	skipIfShort(t)
-	const fileBytes = commitlog.MostFlushBytes + 4<<20
+	const fileBytes = commitlog.MaxFlushBytes + 4<<20
 	o := small(withPreallocation(Options{CommitLogFileBytes: fileBytes, Populate: PopulateNone}, false))
 	o.FlushInterval, o.FlushIntervalConsumeQueue, o.FlushConsumeQueueThoroughInterval = never, never, never
 	o.MemoryBytes = 1 << 30
 	s := openUnaudited(t, scratch(t), o, "the log is large")
 	m := newMessage("t", 0, text("large", 1<<20))
-	for logOf(s).Appended() < commitlog.MostFlushBytes {
+	for logOf(s).Appended() < commitlog.MaxFlushBytes {
 		put(t, s, m)
 	}
 	durable := logOf(s).Appended()
@@ -64,11 +64,11 @@ func TestRecovery_RebuiltEntriesCountTowardTheNextSync(t *testing.T) {
 	o.FlushIntervalConsumeQueue, o.FlushConsumeQueueThoroughInterval = never, never
 	m := unwaited("t", 0, text("large", 100_000))
 	s := openUnaudited(t, scratch(t), o, "the log is large")
-	for logOf(s).Appended() < commitlog.MostFlushBytes/4 {
+	for logOf(s).Appended() < commitlog.MaxFlushBytes/4 {
 		put(t, s, m)
 	}
 	s = openUnaudited(t, kill(t, s), o, "the log is large")
-	for logOf(s).Appended() < commitlog.MostFlushBytes {
+	for logOf(s).Appended() < commitlog.MaxFlushBytes {
 		put(t, s, m)
 	}
 	eventually(t, "a sync of all queues", func() bool { return partsOf(s).QueueFlusher.Durable() != nil })
@@ -96,7 +96,7 @@ func TestPut_WaitsForASlowSyncOfTheQueues(t *testing.T) {
 
 			m := newMessage("t", 0, text("large", 1<<20))
 			for s.Snapshot().PutWaits.Checkpoint.Count == 0 {
-				if end := logOf(s).Appended(); end > (checkpoint.MaxLagDistances+1)*commitlog.MostFlushBytes {
+				if end := logOf(s).Appended(); end > (checkpoint.MaxLagDistances+1)*commitlog.MaxFlushBytes {
 					t.Fatalf("the log has grown to %d bytes without a sync of the queues", end)
 				}
 				if _, err := putBriefly(s, m); err != nil && !errors.Is(err, context.DeadlineExceeded) {

@@ -176,7 +176,7 @@ func TestReadAhead_RepairOfAQueue(t *testing.T) {
 		t.Fatal(err)
 	}
 	s = openStore(t, dir, o)
-	evictFiles(t, layoutOf(s).ConsumeQueue())
+	evictFiles(t, layoutOf(s).ConsumeQueueDir())
 	inLargeRequests(t, entries*20, func() {
 		partsOf(s).Dispatcher.QuarantineQueue("t", 0, errors.New("a test"))
 		eventually(t, "the queue is repaired", func() bool { return s.Snapshot().Quarantined == nil })
@@ -193,7 +193,7 @@ func TestQuarantine_ReplayOmitsWhatOnlyAFailingMemberNeeds(t *testing.T) {
 	s := openUnaudited(t, t.TempDir(), o, "its index stays broken")
 	put(t, s, keyedMessage("t", "", "key", "creates the index"))
 	dispatched(t, s)
-	if err := indexFailures["directory replaced by a file"].begin(layoutOf(s).Index()); err != nil {
+	if err := indexFailures["directory replaced by a file"].begin(layoutOf(s).IndexDir()); err != nil {
 		t.Fatal(err)
 	}
 	fillAndEvict(t, s, logBytes, 100_000)

@@ -158,7 +158,7 @@ func TestRebuild_QuarantinesAFailingQueue(t *testing.T) {
 		messages = append(messages, lightMessage(fmt.Sprint("topic", i/700), 0, body(i), lightA))
 	}
 	dir, _ := written(t, o, true, messages...)
-	queues := storedir.Layout(dir).ConsumeQueue()
+	queues := storedir.Layout(dir).ConsumeQueueDir()
 	for round, failing := range []string{"topic1", lightA, ""} {
 		for workers := range 2 {
 			o = withRecoveryWorkers(o, 1+workers)
@@ -213,11 +213,11 @@ func TestRebuild_RestoresALostFirstIndexFile(t *testing.T) {
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
-			files := names(t, layoutOf(s).Index())
+			files := names(t, layoutOf(s).IndexDir())
 			if len(files) != 2 {
 				t.Fatalf("index files %v, want 2", files)
 			}
-			remove(t, filepath.Join(layoutOf(s).Index(), files[0]))
+			remove(t, filepath.Join(layoutOf(s).IndexDir(), files[0]))
 			checkDerived(t, openStore(t, dirOf(s), o))
 		})
 	}
@@ -242,11 +242,11 @@ func TestRebuild_RestoresALostLastIndexFile(t *testing.T) {
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
-			files := names(t, layoutOf(s).Index())
+			files := names(t, layoutOf(s).IndexDir())
 			if len(files) != 2 {
 				t.Fatalf("index files %v, want 2", files)
 			}
-			if err := lose(filepath.Join(layoutOf(s).Index(), files[1])); err != nil {
+			if err := lose(filepath.Join(layoutOf(s).IndexDir(), files[1])); err != nil {
 				t.Fatal(err)
 			}
 			checkDerived(t, openStore(t, dirOf(s), o))
@@ -265,7 +265,7 @@ func TestOpen_KeepsTheKeysBeforeALostRecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	s = openStore(t, dirOf(s), o)
-	checkpoint, err := os.ReadFile(layoutOf(s).Checkpoint())
+	checkpoint, err := os.ReadFile(layoutOf(s).CheckpointPath())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -273,7 +273,7 @@ func TestOpen_KeepsTheKeysBeforeALostRecord(t *testing.T) {
 	dispatched(t, s)
 	dir := kill(t, s)
 	patch(t, dir, o.CommitLogFileBytes, last.PhysicalOffset, func(b []byte) { clear(b[:last.Size]) })
-	if err := os.WriteFile(storedir.Layout(dir).Checkpoint(), checkpoint, 0o644); err != nil {
+	if err := os.WriteFile(storedir.Layout(dir).CheckpointPath(), checkpoint, 0o644); err != nil {
 		t.Fatal(err)
 	}
 	checkDerived(t, openStore(t, dir, o))
@@ -295,7 +295,7 @@ func TestRebuild_RestoresAnIndexFileAfterASkippedRange(t *testing.T) {
 			patch(t, dir, o.CommitLogFileBytes, all[8].offset, change)
 			w := &warnings{}
 			o.Logger = w.logger()
-			remove(t, storedir.Layout(dir).Index())
+			remove(t, storedir.Layout(dir).IndexDir())
 			for range 3 { // the first Open skips the corruption
 				s := openUnaudited(t, dir, o, "its log is corrupt")
 				checkDerived(t, s)
@@ -306,8 +306,8 @@ func TestRebuild_RestoresAnIndexFileAfterASkippedRange(t *testing.T) {
 			if n := w.count("index file is missing"); n != 0 {
 				t.Errorf("%d starts reported a missing index file, but none is missing:\n%s", n, w)
 			}
-			files := names(t, storedir.Layout(dir).Index())
-			remove(t, filepath.Join(storedir.Layout(dir).Index(), files[2]))
+			files := names(t, storedir.Layout(dir).IndexDir())
+			remove(t, filepath.Join(storedir.Layout(dir).IndexDir(), files[2]))
 			checkDerived(t, openUnaudited(t, dir, o, "its log is corrupt"))
 		})
 	}
@@ -327,7 +327,7 @@ func TestPowerCut_TruncatesDisabledQueuesAndIndex(t *testing.T) {
 		t.Fatal(err)
 	}
 	s = openStore(t, dirOf(s), o)
-	checkpoint, err := os.ReadFile(layoutOf(s).Checkpoint())
+	checkpoint, err := os.ReadFile(layoutOf(s).CheckpointPath())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -341,7 +341,7 @@ func TestPowerCut_TruncatesDisabledQueuesAndIndex(t *testing.T) {
 		t.Run(fmt.Sprintf("dispatch=%v index=%v torn=%v", c.dispatch, c.index, c.torn), func(t *testing.T) {
 			dir := kill(t, s)
 			patch(t, dir, o.CommitLogFileBytes, lost.PhysicalOffset, func(b []byte) { clear(b) })
-			path := filepath.Join(storedir.Layout(dir).Index(), names(t, layoutOf(s).Index())[0])
+			path := filepath.Join(storedir.Layout(dir).IndexDir(), names(t, layoutOf(s).IndexDir())[0])
 			b, err := os.ReadFile(path)
 			if err != nil {
 				t.Fatal(err)
@@ -349,7 +349,7 @@ func TestPowerCut_TruncatesDisabledQueuesAndIndex(t *testing.T) {
 			if c.torn {
 				clear(b[3*512:]) // item 72 begins at byte 1520
 			}
-			checkpointPath := storedir.Layout(dir).Checkpoint()
+			checkpointPath := storedir.Layout(dir).CheckpointPath()
 			noErrors(t, os.WriteFile(path, b, 0o644), os.WriteFile(checkpointPath, checkpoint, 0o644))
 			unused := o
 			unused.DisableDispatch, unused.DisableIndex = !c.dispatch, !c.index
@@ -444,7 +444,7 @@ func TestOpen_AcceptsAnEmptyLastQueueFile(t *testing.T) {
 	patch(t, dir, s.Options().CommitLogFileBytes, tail.PhysicalOffset, func(b []byte) { clear(b) })
 	forgetDurable(t, dir)
 	queueFiles := names(t, partsOf(s).Queues.Get("t", 0).Dir())
-	second := filepath.Join(storedir.Layout(dir).ConsumeQueue(), "t", "0", queueFiles[1])
+	second := filepath.Join(storedir.Layout(dir).ConsumeQueueDir(), "t", "0", queueFiles[1])
 	if err := os.WriteFile(second, make([]byte, s.Options().ConsumeQueueFileBytes), 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -480,7 +480,7 @@ func TestOpen_DispatchesMessagesOfEarlierFiles(t *testing.T) {
 	}
 	fillUpTo(2*size + size/2)
 	q := partsOf(s).Queues.Get("t", 0)
-	durable, keep := partsOf(s).Dispatcher.Offset(), q.Max()
+	durable, keep := partsOf(s).Dispatcher.CompleteBelow(), q.Max()
 	if err := partsOf(s).QueueFlusher.SyncAll(); err != nil {
 		t.Fatal(err)
 	}
@@ -491,7 +491,7 @@ func TestOpen_DispatchesMessagesOfEarlierFiles(t *testing.T) {
 		return p.LogDurable == end && p.QueuesDurable == durable && p.DelaysSaved >= durable
 	})
 	dir := kill(t, s)
-	path := filepath.Join(storedir.Layout(dir).ConsumeQueue(), "t", "0", names(t, q.Dir())[0])
+	path := filepath.Join(storedir.Layout(dir).ConsumeQueueDir(), "t", "0", names(t, q.Dir())[0])
 	b, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -663,7 +663,7 @@ func TestDispatch_ResumesAfterADiskError(t *testing.T) {
 			eventually(t, "refusal", func() bool { return refused.Load() > 0 })
 			done := func() int64 {
 				indexed, _ := partsOf(s).Dispatcher.Indexed()
-				return min(partsOf(s).Dispatcher.Offset(), indexed)
+				return min(partsOf(s).Dispatcher.CompleteBelow(), indexed)
 			}
 			if at, end := done(), logOf(s).Appended(); at >= end {
 				t.Fatalf("dispatched up to %d of %d though there was no room", at, end)
@@ -698,7 +698,7 @@ func TestPartialQueue_IsCompletedAfterAFullDisk(t *testing.T) {
 			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 			o := small(withSystem(Options{CommitLogFileBytes: fileBytes, RecoverFrom: rule}, disk))
 			dir, all, _ := corruptStore(t, o, killed)
-			remove(t, storedir.Layout(dir).ConsumeQueue())
+			remove(t, storedir.Layout(dir).ConsumeQueueDir())
 			disk.Fail(syscall.ENOSPC, 1<<30, mmaptest.OpAllocate)
 			s := openUnaudited(t, dir, o, "its queues are missing messages")
 			if got := read(t, s, all[0].offset); got != all[0] || partsOf(s).Queues.MaxPhysical() > 0 {

@@ -27,7 +27,7 @@ func TestOpen_SecondAttemptKeepsThePreallocatedFile(t *testing.T) {
 	s := openStore(t, dir, o)
 	stopService(s, "checkpoint") // the first store must not change the directory either
 	put(t, s, newMessage("t", 0, body(0)))
-	eventually(t, "the next file", func() bool { return len(names(t, layoutOf(s).CommitLog())) == 2 })
+	eventually(t, "the next file", func() bool { return len(names(t, layoutOf(s).CommitLogDir())) == 2 })
 	for range 3 {
 		var locked *LockedError
 		if err := mustReject(t, dir, o); !errors.As(err, &locked) {
@@ -61,7 +61,7 @@ func TestOpen_ClearsQueuesAndIndexOfALostLog(t *testing.T) {
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
-			log := storedir.Layout(dir).CommitLog()
+			log := storedir.Layout(dir).CommitLogDir()
 			for _, name := range names(t, log) {
 				if err := os.Remove(filepath.Join(log, name)); err != nil {
 					t.Fatal(err)
@@ -157,7 +157,7 @@ func TestOpen_FailsUntilTruncatedFilesAreRemoved(t *testing.T) {
 	}
 	forgetDurable(t, dir)
 	m := newSeam()
-	log := storedir.Layout(dir).CommitLog()
+	log := storedir.Layout(dir).CommitLogDir()
 	refused := errors.New("injected failure to remove a file")
 	for left := int64(5); left > 2; left-- { // each attempt but the first removes one file
 		removed := int64(0)

@@ -77,9 +77,9 @@ func TestRepair_SucceedsOrChangesNothing(t *testing.T) {
 	for _, failure := range []error{syscall.ENOSPC, context.Canceled} {
 		f, end := toRepair(t)
 		dir, fileBytes := storedir.Layout(f.Dir), f.Options.CommitLogFileBytes
-		corruptAt(t, dir.CommitLog(), fileBytes, end, []byte("a torn record"))
-		noErrors(t, dir.AbortMarker().Set(), os.Remove(dir.Lock()),
-			os.WriteFile(filepath.Join(dir.CommitLog(), segment.FileName(end-end%fileBytes+fileBytes)),
+		corruptAt(t, dir.CommitLogDir(), fileBytes, end, []byte("a torn record"))
+		noErrors(t, dir.AbortMarker().Set(), os.Remove(dir.LockPath()),
+			os.WriteFile(filepath.Join(dir.CommitLogDir(), segment.FileName(end-end%fileBytes+fileBytes)),
 				make([]byte, fileBytes), 0o644))
 		before := fmt.Sprint(dirtest.Checksum(t, f.Dir))
 		for from := int64(1); ; from += 3 {
@@ -122,12 +122,12 @@ func TestRepair_SucceedsOrChangesNothing(t *testing.T) {
 func TestRepair_KeepsTheNextOffsetOfAnExpiredQueue(t *testing.T) {
 	f, _ := toRepair(t)
 	dir := storedir.Layout(f.Dir)
-	files, _ := filepath.Glob(filepath.Join(dir.CommitLog(), "0*"))
+	files, _ := filepath.Glob(filepath.Join(dir.CommitLogDir(), "0*"))
 	for _, file := range files[:len(files)-1] {
 		noErrors(t, os.Remove(file))
 	}
 	for topic, entry := range map[string]int64{"old": 220, "new": 20} {
-		queueDir := filepath.Join(dir.ConsumeQueue(), topic, "0")
+		queueDir := filepath.Join(dir.ConsumeQueueDir(), topic, "0")
 		corruptAt(t, queueDir, f.Options.ConsumeQueueFileBytes, entry*consumequeue.EntryBytes, []byte("\xffcorrupt"))
 	}
 	_, err := f.Repair(t.Context())

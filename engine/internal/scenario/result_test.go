@@ -75,7 +75,7 @@ func deleteOldFiles(t *testing.T, s *Store) time.Time {
 	t.Helper()
 	now := at(4, 4)
 	pass(t, s, now)
-	if logOf(s).Min() == 0 {
+	if logOf(s).MinOffset() == 0 {
 		t.Fatal("the first log file was not deleted")
 	}
 	return now
@@ -254,7 +254,7 @@ func TestCopyAndRelease_ReportsFault(t *testing.T) {
 	forEachRead(t, func(t *testing.T, read func(*Store) heldRead) {
 		s, _ := storeForRetention(t, Options{}, 2)
 		r := read(s)
-		restore := truncateFile(t, filepath.Join(layoutOf(s).CommitLog(), segment.FileName(0)), 0)
+		restore := truncateFile(t, filepath.Join(layoutOf(s).CommitLogDir(), segment.FileName(0)), 0)
 		defer restore()
 		if m, err := r.copyAndRelease(); !errors.Is(err, ErrUnreadable) || m.Bytes() != nil {
 			t.Errorf("copy: %d bytes, %v; want none and ErrUnreadable", len(m.Bytes()), err)

@@ -43,20 +43,20 @@ func TestRetention_DistrustsTheClockForAnHourAfterOpen(t *testing.T) {
 		DeleteFileInterval:       time.Millisecond,
 	}, disk.usage))
 	s := openStore(t, aged(t, o), o)
-	if d, err := s.DeleteExpired(); err != nil || d.Files != 0 || logOf(s).Min() != 0 {
-		t.Errorf("after Open: DeleteExpired returned %+v, %v; the log begins at %d", d, err, logOf(s).Min())
+	if d, err := s.DeleteExpired(); err != nil || d.Files != 0 || logOf(s).MinOffset() != 0 {
+		t.Errorf("after Open: DeleteExpired returned %+v, %v; the log begins at %d", d, err, logOf(s).MinOffset())
 	}
 	now := time.Now()
 	if n := pass(t, s, now.Add(30*time.Minute)); n != 0 {
 		t.Errorf("after half an hour, %d files were deleted", n)
 	}
-	if n := pass(t, s, now.Add(61*time.Minute)); n < 4 || logOf(s).End()-logOf(s).Min() != o.CommitLogFileBytes {
-		t.Errorf("after an hour, %d files were deleted and the log has %d bytes", n, logOf(s).End()-logOf(s).Min())
+	if n := pass(t, s, now.Add(61*time.Minute)); n < 4 || logOf(s).LastFileEnd()-logOf(s).MinOffset() != o.CommitLogFileBytes {
+		t.Errorf("after an hour, %d files were deleted and the log has %d bytes", n, logOf(s).LastFileEnd()-logOf(s).MinOffset())
 	}
 	disk.set(75, nil)
 	full := aged(t, o)
 	disk.set(88, nil)
-	if s := openStore(t, full, o); logOf(s).Min() == 0 {
+	if s := openStore(t, full, o); logOf(s).MinOffset() == 0 {
 		t.Error("no file was deleted on a full disk")
 	}
 }

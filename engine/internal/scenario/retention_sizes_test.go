@@ -16,10 +16,10 @@ func TestMaxLogBytes_LeavesMostOfTheLimit(t *testing.T) {
 	const file = 16 << 10
 	for _, limit := range []int64{2 * file, 3*file - 1, 5 * file} {
 		s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: file, MaxLogBytes: limit}))
-		for logOf(s).Min() < 10*file {
+		for logOf(s).MinOffset() < 10*file {
 			put(t, s, newMessage("t", 0, text("filler", 2000)))
 			dispatched(t, s)
-			if start := logOf(s).Min(); start > 0 && logOf(s).Appended()-start < limit/4*3 {
+			if start := logOf(s).MinOffset(); start > 0 && logOf(s).Appended()-start < limit/4*3 {
 				t.Fatalf("limit %d: the log covers only [%d, %d)", limit, start, logOf(s).Appended())
 			}
 		}
@@ -78,7 +78,7 @@ func TestDeleteOldest_FreesALargeFileGraduallyUnlessBlocking(t *testing.T) {
 		dir := scratch(t)
 		s := openUnaudited(t, dir, o, "its files are large")
 		m := newMessage("t", 0, text("filler", 1<<20))
-		for logOf(s).End() <= file {
+		for logOf(s).LastFileEnd() <= file {
 			put(t, s, m)
 		}
 		noErrors(t, s.Close())

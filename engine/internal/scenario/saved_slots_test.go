@@ -27,8 +27,8 @@ func TestVerify_AgreesWithOpenOnItemsUnderSavedSlots(t *testing.T) {
 				put(t, s, keyedMessage("t", "", fmt.Sprint("key", i), "body"))
 			}
 			noErrors(t, s.Close())
-			name = names(t, layoutOf(s).Index())[0]
-			path = filepath.Join(layoutOf(s).Index(), name)
+			name = names(t, layoutOf(s).IndexDir())[0]
+			path = filepath.Join(layoutOf(s).IndexDir(), name)
 			content, err := os.ReadFile(path)
 			noErrors(t, err)
 			return content

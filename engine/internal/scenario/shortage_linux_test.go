@@ -133,7 +133,7 @@ func TestDescriptorShortage_DoesNotDisableAnExtension(t *testing.T) {
 	dispatched(t, s)
 	q := partsOf(s).Queues.Get("t", 0)
 	e, _ := q.Read(2)
-	if _, ok := q.Extended(e.TagsCode); !ok {
+	if _, ok := q.ReadExt(e.TagsCode); !ok {
 		t.Error("a message that was put after the shortage has no extension entry")
 	}
 }
@@ -308,7 +308,7 @@ func TestFullDisk_KeepsTheOffsetsOfNewQueues(t *testing.T) {
 	}
 	dispatched(t, s)
 	filler := fillAtOnce(t, disk)
-	eventually(t, "retention deletes a file", func() bool { return logOf(s).Min() > 0 })
+	eventually(t, "retention deletes a file", func() bool { return logOf(s).MinOffset() > 0 })
 	time.Sleep(100 * time.Millisecond) // time to delete what it should not
 	_ = s.Close()                      // fails unless retention has freed enough space
 	remove(t, filler)

@@ -89,9 +89,9 @@ func TestReservations_DoNotFillTheDisk(t *testing.T) {
 				dispatched(t, s)
 				eventually(t, "only the data counts as used", func() bool {
 					_, err := partsOf(s).DiskWatch.Step(time.Now())
-					return err == nil && int64(partsOf(s).DiskWatch.Percent()) <= percent+3
+					return err == nil && int64(partsOf(s).DiskWatch.UsedPercent()) <= percent+3
 				})
-				noErrors(t, partsOf(s).DiskWatch.Check(), s.Close())
+				noErrors(t, partsOf(s).DiskWatch.FullError(), s.Close())
 			}
 		})
 	}

@@ -46,7 +46,7 @@ func TestQueuesAndIndex_AllocateBlocksOnDemand(t *testing.T) {
 	dispatched(t, s)
 	used := func(when string) {
 		t.Helper()
-		if n := usedBytes(t, layoutOf(s).ConsumeQueue()) + usedBytes(t, layoutOf(s).Index()); n > limit {
+		if n := usedBytes(t, layoutOf(s).ConsumeQueueDir()) + usedBytes(t, layoutOf(s).IndexDir()); n > limit {
 			t.Errorf("%s: %d queues with a message each and their index take %d KiB, want at most %d",
 				when, queues, n>>10, limit>>10)
 		}

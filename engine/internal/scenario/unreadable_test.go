@@ -33,7 +33,7 @@ func TestGet_LosesNoMessageAfterAFailedRead(t *testing.T) {
 			if err := s.Flush(); err != nil {
 				t.Fatal(err)
 			}
-			restore := truncateFile(t, filepath.Join(layoutOf(s).CommitLog(), segment.FileName(size)), size/2)
+			restore := truncateFile(t, filepath.Join(layoutOf(s).CommitLogDir(), segment.FileName(size)), size/2)
 			var seen, failed int
 			for at := int64(0); at < n; {
 				r, err := tryGet(s, "t", 0, at, n, nil)
@@ -90,7 +90,7 @@ func TestDelay_LosesNoMessageAfterAFailedRead(t *testing.T) {
 	if err := s.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	restore := truncateFile(t, filepath.Join(layoutOf(s).CommitLog(), segment.FileName(size)), size/2)
+	restore := truncateFile(t, filepath.Join(layoutOf(s).CommitLogDir(), segment.FileName(size)), size/2)
 	due := time.Now().Add(24 * time.Hour)
 	deliver := func() error {
 		for {

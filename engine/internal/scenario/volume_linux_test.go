@@ -30,7 +30,7 @@ func overwriteVolume(t *testing.T, dir string, o Options, bodyBytes int) {
 			t.Fatalf("after %d MiB: %v", logOf(s).Appended()>>20, err)
 		}
 	}
-	if kept := logOf(s).Appended() - logOf(s).Min(); kept < int64(usage.Total)/4 {
+	if kept := logOf(s).Appended() - logOf(s).MinOffset(); kept < int64(usage.Total)/4 {
 		t.Errorf("the log has only %d of the volume's %d bytes", kept, usage.Total)
 	}
 	noErrors(t, s.Close())

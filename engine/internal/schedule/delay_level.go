@@ -15,13 +15,13 @@ type level struct {
 	store  Store
 	number int // starts at 1
 
-	mu   sync.Mutex
-	runs []run // in queue order, never empty; guarded by mu and written only by Step
-	// delivered lists the commit log offsets of messages that were delivered before the store was
+	mu          sync.Mutex
+	waitingRuns []run // in queue order, never empty; guarded by mu and written only by Step
+	// alreadyDelivered lists the commit log offsets of messages that were delivered before the store was
 	// opened, but that the saved progress still shows as waiting. searchOffset is the queue offset
 	// up to which skipDelivered has looked for these messages. Only Step uses the two fields.
-	delivered    []int64
-	searchOffset int64
+	alreadyDelivered []int64
+	searchOffset     int64
 	// nextWorkMs is the time at which deliverDue has more work, as of its last call; guarded by mu.
 	nextWorkMs int64
 }
@@ -62,17 +62,17 @@ func newLevel(store Store, number int, savedOffset int64, deliveredLogOffsets []
 	start := max(savedOffset, first)      // retention may have deleted waiting messages
 	start = min(start, store.End(number)) // recovery may have truncated the queue
 	l := &level{
-		store:        store,
-		number:       number,
-		runs:         []run{newRun(start, openEnd)},
-		delivered:    deliveredLogOffsets,
-		searchOffset: start,
+		store:            store,
+		number:           number,
+		waitingRuns:      []run{newRun(start, openEnd)},
+		alreadyDelivered: deliveredLogOffsets,
+		searchOffset:     start,
 	}
 	l.skipDelivered(first, next)
 	return l
 }
 
-// skipDelivered prevents a second delivery after a restart. l.delivered holds the log offsets of
+// skipDelivered prevents a second delivery after a restart. l.alreadyDelivered holds the log offsets of
 // the messages that recovery found to be delivered. skipDelivered looks for them at the queue
 // offsets [first, next), and removes them from the waiting messages. Each call resumes where the
 // last one stopped, at l.searchOffset.
@@ -81,18 +81,18 @@ func newLevel(store Store, number int, savedOffset int64, deliveredLogOffsets []
 // at a missing queue entry, which recovery or a rebuild has yet to restore.
 func (l *level) skipDelivered(first, next int64) (safeEnd int64) {
 	l.searchOffset = max(l.searchOffset, first)
-	for ; l.searchOffset < next && len(l.delivered) > 0; l.searchOffset++ {
+	for ; l.searchOffset < next && len(l.alreadyDelivered) > 0; l.searchOffset++ {
 		offset := l.searchOffset
 		entry, ok := l.store.Entry(l.number, offset)
 		if !ok {
 			return offset
 		}
-		// Log offsets ascend in both l.delivered and the queue, so lower ones can no longer match.
-		for len(l.delivered) > 0 && l.delivered[0] < entry.PhysicalOffset {
-			l.delivered = l.delivered[1:]
+		// Log offsets ascend in both l.alreadyDelivered and the queue, so lower ones can no longer match.
+		for len(l.alreadyDelivered) > 0 && l.alreadyDelivered[0] < entry.PhysicalOffset {
+			l.alreadyDelivered = l.alreadyDelivered[1:]
 		}
-		if len(l.delivered) > 0 && l.delivered[0] == entry.PhysicalOffset {
-			l.exclude(offset)
+		if len(l.alreadyDelivered) > 0 && l.alreadyDelivered[0] == entry.PhysicalOffset {
+			l.markDelivered(offset)
 		}
 	}
 	return next
@@ -101,78 +101,78 @@ func (l *level) skipDelivered(first, next int64) (safeEnd int64) {
 // stillSearching reports whether the queue may still hold messages that were delivered before the
 // store was opened, but that skipDelivered has not reached yet.
 func (l *level) stillSearching() bool {
-	return len(l.delivered) > 0 && l.searchOffset < l.store.End(l.number)
+	return len(l.alreadyDelivered) > 0 && l.searchOffset < l.store.End(l.number)
 }
 
-// exclude marks the message at a queue offset as delivered. The offset must lie in the last of
-// l.runs, the ranges of undelivered messages. For example, marking 7 turns [5, openEnd) into
+// markDelivered marks the message at a queue offset as delivered. The offset must lie in the last of
+// l.waitingRuns, the ranges of undelivered messages. For example, marking 7 turns [5, openEnd) into
 // [5, 7) and [8, openEnd).
-func (l *level) exclude(offset int64) {
-	last := &l.runs[len(l.runs)-1]
+func (l *level) markDelivered(offset int64) {
+	last := &l.waitingRuns[len(l.waitingRuns)-1]
 	rest := newRun(offset+1, openEnd)
 	if last.start == offset {
 		*last = rest
 		return
 	}
 	last.end = offset
-	l.runs = append(l.runs, rest)
+	l.waitingRuns = append(l.waitingRuns, rest)
 }
 
-// offset returns the queue offset of the level's first undelivered message.
-func (l *level) offset() int64 { return l.runs[0].start }
+// firstUndelivered returns the queue offset of the level's first undelivered message.
+func (l *level) firstUndelivered() int64 { return l.waitingRuns[0].start }
 
-// outOfOrder reports whether a message has been delivered while an earlier one in the same queue is
+// deliveredOutOfOrder reports whether a message has been delivered while an earlier one in the same queue is
 // still waiting.
-func (l *level) outOfOrder() bool {
+func (l *level) deliveredOutOfOrder() bool {
 	// The messages in a gap between two runs were delivered.
-	for i := 1; i < len(l.runs); i++ {
-		if l.runs[i-1].end != l.runs[i].start {
+	for i := 1; i < len(l.waitingRuns); i++ {
+		if l.waitingRuns[i-1].end != l.waitingRuns[i].start {
 			return true
 		}
 	}
 	return false
 }
 
-// deliver delivers up to stepDeliveries due messages of one delay level and returns their number.
+// deliverDue delivers up to maxStepDeliveries due messages of one delay level and returns their number.
 // It also sets l.nextWorkMs to the time at which the next call is needed.
 //
 // The waiting messages are divided into runs: ranges of the queue that are sorted by delivery time.
 // Each run is delivered from its start. If a delivery fails, the rest of that run waits for the
 // next call.
-func (l *level) deliver(nowMs int64) (total int, err error) {
+func (l *level) deliverDue(nowMs int64) (total int, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	first, next := l.store.Bounds(l.number)
 	next = l.skipDelivered(first, next)
 	l.nextWorkMs = neverMs // the calls below lower it
-	for i := 0; i < len(l.runs); i++ {
-		l.runs[i].dropBefore(first) // retention may have deleted waiting messages
-		l.split(i, next)            // may insert a run after this one
-		r := &l.runs[i]
-		delivered, runErr := l.deliverRun(r, min(r.end, next), nowMs, stepDeliveries-total)
+	for i := 0; i < len(l.waitingRuns); i++ {
+		l.waitingRuns[i].dropBefore(first) // retention may have deleted waiting messages
+		l.splitUnsorted(i, next)           // may insert a run after this one
+		r := &l.waitingRuns[i]
+		delivered, runErr := l.deliverRun(r, min(r.end, next), nowMs, maxStepDeliveries-total)
 		total += delivered
 		err = errors.Join(err, runErr) // the other runs are still delivered
 	}
-	l.runs = slices.DeleteFunc(l.runs, func(r run) bool { return r.start == r.end })
+	l.waitingRuns = slices.DeleteFunc(l.waitingRuns, func(r run) bool { return r.start == r.end })
 	return total, err
 }
 
-// splitEntries is the maximum number of queue entries that splitUnsorted examines per call.
-const splitEntries = 1 << 16
+// maxEntriesPerSplit is the maximum number of queue entries that splitUnsorted examines per call.
+const maxEntriesPerSplit = 1 << 16
 
-// split keeps l.runs[i], a range of undelivered messages, sorted by delivery time. If a message is
+// splitUnsorted keeps l.waitingRuns[i], a range of undelivered messages, sorted by delivery time. If a message is
 // due earlier than the one before it, the range is divided at that message. For example, the
 // times 10, 20, 15, 30 become the ranges 10, 20 and 15, 30.
 //
-// Each call examines up to splitEntries entries. It resumes at the queue offset sortedEnd, where
+// Each call examines up to maxEntriesPerSplit entries. It resumes at the queue offset sortedEnd, where
 // the last call stopped.
-func (l *level) split(i int, queueEnd int64) {
-	r := &l.runs[i]
+func (l *level) splitUnsorted(i int, queueEnd int64) {
+	r := &l.waitingRuns[i]
 	if r.sortedEnd < r.start { // all examined messages are delivered or deleted
 		r.sortedEnd = r.start
 		r.lastDueMs = 0
 	}
-	end := min(r.end, queueEnd, r.sortedEnd+splitEntries)
+	end := min(r.end, queueEnd, r.sortedEnd+maxEntriesPerSplit)
 	for ; r.sortedEnd < end; r.sortedEnd++ {
 		entry, ok := l.store.Entry(l.number, r.sortedEnd)
 		if !ok { // unreadable; the next call tries again
@@ -181,7 +181,7 @@ func (l *level) split(i int, queueEnd int64) {
 		if entry.DeliverAtMs < r.lastDueMs {
 			rest := newRun(r.sortedEnd, r.end)
 			r.end = r.sortedEnd
-			l.runs = slices.Insert(l.runs, i+1, rest)
+			l.waitingRuns = slices.Insert(l.waitingRuns, i+1, rest)
 			return
 		}
 		r.lastDueMs = entry.DeliverAtMs
@@ -215,9 +215,9 @@ func (l *level) isDue(r *run, e Entry, nowMs int64) bool {
 	return e.DeliverAtMs <= nowMs || l.storedInFuture(r, e, nowMs)
 }
 
-// setBack is how far the system clock must be set back before waiting messages are delivered
+// clockSetBackTolerance is how far the system clock must be set back before waiting messages are delivered
 // immediately. After a smaller change they are merely late by that amount.
-const setBack = time.Minute
+const clockSetBackTolerance = time.Minute
 
 // storedInFuture reports whether e, the first message in the range r, appears to have been stored
 // in the future. This happens when the system clock has been set back. The caller then delivers the
@@ -227,17 +227,17 @@ func (l *level) storedInFuture(r *run, e Entry, nowMs int64) bool {
 		r.cachedOffset = r.start
 		r.cachedStoredMs = l.store.StoredMs(e)
 	}
-	return r.cachedStoredMs > nowMs+setBack.Milliseconds()
+	return r.cachedStoredMs > nowMs+clockSetBackTolerance.Milliseconds()
 }
 
-// oldest returns the log offset of the level's oldest undelivered message that is still in the log.
+// oldestLogOffset returns the log offset of the level's oldest undelivered message that is still in the log.
 // ok is false if there is none. If a queue entry cannot be read, its message may be anywhere, so
 // the result is logStart.
-func (l *level) oldest(logStart int64) (physical int64, ok bool) {
+func (l *level) oldestLogOffset(logStart int64) (physical int64, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	first, next := l.store.Bounds(l.number)
-	for _, r := range l.runs {
+	for _, r := range l.waitingRuns {
 		for offset := max(r.start, first); offset < min(r.end, next); offset++ {
 			entry, ok := l.store.Entry(l.number, offset)
 			if !ok {
@@ -255,12 +255,12 @@ func (l *level) oldest(logStart int64) (physical int64, ok bool) {
 func (l *level) waiting(logFrom, logTo int64) Waiting {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	summary := Waiting{Level: l.number, DueMs: neverMs}
+	summary := Waiting{Level: l.number, EarliestDueMs: neverMs}
 	first, next := l.store.Bounds(l.number)
-	for _, r := range l.runs {
+	for _, r := range l.waitingRuns {
 		queueFrom, queueTo := max(r.start, first), min(r.end, next)
-		queueFrom = l.search(queueFrom, queueTo, logFrom)
-		count := l.search(queueFrom, queueTo, logTo) - queueFrom
+		queueFrom = l.queueOffsetAt(queueFrom, queueTo, logFrom)
+		count := l.queueOffsetAt(queueFrom, queueTo, logTo) - queueFrom
 		if count <= 0 {
 			continue
 		}
@@ -271,14 +271,14 @@ func (l *level) waiting(logFrom, logTo int64) Waiting {
 			summary.First = entry
 		}
 		summary.Messages += count
-		summary.DueMs = min(summary.DueMs, entry.DeliverAtMs)
+		summary.EarliestDueMs = min(summary.EarliestDueMs, entry.DeliverAtMs)
 	}
 	return summary
 }
 
-// search returns the first queue offset in [start, end) whose message is at or after logOffset in
+// queueOffsetAt returns the first queue offset in [start, end) whose message is at or after logOffset in
 // the commit log, or end if there is none.
-func (l *level) search(start, end, logOffset int64) int64 {
+func (l *level) queueOffsetAt(start, end, logOffset int64) int64 {
 	count := int(max(end-start, 0))
 	index := sort.Search(count, func(i int) bool {
 		// A binary search needs ascending values, but an unreadable or lost message has no log

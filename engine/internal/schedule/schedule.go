@@ -54,23 +54,23 @@ type Store interface {
 }
 
 // Changed delivery offsets are saved every saveInterval, and whenever the log has grown by
-// saveBytes. That limits how much of the log recovery must search for deliveries.
+// saveIntervalBytes. That limits how much of the log recovery must search for deliveries.
 const (
-	saveInterval = 10 * time.Second
-	saveBytes    = 64 << 20
+	saveInterval      = 10 * time.Second
+	saveIntervalBytes = 64 << 20
 )
 
-// stepDeliveries is the maximum number of messages per level that one Step delivers. All deliveries
+// maxStepDeliveries is the maximum number of messages per level that one Step delivers. All deliveries
 // of a Step share one sync.
-const stepDeliveries = 256
+const maxStepDeliveries = 256
 
 // A Service is the background service that delivers delayed messages when they are due. Step and
 // Finish must not be called concurrently.
 type Service struct {
-	store   Store
-	levels  []*level
-	offsets map[int]int64 // queue offset of each level's first undelivered message
-	saved   map[int]int64
+	store        Store
+	levels       []*level
+	offsets      map[int]int64 // queue offset of each level's first undelivered message
+	savedOffsets map[int]int64
 
 	savedAt     time.Time
 	savedLogEnd int64 // end of the log at savedAt
@@ -88,7 +88,7 @@ type coverage struct {
 // Covered tells recovery where to start searching the commit log for deliveries of delayed
 // messages. All deliveries before LogOffset are already reflected in the progress file.
 // QueueOffsetSum is the sum of the offsets in that file, which reveals an older version of it.
-type Covered struct{ LogOffset, Sum int64 }
+type Covered struct{ LogOffset, QueueOffsetSum int64 }
 
 // New returns a service that delivers the delayed messages of the given delay levels.
 //
@@ -96,7 +96,7 @@ type Covered struct{ LogOffset, Sum int64 }
 // messages from there on may have been delivered already, and are skipped. delivered[level] lists
 // their commit log offsets in ascending order.
 func New(store Store, levels []int, saved map[int]int64, delivered map[int][]int64) *Service {
-	s := &Service{store: store, offsets: make(map[int]int64), saved: maps.Clone(saved)}
+	s := &Service{store: store, offsets: make(map[int]int64), savedOffsets: maps.Clone(saved)}
 	maps.Copy(s.offsets, saved)
 	for _, number := range levels {
 		l := newLevel(store, number, saved[number], delivered[number])
@@ -109,7 +109,7 @@ func New(store Store, levels []int, saved map[int]int64, delivered map[int][]int
 // updateOffset records in s.offsets the queue offset of a delay level's first undelivered message.
 // A level that has never had a message is left out of the map.
 func (s *Service) updateOffset(l *level) {
-	if offset := l.offset(); offset != s.offsets[l.number] { // a missing level reads as 0
+	if offset := l.firstUndelivered(); offset != s.offsets[l.number] { // a missing level reads as 0
 		s.offsets[l.number] = offset
 	}
 }
@@ -124,7 +124,7 @@ func (s *Service) Step(now time.Time) (worked int, err error) {
 	s.freezeCovered()
 	defer s.updateCovered()
 	for _, l := range s.levels {
-		delivered, levelErr := l.deliver(now.UnixMilli())
+		delivered, levelErr := l.deliverDue(now.UnixMilli())
 		if levelErr != nil {
 			err = errors.Join(err, fmt.Errorf("deliver delayed messages of level %d: %w", l.number, levelErr))
 		}
@@ -135,7 +135,7 @@ func (s *Service) Step(now time.Time) (worked int, err error) {
 		err = errors.Join(err, s.store.Sync())
 	}
 	logEnd := s.store.LogEnd()
-	if now.Sub(s.savedAt) >= saveInterval || logEnd-s.savedLogEnd >= saveBytes {
+	if now.Sub(s.savedAt) >= saveInterval || logEnd-s.savedLogEnd >= saveIntervalBytes {
 		s.savedAt = now
 		s.savedLogEnd = logEnd
 		err = errors.Join(err, s.save(now.UnixMilli()))
@@ -172,17 +172,17 @@ func (s *Service) Covered() *Covered {
 		return nil
 	}
 	if c.followsLogEnd { // every delivery so far is saved
-		return &Covered{LogOffset: logEnd, Sum: c.Sum}
+		return &Covered{LogOffset: logEnd, QueueOffsetSum: c.QueueOffsetSum}
 	}
 	return &c.Covered
 }
 
-// Oldest returns the log offset of the oldest undelivered message, from which the commit log must
+// OldestUndelivered returns the log offset of the oldest undelivered message, from which the commit log must
 // be kept. ok is false if there is none. If a level's queue cannot be read, the result is logStart,
 // the start of the log. It is safe for concurrent use.
-func (s *Service) Oldest(logStart int64) (logOffset int64, ok bool) {
+func (s *Service) OldestUndelivered(logStart int64) (logOffset int64, ok bool) {
 	for _, l := range s.levels {
-		levelOldest, hasUndelivered := l.oldest(logStart)
+		levelOldest, hasUndelivered := l.oldestLogOffset(logStart)
 		if !hasUndelivered {
 			continue
 		}
@@ -195,10 +195,10 @@ func (s *Service) Oldest(logStart int64) (logOffset int64, ok bool) {
 
 // Waiting summarizes the undelivered messages of one delay level.
 type Waiting struct {
-	Level    int
-	Messages int64
-	First    Entry // the message with the lowest log offset
-	DueMs    int64
+	Level         int
+	Messages      int64
+	First         Entry // the message with the lowest log offset
+	EarliestDueMs int64
 }
 
 // Waiting summarizes the undelivered messages whose log offsets are in [from, to), with one element
@@ -225,31 +225,31 @@ func (s *Service) freezeCovered() {
 // recovery need not search the log for deliveries, and Covered returns the current end of the log
 // until the next Step. No delivery may be in progress during the call.
 func (s *Service) updateCovered() {
-	if !maps.Equal(s.offsets, s.saved) {
+	if !maps.Equal(s.offsets, s.savedOffsets) {
 		return
 	}
 	for _, l := range s.levels {
 		// The saved offset is that of the level's first undelivered message. In these two cases,
 		// later messages may have been delivered, and only the log shows that.
-		if l.outOfOrder() || l.stillSearching() {
+		if l.deliveredOutOfOrder() || l.stillSearching() {
 			return
 		}
 	}
 	c := coverage{followsLogEnd: true}
-	for _, offset := range s.saved {
-		c.Sum += offset
+	for _, offset := range s.savedOffsets {
+		c.QueueOffsetSum += offset
 	}
 	s.covered.Store(&c)
 }
 
 // save durably stores the delivery offsets if they have changed.
 func (s *Service) save(nowMs int64) error {
-	if maps.Equal(s.offsets, s.saved) {
+	if maps.Equal(s.offsets, s.savedOffsets) {
 		return nil
 	}
 	if err := s.store.Save(s.offsets, nowMs); err != nil {
 		return err
 	}
-	s.saved = maps.Clone(s.offsets)
+	s.savedOffsets = maps.Clone(s.offsets)
 	return nil
 }

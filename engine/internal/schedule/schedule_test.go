@@ -172,7 +172,7 @@ func TestCovered_WaitsForTheQueueEntriesOfEarlierDeliveries(t *testing.T) {
 
 	store.restored = true
 	step(t, s, at(3000).Add(saveInterval), 0)
-	want := Covered{LogOffset: store.LogEnd(), Sum: 1}
+	want := Covered{LogOffset: store.LogEnd(), QueueOffsetSum: 1}
 	if c := s.Covered(); c == nil || *c != want {
 		t.Errorf("covers %+v after the queue was restored, want %+v", c, want)
 	}

@@ -14,18 +14,18 @@ func (f *File) advise(a Advice, o *Options) {
 		// and a single call can occupy a CPU for many milliseconds.
 		err = f.region.Advise(0, f.size, mmap.Random)
 	}
-	o.Optional.Record("madvise "+string(a), err, "the kernel's default paging behaviour applies")
+	o.OptionalCalls.Record("madvise "+string(a), err, "the kernel's default paging behaviour applies")
 }
 
 // adviseWriting applies the madvise advice for a file that is about to be written. It uses
 // Options.WriteAdvice if that is set, and otherwise Options.Advise. WriteAdvice is applied only
-// once, and stays in effect until endWriting.
+// once, and stays in effect until endWriteAdvice.
 func (f *File) adviseWriting(o *Options) {
 	if o.WriteAdvice == "" {
 		f.advise(o.Advise, o)
 		return
 	}
-	alreadyAdvised := f.writing.Swap(true)
+	alreadyAdvised := f.hasWriteAdvice.Swap(true)
 	if alreadyAdvised {
 		return
 	}
@@ -38,8 +38,8 @@ func (f *File) adviseWriting(o *Options) {
 	}
 }
 
-// advisePages selects the size of the pages that will be faulted into a file that is being written.
-func (f *File) advisePages(huge bool) {
+// advisePageSize selects the size of the pages that will be faulted into a file that is being written.
+func (f *File) advisePageSize(huge bool) {
 	if huge {
 		f.advise(AdviseHugePage, f.opt)
 	} else {
@@ -47,21 +47,21 @@ func (f *File) advisePages(huge bool) {
 	}
 }
 
-// endWriting restores the default madvise advice once a file is no longer being written. It ignores
+// endWriteAdvice restores the default madvise advice once a file is no longer being written. It ignores
 // errors, because advice is only a hint and the file may already have been unmapped.
-func (f *File) endWriting() {
-	wasWriting := f.writing.Swap(false)
+func (f *File) endWriteAdvice() {
+	wasWriting := f.hasWriteAdvice.Swap(false)
 	if wasWriting {
 		_ = f.region.Advise(0, f.size, mmap.SmallPage)
 		_ = f.region.Advise(0, f.size, mmap.Normal)
 	}
 }
 
-// EndReadAhead turns off the kernel's read-ahead, for a file that should stay out of the page
+// DisableReadAhead turns off the kernel's read-ahead, for a file that should stay out of the page
 // cache. With read-ahead, one page fault could lead to much of the file being cached again. It does
 // nothing while the file is still being written, or if it has already turned read-ahead off.
-func (f *File) EndReadAhead() {
-	if f.noReadAhead.Load() || f.writing.Load() || !f.Full() {
+func (f *File) DisableReadAhead() {
+	if f.noReadAhead.Load() || f.hasWriteAdvice.Load() || !f.Full() {
 		return
 	}
 	alreadyOff := f.noReadAhead.Swap(true)

@@ -35,7 +35,7 @@ func TestWriteAdvice_EndsWhenTheFileIsFull(t *testing.T) {
 	if got := calls(); got != 4 {
 		t.Errorf("full: %d calls, want 2 more", got)
 	}
-	if got := o.Optional.Outcomes()["madvise hugepage"]; got != "ok" {
+	if got := o.OptionalCalls.Outcomes()["madvise hugepage"]; got != "ok" {
 		t.Errorf("outcome %q", got)
 	}
 }
@@ -80,7 +80,7 @@ func TestPopulate_KeepsUsingHugePages(t *testing.T) {
 	o, _ := newOptions()
 	o.FileBytes, o.WriteAdvice, o.Mapper, o.Disk = 12*part, AdviseHugePage, mmap.OS, OSDisk{}
 	f := newFileAt(t, o, 0)
-	f.advisePages(true)
+	f.advisePageSize(true)
 	var faults []int64
 	for at := int64(0); at < o.FileBytes; at += part {
 		var before, after syscall.Rusage

@@ -34,13 +34,13 @@ func CreateWith(path string, base int64, head []byte, o *Options) (*File, error)
 		return nil, err
 	}
 	file := newFile(path, base, o)
-	if err := publish(diskFile, file, head); err != nil {
+	if err := allocateAndLink(diskFile, file, head); err != nil {
 		return removeAndFail(errors.Join(fmt.Errorf("create log file %s: %w", path, err), diskFile.Close()))
 	}
 	if err := file.mapFile(diskFile.File); err != nil {
 		return removeAndFail(err)
 	}
-	file.name.needsSync.Store(o.SyncLater)
+	file.metadata.needsSync.Store(o.DeferMetadataSync)
 	file.adviseWriting(o)
 	if err := file.warm(o); err != nil {
 		file.Shutdown()
@@ -49,9 +49,9 @@ func CreateWith(path string, base int64, head []byte, o *Options) (*File, error)
 	return file, nil
 }
 
-// publish allocates disk space for a new file, writes its initial bytes and links it into its
-// directory. It syncs the file and the directory unless Options.SyncLater is set.
-func publish(diskFile *fsutil.NewFile, file *File, head []byte) error {
+// allocateAndLink allocates disk space for a new file, writes its initial bytes and links it into its
+// directory. It syncs the file and the directory unless Options.DeferMetadataSync is set.
+func allocateAndLink(diskFile *fsutil.NewFile, file *File, head []byte) error {
 	o := file.opt
 	// The length is set first, so that a crash leaves either an empty file or one of full length.
 	if err := diskFile.Truncate(o.FileBytes); err != nil {
@@ -66,7 +66,7 @@ func publish(diskFile *fsutil.NewFile, file *File, head []byte) error {
 	if _, err := diskFile.WriteAt(head, 0); err != nil {
 		return fmt.Errorf("write the first %d bytes: %w", len(head), err)
 	}
-	if o.SyncLater {
+	if o.DeferMetadataSync {
 		return diskFile.Publish()
 	}
 	if err := o.Disk.SyncFile(diskFile.File); err != nil {
@@ -96,7 +96,7 @@ func (f *File) warm(o *Options) (err error) {
 		touched, err = f.touchAndLock(o)
 		return touched
 	}
-	o.Optional.checkHugePages(wantsHugePages, f.size, faultIn)
+	o.OptionalCalls.touchAndCheckHuge(wantsHugePages, f.size, faultIn)
 	return err
 }
 
@@ -110,17 +110,17 @@ func (f *File) touchAndLock(o *Options) (touched bool, err error) {
 	}
 	locked := false
 	if o.MemoryLock {
-		lockErr := f.lock()
-		o.Optional.observe(MemoryLock, lockErr)
-		locked = o.Optional.Record("mlock", lockErr, "pages stay unlocked")
+		lockErr := f.lockPages()
+		o.OptionalCalls.recordCheck(MemoryLock, lockErr)
+		locked = o.OptionalCalls.Record("mlock", lockErr, "pages stay unlocked")
 	}
 	return o.WarmUp || locked, nil
 }
 
-// lock locks the file's pages in memory. It returns an error instead if two such files, the current
+// lockPages locks the file's pages in memory. It returns an error instead if two such files, the current
 // and the next, would take more than 90% of memory. The check is needed because the kernel would
 // kill a privileged process rather than fail its mlock call.
-func (f *File) lock() error {
+func (f *File) lockPages() error {
 	memoryBytes, limitSource := mmap.Memory()
 	lockableBytes := memoryBytes / 10 * 9
 	limitKnown := memoryBytes > 0
@@ -140,8 +140,8 @@ func (f *File) populate(off, n int64, o *Options) bool {
 		_ = f.region.Populate(off, n, mmap.PopulateRead) // the next call reports any failure
 	}
 	err := f.region.Populate(off, n, mmap.PopulateWrite)
-	o.Optional.observe(Prefaulting, err)
-	return o.Optional.Record("populate", err, "appends take page faults")
+	o.OptionalCalls.recordCheck(Prefaulting, err)
+	return o.OptionalCalls.Record("populate", err, "appends take page faults")
 }
 
 // touchPages writes a zero byte to every page of a new file, to fault the pages in.
@@ -153,15 +153,15 @@ func (f *File) touchPages() (err error) {
 	return nil
 }
 
-// unlock releases the memory lock on a file that has become full.
-func (f *File) unlock(o *Options) {
+// unlockPages releases the memory lock on a file that has become full.
+func (f *File) unlockPages(o *Options) {
 	if !o.MemoryLock {
 		return
 	}
-	if !f.life.hold() {
+	if !f.refs.tryAcquire() {
 		return // unmapping a closed file releases its locks anyway
 	}
-	defer f.life.release()
+	defer f.refs.release()
 	err := f.region.Unlock(0, f.size)
-	o.Optional.Record("munlock", err, "pages stay locked until the file is unmapped")
+	o.OptionalCalls.Record("munlock", err, "pages stay locked until the file is unmapped")
 }

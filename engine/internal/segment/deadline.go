@@ -47,8 +47,8 @@ func (d *Deadline) Err(waitedFor waits.Cause) error {
 	return fmt.Errorf("%w: still waiting for %s after %v", ErrOverloaded, waitedFor, d.Timeout)
 }
 
-// Waited counts a wait that began at the given time and ends now.
-func (d *Deadline) Waited(cause waits.Cause, began time.Time) {
+// RecordWait counts a wait that began at the given time and ends now.
+func (d *Deadline) RecordWait(cause waits.Cause, began time.Time) {
 	if d != nil && d.Counters != nil {
 		d.Counters[cause].AddSince(began)
 	}

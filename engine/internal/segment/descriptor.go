@@ -12,16 +12,18 @@ import (
 // descriptor once it is full. This keeps a long commit log or queue from using up the descriptors
 // needed for other queues, the index and connections.
 
-// withFile calls the given function with an open descriptor for the file. If the file's descriptor
+// withDescriptor calls the given function with an open descriptor for the file. If the file's descriptor
 // has been closed, the file is reopened for the duration of the call. Region methods that need a
 // descriptor also work during the call.
-func (f *File) withFile(do func(*os.File) error) error { return f.withFileAs(os.O_RDWR, do) }
+func (f *File) withDescriptor(do func(*os.File) error) error {
+	return f.withDescriptorFlags(os.O_RDWR, do)
+}
 
-// withFileAs calls do with an open descriptor for the file. If the file's own descriptor is closed,
+// withDescriptorFlags calls do with an open descriptor for the file. If the file's own descriptor is closed,
 // it opens a temporary one with the given flags. If the descriptor is closed during the call, do
 // may run a second time.
-func (f *File) withFileAs(flags int, do func(*os.File) error) error {
-	if file := f.file.Load(); file != nil {
+func (f *File) withDescriptorFlags(flags int, do func(*os.File) error) error {
+	if file := f.descriptor.Load(); file != nil {
 		// If closeDescriptor ran concurrently, fall through and reopen the file.
 		if err := do(file); !errors.Is(err, os.ErrClosed) {
 			return err
@@ -46,7 +48,7 @@ func (f *File) closeDescriptor() {
 	if !f.opt.CloseFullFiles {
 		return
 	}
-	file := f.file.Swap(nil)
+	file := f.descriptor.Swap(nil)
 	if file != nil {
 		_ = file.Close() // the mapping keeps the file open, so no write error is missed
 	}
@@ -54,7 +56,7 @@ func (f *File) closeDescriptor() {
 
 // reopenDescriptor undoes closeDescriptor for a file that will be appended to again.
 func (f *File) reopenDescriptor() error {
-	if !f.Opened() || f.file.Load() != nil {
+	if !f.Opened() || f.descriptor.Load() != nil {
 		return nil
 	}
 	file, err := fsutil.OpenFile(f.Path(), os.O_RDWR)
@@ -62,6 +64,6 @@ func (f *File) reopenDescriptor() error {
 		return err
 	}
 	f.region.SetFile(file)
-	f.file.Store(file)
+	f.descriptor.Store(file)
 	return nil
 }

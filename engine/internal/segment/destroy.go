@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// Never is an unlimited grace period for File.Destroy. Readers may then keep a deleted file mapped
+// UnlimitedGrace is an unlimited grace period for File.Destroy. Readers may then keep a deleted file mapped
 // for as long as they like.
-const Never = time.Duration(math.MaxInt64)
+const UnlimitedGrace = time.Duration(math.MaxInt64)
 
 // noGrace is the grace period for a file that has no readers to wait for.
 const noGrace time.Duration = 0
@@ -74,59 +74,59 @@ func (t *teardown) requestDestroy(now time.Time, grace time.Duration) {
 	// but leaves the file on disk.
 	shutDownButOnDisk := firstCall && t.state == unnamed
 	if t.state == serving || shutDownButOnDisk {
-		t.state = retired
-	} else if now.Sub(t.firstCall.now) >= grace {
-		t.overdue = true // the readers' pages may now be replaced with zeros
+		t.state = unlinkPending
+	} else if now.Sub(t.firstRequest.callerTime) >= grace {
+		t.graceExpired = true // the readers' pages may now be replaced with zeros
 	}
 }
 
 // releaseOwner rejects new readers and releases the owner's reference, which a File has from its
 // creation. It returns false if that reference was already released.
 //
-// The background Reaper normally unmaps and closes the file afterwards. With Options.CallerFrees,
+// The background Reaper normally unmaps and closes the file afterwards. With Options.FreeInDestroy,
 // releaseOwner does that itself, unless the file has readers or is to be truncated gradually.
 func (f *File) releaseOwner() (releasedNow bool) {
-	callerFrees := f.opt.CallerFrees && f.opt.Reaper != nil && !f.freesGradually()
+	callerFrees := f.opt.FreeInDestroy && f.opt.Reaper != nil && !f.freesGradually()
 	if !callerFrees || !f.Available() {
-		return f.life.shutdown()
+		return f.refs.shutdown()
 	}
-	f.teardown.setFreeing(true) // keeps shutdown from passing the file to the Reaper
-	releasedNow = f.life.shutdown()
-	f.teardown.setFreeing(false)
+	f.teardown.setDestroyWillFree(true) // keeps shutdown from passing the file to the Reaper
+	releasedNow = f.refs.shutdown()
+	f.teardown.setDestroyWillFree(false)
 	freedBytes := f.tearDown()
 	f.opt.Reaper.freedBytes.Add(freedBytes)
 	return releasedNow
 }
 
-// setFreeing records whether Destroy is about to unmap and close the file itself. While that is
+// setDestroyWillFree records whether Destroy is about to unmap and close the file itself. While that is
 // true, scheduleTeardown does nothing.
-func (t *teardown) setFreeing(freeing bool) {
+func (t *teardown) setDestroyWillFree(freeing bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.freeing = freeing
+	t.destroyWillFree = freeing
 }
 
-// Withdraw rejects new readers of the file without deleting it yet. The caller must call Destroy
+// RejectReaders rejects new readers of the file without deleting it yet. The caller must call Destroy
 // later. RejectReaders returns true while existing readers still hold the file, until the grace
 // period expires. That period starts at the first call.
-func (f *File) Withdraw(now time.Time, grace time.Duration) (held bool) {
+func (f *File) RejectReaders(now time.Time, grace time.Duration) (held bool) {
 	t := &f.teardown
 	t.mu.Lock()
 	t.markDestroying(now)
-	withinGrace := now.Sub(t.firstCall.now) < grace
+	withinGrace := now.Sub(t.firstRequest.callerTime) < grace
 	t.mu.Unlock()
-	f.life.shutdown()
+	f.refs.shutdown()
 	return withinGrace && f.Held()
 }
 
 // markDestroying records the start of the file's destruction and reports whether this is the first
 // call. The caller holds mu.
 func (t *teardown) markDestroying(now time.Time) (first bool) {
-	if t.destroyed.Load() {
+	if t.destroyRequested.Load() {
 		return false
 	}
-	t.firstCall = &destroyCall{now: now, began: time.Now()}
-	t.destroyed.Store(true)
+	t.firstRequest = &destroyCall{callerTime: now, realTime: time.Now()}
+	t.destroyRequested.Store(true)
 	return true
 }
 
@@ -135,11 +135,11 @@ func (t *teardown) markDestroying(now time.Time) (first bool) {
 func (f *File) Shutdown() {
 	f.AdvanceModTime()
 	f.teardown.mu.Lock()
-	if f.teardown.state == serving || f.teardown.state == retired {
+	if f.teardown.state == serving || f.teardown.state == unlinkPending {
 		f.teardown.state = unnamed // skips the unlink step
 	}
 	f.teardown.mu.Unlock()
-	alreadyShutDown := !f.life.shutdown() // for example by RejectReaders
+	alreadyShutDown := !f.refs.shutdown() // for example by RejectReaders
 	if alreadyShutDown {
 		// Releasing the last reference normally schedules the teardown. But that release may have
 		// come before the state change above, when the file could not be unmapped yet.
@@ -148,17 +148,17 @@ func (f *File) Shutdown() {
 }
 
 // Destroying reports whether Destroy or RejectReaders has been called.
-func (f *File) Destroying() bool { return f.teardown.destroyed.Load() }
+func (f *File) Destroying() bool { return f.teardown.destroyRequested.Load() }
 
 // Held reports whether the file's owner or any reader still holds a reference to it.
-func (f *File) Held() bool { return !f.life.idle() }
+func (f *File) Held() bool { return !f.refs.allReleased() }
 
-// Waiting reports whether the file has no references left and is waiting for the reaper to unmap
+// AwaitsReaper reports whether the file has no references left and is waiting for the reaper to unmap
 // and close it.
-func (f *File) Waiting() bool {
+func (f *File) AwaitsReaper() bool {
 	f.teardown.mu.Lock()
 	defer f.teardown.mu.Unlock()
-	return f.teardown.state != closed && f.life.idle()
+	return f.teardown.state != closed && f.refs.allReleased()
 }
 
 // perform executes one cleanup action on the file, such as deleting, unmapping or closing it. It
@@ -183,13 +183,13 @@ func (f *File) perform(step action) (freedBytes int64, err error) {
 		phase = PhaseClose
 		paused, err = f.closeAndFree()
 		freedBytes = f.size
-	case forget: // the file was never opened, so there is no system call to time
+	case markClosed: // the file was never opened, so there is no system call to time
 		return f.size, nil
 	}
 	if step.runsInDestroy() && err != nil {
 		return 0, err // Destroy will retry, so the phase is not reported yet
 	}
-	f.observe(phase, start, paused)
+	f.reportPhase(phase, start, paused)
 	return freedBytes, err
 }
 
@@ -208,7 +208,7 @@ func (f *File) replacePages() error {
 // the time spent in the pauses of a gradual truncation.
 func (f *File) closeAndFree() (pauseTime time.Duration, err error) {
 	var closeErr error
-	if file := f.file.Swap(nil); file != nil {
+	if file := f.descriptor.Swap(nil); file != nil {
 		if err := file.Close(); err != nil {
 			closeErr = fmt.Errorf("close %s: %w", f.Path(), err)
 		}
@@ -248,8 +248,8 @@ func (f *File) syncRemoval() error {
 // noPause is the pause time of a phase that includes no gradual truncation of its own.
 const noPause time.Duration = 0
 
-// observe reports a completed phase of the file's destruction to ReaperOptions.Observe.
-func (f *File) observe(phase string, start time.Time, paused time.Duration) {
+// reportPhase reports a completed phase of the file's destruction to ReaperOptions.Observe.
+func (f *File) reportPhase(phase string, start time.Time, paused time.Duration) {
 	r := f.opt.Reaper
 	if r == nil || r.opt.Observe == nil || !f.Destroying() {
 		return

@@ -75,7 +75,7 @@ func TestDestroy_PerformsTheStepsOfEachMode(t *testing.T) {
 		t.Run(string(way), func(t *testing.T) {
 			d := newDestroying(t, way)
 			f := newFileAt(t, d.Options, 0)
-			if _, err := f.Destroy(start, Never); err != nil {
+			if _, err := f.Destroy(start, UnlimitedGrace); err != nil {
 				t.Fatal(err)
 			}
 			if got := d.names(); got != want.caller {
@@ -85,7 +85,7 @@ func TestDestroy_PerformsTheStepsOfEachMode(t *testing.T) {
 			if got := d.names(); got != want.caller+want.reaper {
 				t.Errorf("in all %q, want %q", got, want.caller+want.reaper)
 			}
-			if gone, err := f.Destroy(start, Never); !gone || err != nil {
+			if gone, err := f.Destroy(start, UnlimitedGrace); !gone || err != nil {
 				t.Errorf("gone %v, %v", gone, err)
 			}
 			if freed := d.Reaper.FreedBytes(); freed != f.Size() {
@@ -107,14 +107,14 @@ func TestDestroy_PerformsTheStepsOfEachMode(t *testing.T) {
 // The last reader of a deleted file passes it to the reaper, even if Destroy would have freed it.
 func TestRelease_LeavesUnmappingToTheReaper(t *testing.T) {
 	d := newDestroying(t, DestroyBackground)
-	d.CallerFrees = true
+	d.FreeInDestroy = true
 	f := newFileAt(t, d.Options, 0)
 	appendBytes(t, f, 100, 1)
 	v, err := f.View(0, 100)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := f.Destroy(start, Never); err != nil {
+	if _, err := f.Destroy(start, UnlimitedGrace); err != nil {
 		t.Fatal(err)
 	}
 	if d.Reaper.Backlog() != 0 || !f.Held() {
@@ -181,7 +181,7 @@ func TestReaper_LeavesWorkToTheLastReaderAfterStop(t *testing.T) {
 			t.Fatal(err)
 		}
 		views = append(views, v)
-		if _, err := f.Destroy(start, Never); err != nil {
+		if _, err := f.Destroy(start, UnlimitedGrace); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -208,7 +208,7 @@ func (d dirSyncHook) SyncDir(string) error { return d.sync() }
 // succeeds.
 func TestDestroy_FreesFirstAndRetriesTheSyncOfTheDirectory(t *testing.T) {
 	d := newDestroying(t, DestroyBackground)
-	d.CallerFrees = true
+	d.FreeInDestroy = true
 	f := newFileAt(t, d.Options, 0)
 	var result error
 	syncs := 0
@@ -219,7 +219,7 @@ func TestDestroy_FreesFirstAndRetriesTheSyncOfTheDirectory(t *testing.T) {
 		return result
 	}}
 	for _, result = range []error{syscall.EMFILE, nil, nil} {
-		if done, err := f.Destroy(start, Never); done != (result == nil) || !errors.Is(err, result) {
+		if done, err := f.Destroy(start, UnlimitedGrace); done != (result == nil) || !errors.Is(err, result) {
 			t.Errorf("the sync returns %v: got done %v and %v", result, done, err)
 		}
 	}

@@ -12,8 +12,8 @@ import (
 // Such a page is in the page cache.
 var ErrStillWritten = errors.New("segment: the range is still being written")
 
-// Settled returns the position before which the file's pages will no longer change.
-func (f *File) Settled() int64 {
+// StablePosition returns the position before which the file's pages will no longer change.
+func (f *File) StablePosition() int64 {
 	if end := f.ReadPosition(); end < f.size {
 		// The page that contains end is still being filled.
 		return alignDown(end, mmap.DirectAlignment)
@@ -25,14 +25,14 @@ func (f *File) Settled() int64 {
 // returns ErrStillWritten if appends may still change a page of the range. The error wraps
 // ErrClosed if the file has been deleted.
 func (f *File) ReadDirect(p []byte, pos int64) (n int, err error) {
-	if min(pos+int64(len(p)), f.size) > f.Settled() {
+	if min(pos+int64(len(p)), f.size) > f.StablePosition() {
 		return 0, ErrStillWritten
 	}
 	read := func() (err error) {
 		n, err = f.region.ReadDirect(f.Path(), p, pos)
 		return err
 	}
-	err = f.whileMapped(func() error { return f.checkDirect(pos, read) })
+	err = f.whileMapped(func() error { return f.runDirectRead(pos, read) })
 	deleted := errors.Is(err, fs.ErrNotExist) || errors.Is(err, mmap.ErrReplaced)
 	if deleted && f.Destroying() {
 		return 0, fmt.Errorf("%w: %w", ErrClosed, err)
@@ -47,5 +47,5 @@ func (f *File) Gather(reads []mmap.Read) error {
 		return nil
 	}
 	read := func() error { return f.region.Gather(f.Path(), reads) }
-	return f.whileMapped(func() error { return f.checkDirect(reads[0].Off, read) })
+	return f.whileMapped(func() error { return f.runDirectRead(reads[0].Off, read) })
 }

@@ -26,14 +26,14 @@ const maxAheadBytes = 1 << 20
 // page needs disk blocks for the whole page.
 const hugePageBytes = 2 << 20
 
-// leastReserveBytes is how much of its first file a new log allocates in Fallocate mode.
-const leastReserveBytes = 64 << 20
+// minReserveBytes is how much of its first file a new log allocates in Fallocate mode.
+const minReserveBytes = 64 << 20
 
 // A reservation takes at most the available disk space divided by one of these numbers.
 const (
-	logShare       = 40   // the current and the next log file then take 5 % together
-	incrementShare = 8192 // hundreds of Incremental files may grow at the same time
-	gapShare       = 100  // for the holes before the writer, which are the slots of an index file
+	logReserveDivisor = 40   // the current and the next log file then take 5 % together
+	incrementDivisor  = 8192 // hundreds of Incremental files may grow at the same time
+	holeDivisor       = 100  // for the holes before the writer, which are the slots of an index file
 )
 
 // diskUsage is a variable so that tests do not depend on the free space of the machine.
@@ -49,7 +49,7 @@ func freeDiskBytes(dir string) int64 {
 	return int64(min(disk.Available, math.MaxInt64))
 }
 
-func (f *File) freeBytes() int64 { return freeDiskBytes(filepath.Dir(f.Path())) }
+func (f *File) freeDiskBytes() int64 { return freeDiskBytes(filepath.Dir(f.Path())) }
 
 // RoomForWholeFile returns the free bytes that a new file of the given size needs with WarmUp or
 // MemoryLock. They include a margin for the queues and the index.
@@ -84,7 +84,7 @@ func (f *File) allocationEnd(end int64) int64 {
 	case f.opt.Allocate == Incremental: // double the allocation, up to a limit
 		reserveBytes = min(end, maxAheadBytes)
 		if reserveBytes > pageBytes { // a single page is allowed however full the disk is
-			reserveBytes = min(reserveBytes, f.freeBytes()/incrementShare)
+			reserveBytes = min(reserveBytes, f.freeDiskBytes()/incrementDivisor)
 		}
 	case f.opt.preparesWholeFile():
 		return f.size
@@ -101,10 +101,10 @@ func (f *File) allocationEnd(end int64) int64 {
 // a fraction of the free disk space. The result is negative if they already take more.
 func (f *File) logReserveBytes(end int64) int64 {
 	logBytes := f.base + end
-	shortOfMinimumBytes := leastReserveBytes - end
+	shortOfMinimumBytes := minReserveBytes - end
 	wantedBytes := max(logBytes, shortOfMinimumBytes)
-	maxUnwrittenBytes := f.freeBytes() / logShare
-	unwrittenBytes := end - f.Wrote()
+	maxUnwrittenBytes := f.freeDiskBytes() / logReserveDivisor
+	unwrittenBytes := end - f.WritePosition()
 	return min(wantedBytes, maxUnwrittenBytes-unwrittenBytes)
 }
 
@@ -119,14 +119,14 @@ func (f *File) ZeroFills() bool { return f.zeroFills.Load() }
 // It normally uses fallocate, which also allocates all bytes before pos. If it writes zeros instead
 // (see ZeroFills), holes before pos remain.
 func (f *File) Allocate(pos, end int64) error {
-	if end <= f.allocated.Load() {
+	if end <= f.allocatedPos.Load() {
 		return nil
 	}
-	return f.withFile(func(file *os.File) error { return f.allocate(file, pos, end) })
+	return f.withDescriptor(func(file *os.File) error { return f.allocate(file, pos, end) })
 }
 
-// Allocated reports whether the next n bytes can be appended without a call of Allocate.
-func (f *File) Allocated(n int64) bool { return f.wrote.Load()+n <= f.allocated.Load() }
+// HasBlocksFor reports whether the next n bytes can be appended without a call of Allocate.
+func (f *File) HasBlocksFor(n int64) bool { return f.writePos.Load()+n <= f.allocatedPos.Load() }
 
 // allocate allocates disk blocks for [pos, end) through the given descriptor. It uses fallocate if
 // possible, and otherwise writes zeros; see ZeroFills.
@@ -144,7 +144,7 @@ func (f *File) allocate(file *os.File, pos, end int64) error {
 	}
 	writeAt := func(p []byte, at int64) error { return f.opt.Disk.WriteAt(file, p, at) }
 	return f.extendAllocation(file, end, func(to int64) error {
-		from := max(pos, f.allocated.Load())
+		from := max(pos, f.allocatedPos.Load())
 		return writeZeros(from, to, writeAt)
 	})
 }
@@ -156,7 +156,7 @@ func (f *File) gapTooLarge(file *os.File, pos int64) bool {
 	if f.opt.Allocate != Incremental {
 		return false
 	}
-	if gapBytes := pos - f.allocated.Load(); gapBytes <= maxAheadBytes {
+	if gapBytes := pos - f.allocatedPos.Load(); gapBytes <= maxAheadBytes {
 		return false // no larger than an ordinary allocation ahead of the writer
 	}
 	occupiedBytes, err := fsutil.AllocatedBytes(file)
@@ -164,7 +164,7 @@ func (f *File) gapTooLarge(file *os.File, pos int64) bool {
 		return false // the size of the holes is unknown
 	}
 	holeBytes := pos - occupiedBytes
-	return holeBytes > f.freeBytes()/gapShare
+	return holeBytes > f.freeDiskBytes()/holeDivisor
 }
 
 // zeros is never modified.
@@ -194,10 +194,10 @@ func (f *File) fallocate(file *os.File, end int64) error {
 	isNewFile := end == 0
 	if o.Allocate == Fallocate && isNewFile {
 		// Record once per file whether the file system has really reserved the blocks.
-		o.Optional.checkReserved(file, f.allocated.Load(), err)
+		o.OptionalCalls.checkReserved(file, f.allocatedPos.Load(), err)
 	}
 	if errors.Is(err, errors.ErrUnsupported) {
-		o.Optional.Record("fallocate", err, "files are filled with zeros as they grow")
+		o.OptionalCalls.Record("fallocate", err, "files are filled with zeros as they grow")
 		f.zeroFills.Store(true)
 		return nil
 	}
@@ -205,7 +205,7 @@ func (f *File) fallocate(file *os.File, end int64) error {
 }
 
 // extendAllocation allocates disk blocks up to byte end, plus extra space for later appends, and
-// updates f.allocated. If the disk is full, it tries again without the extra space. allocateTo
+// updates f.allocatedPos. If the disk is full, it tries again without the extra space. allocateTo
 // performs the allocation up to the position that it is given.
 func (f *File) extendAllocation(file *os.File, end int64, allocateTo func(int64) error) error {
 	// Check first, because allocating would extend a truncated file and hide the loss.
@@ -225,7 +225,7 @@ func (f *File) extendAllocation(file *os.File, end int64, allocateTo func(int64)
 	}
 	// This may overwrite a higher value from a concurrent call. That is harmless: some blocks are
 	// then requested a second time.
-	f.allocated.Store(targetEnd)
+	f.allocatedPos.Store(targetEnd)
 	return nil
 }
 
@@ -234,18 +234,18 @@ func (f *File) extendAllocation(file *os.File, end int64, allocateTo func(int64)
 //
 // nextFileDue reports whether it is time to create the next file. It is valid even after an error.
 func (f *File) allocateAhead() (nextFileDue bool, err error) {
-	allocatedPos, writerPos := f.allocated.Load(), f.Wrote()
+	allocatedPos, writerPos := f.allocatedPos.Load(), f.WritePosition()
 	reserveBytes := allocatedPos - writerPos
 	logBytes := f.base + writerPos
 	// Grow the reserve when it is small by two measures: no larger than the log so far, and at most
-	// half of the largest allowed reserve, which is 1/logShare of the free disk space.
+	// half of the largest allowed reserve, which is 1/logReserveDivisor of the free disk space.
 	needsMore := allocatedPos < f.size && reserveBytes <= logBytes
-	if needsMore && 2*reserveBytes <= f.freeBytes()/logShare {
+	if needsMore && 2*reserveBytes <= f.freeDiskBytes()/logReserveDivisor {
 		// fallocate adds a new reserve after the position that it is given.
 		growReserve := func(file *os.File) error { return f.fallocate(file, max(allocatedPos, writerPos)) }
-		err = f.whileMapped(func() error { return f.withFile(growReserve) })
+		err = f.whileMapped(func() error { return f.withDescriptor(growReserve) })
 	}
-	fullyAllocated := f.allocated.Load() == f.size
+	fullyAllocated := f.allocatedPos.Load() == f.size
 	// A file that is allocated by writing zeros has no reserve, so use the writer's progress.
 	halfZeroFilled := f.ZeroFills() && 2*writerPos >= f.size
 	return fullyAllocated || halfZeroFilled, err
@@ -256,8 +256,8 @@ func (f *File) unusedBytes() int64 {
 	if f == nil || f.Full() {
 		return 0
 	}
-	occupied, _ := fsutil.AllocatedBytes(f.file.Load()) // 0 if the file is closed
-	return max(occupied-f.Wrote(), 0)
+	occupied, _ := fsutil.AllocatedBytes(f.descriptor.Load()) // 0 if the file is closed
+	return max(occupied-f.WritePosition(), 0)
 }
 
 // roundUpToBlocks rounds a file position up to a whole page, or to a huge page if those may be in
@@ -270,22 +270,22 @@ func (o *Options) roundUpToBlocks(end int64) int64 {
 	return min(alignUp(end, increment), o.FileBytes)
 }
 
-// Trim frees the disk blocks that were allocated ahead of the writer but not used. It applies only
+// FreeUnusedBlocks frees the disk blocks that were allocated ahead of the writer but not used. It applies only
 // to files whose blocks are allocated incrementally (Incremental), and does nothing if the file
 // system cannot punch holes. It must not run concurrently with an append.
-func (f *File) Trim() error {
-	unusedFrom := min(alignUp(f.Wrote(), pageBytes), f.size)
+func (f *File) FreeUnusedBlocks() error {
+	unusedFrom := min(alignUp(f.WritePosition(), pageBytes), f.size)
 	// An earlier FreeUnusedBlocks may have freed the same range, with nothing allocated since.
-	alreadyTrimmed := f.trimmedFrom == unusedFrom && f.allocated.Load() <= unusedFrom
+	alreadyTrimmed := f.trimmedFrom == unusedFrom && f.allocatedPos.Load() <= unusedFrom
 	if f.opt.Allocate != Incremental || unusedFrom == f.size || alreadyTrimmed {
 		return nil
 	}
-	err := f.withFile(func(file *os.File) error { return f.opt.Disk.PunchHole(file, unusedFrom, f.size-unusedFrom) })
+	err := f.withDescriptor(func(file *os.File) error { return f.opt.Disk.PunchHole(file, unusedFrom, f.size-unusedFrom) })
 	cannotPunch := errors.Is(err, errors.ErrUnsupported) || fsutil.IsDiskFull(err)
 	if err != nil && !cannotPunch {
 		return fmt.Errorf("free the blocks of %s after byte %d: %w", f.Path(), unusedFrom, err)
 	}
 	f.trimmedFrom = unusedFrom
-	f.allocated.Store(min(f.allocated.Load(), unusedFrom))
+	f.allocatedPos.Store(min(f.allocatedPos.Load(), unusedFrom))
 	return nil
 }

@@ -37,21 +37,21 @@ func TestAllocate_StaysAheadOfTheWriter(t *testing.T) {
 		{2<<20 + 1, 3<<20 + 4096},
 		{4 << 20, 4 << 20},
 	} {
-		if _, err := f.Reserve(step.end - f.Wrote()); err != nil || f.allocated.Load() != step.allocated {
-			t.Errorf("up to byte %d: blocks for %d (%v), want %d", step.end, f.allocated.Load(), err, step.allocated)
+		if _, err := f.Reserve(step.end - f.WritePosition()); err != nil || f.allocatedPos.Load() != step.allocated {
+			t.Errorf("up to byte %d: blocks for %d (%v), want %d", step.end, f.allocatedPos.Load(), err, step.allocated)
 		}
 	}
-	f.allocated.Store(4096)
+	f.allocatedPos.Store(4096)
 	heap.Fail(syscall.ENOSPC, 2, mmaptest.OpAllocate)
-	if _, err := f.Reserve(5000); !errors.Is(err, syscall.ENOSPC) || f.allocated.Load() != 4096 {
-		t.Errorf("on a full disk: %v, blocks for %d", err, f.allocated.Load())
+	if _, err := f.Reserve(5000); !errors.Is(err, syscall.ENOSPC) || f.allocatedPos.Load() != 4096 {
+		t.Errorf("on a full disk: %v, blocks for %d", err, f.allocatedPos.Load())
 	}
 	heap.Fail(syscall.ENOSPC, 1, mmaptest.OpAllocate) // room for exactly these bytes
-	if _, err := f.Reserve(5000); err != nil || f.allocated.Load() != 8192 {
-		t.Errorf("on an almost full disk: %v, blocks for %d", err, f.allocated.Load())
+	if _, err := f.Reserve(5000); err != nil || f.allocatedPos.Load() != 8192 {
+		t.Errorf("on an almost full disk: %v, blocks for %d", err, f.allocatedPos.Load())
 	}
-	if err := f.Trim(); err != nil || f.allocated.Load() != 0 {
-		t.Errorf("trim: %v, blocks for %d", err, f.allocated.Load())
+	if err := f.FreeUnusedBlocks(); err != nil || f.allocatedPos.Load() != 0 {
+		t.Errorf("trim: %v, blocks for %d", err, f.allocatedPos.Load())
 	}
 }
 
@@ -72,7 +72,7 @@ func TestAllocate_DetectsTruncation(t *testing.T) {
 // It creates the second file only when the first is fully allocated, and allocates all of it.
 func TestPrealloc_GrowsANewLogGradually(t *testing.T) {
 	o, _ := newOptions()
-	o.FileBytes, o.Mapper, o.Disk = 4*leastReserveBytes, mmap.OS, &allocations{}
+	o.FileBytes, o.Mapper, o.Disk = 4*minReserveBytes, mmap.OS, &allocations{}
 	disk, dir := o.Disk.(*allocations), t.TempDir()
 	f, err := Create(filepath.Join(dir, FileName(0)), 0, o)
 	if err != nil {
@@ -92,7 +92,7 @@ func TestPrealloc_GrowsANewLogGradually(t *testing.T) {
 		{63 * mib, nil},
 		{64 * mib, []int64{256 * mib, 256 * mib}},
 	} {
-		f.Publish(step.wrote - f.Wrote())
+		f.Publish(step.wrote - f.WritePosition())
 		if _, err := p.Step(start); err != nil || !slices.Equal(disk.sizes, step.sizes) || !p.Idle() {
 			t.Errorf("at byte %d: allocated %v, want %v; idle %v, error %v",
 				step.wrote, disk.sizes, step.sizes, p.Idle(), err)
@@ -107,14 +107,14 @@ func TestReserve_AllocatesTheFirstFileOfALog(t *testing.T) {
 	for _, transient := range []bool{false, true} {
 		o, _ := newOptions()
 		disk := &allocations{}
-		o.FileBytes, o.Mapper, o.Disk = 4*leastReserveBytes, mmap.OS, disk
+		o.FileBytes, o.Mapper, o.Disk = 4*minReserveBytes, mmap.OS, disk
 		if transient {
 			pool, err := NewPool(2, pageBytes, o, func() {})
 			if err != nil {
 				t.Fatal(err)
 			}
 			defer pool.Close()
-			o.Transient = pool
+			o.TransientPool = pool
 		}
 		created := newFileAt(t, o, 0)
 		opened, err := Open(created.Path(), 0, o)
@@ -123,13 +123,13 @@ func TestReserve_AllocatesTheFirstFileOfALog(t *testing.T) {
 		}
 		defer opened.Shutdown()
 		for _, f := range []*File{created, opened} {
-			f.setPositions(leastReserveBytes)
+			f.setPositions(minReserveBytes)
 			disk.err = syscall.ENOSPC
 			if _, err := f.Reserve(1); !errors.Is(err, syscall.ENOSPC) {
 				t.Errorf("on a full disk: %v", err)
 			}
 			disk.err, disk.sizes = nil, nil
-			if _, err := f.Reserve(1); err != nil || len(disk.sizes) != 1 || disk.sizes[0] <= leastReserveBytes {
+			if _, err := f.Reserve(1); err != nil || len(disk.sizes) != 1 || disk.sizes[0] <= minReserveBytes {
 				t.Errorf("with space: allocated %v, error %v", disk.sizes, err)
 			}
 		}
@@ -137,7 +137,7 @@ func TestReserve_AllocatesTheFirstFileOfALog(t *testing.T) {
 }
 
 func TestAllocate_ReservesNothingAheadOnANearlyFullDisk(t *testing.T) {
-	const end = 2 * leastReserveBytes
+	const end = 2 * minReserveBytes
 	defer setFreeBytes(plentyBytes)
 	setFreeBytes(end)
 	o, _ := newOptions()

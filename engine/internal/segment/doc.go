@@ -19,7 +19,7 @@
 //	create ─► allocate ─► sync file and directory ─► map ─► advise ─► touch ─► lock
 //	   ─► append ─► full ─► unlock ─► read only ─► Destroy
 //
-// Existing files are mapped when their queue is opened or, with Options.Lazy, on first use. A file
+// Existing files are mapped when their queue is opened or, with Options.LazyOpen, on first use. A file
 // that is missing from the middle of a queue is represented by a placeholder that reads as zeros.
 //
 // # Deleting files
@@ -37,7 +37,7 @@
 // The caller of Destroy deletes the file and, if necessary, replaces its pages. If either fails,
 // the state is unchanged and the next Destroy tries again. The [Reaper] unmaps and closes the file;
 // without one, the goroutine that calls the last Release does. Failures of those two calls are
-// reported but not retried. Options.CallerFrees leaves fewer files to the Reaper.
+// reported but not retried. Options.FreeInDestroy leaves fewer files to the Reaper.
 //
 // A file is never unmapped while a reader holds a [View] of it. A reader that holds a View past the
 // grace period cannot keep the disk space in use, however: Destroy replaces the pages with zeros

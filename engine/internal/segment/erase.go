@@ -37,7 +37,7 @@ func (f *File) Erase(pos int64, checkAll bool, o *Options) error {
 	if !hasStaleData {
 		return nil
 	}
-	f.changed.Store(true)
+	f.modTimeStale.Store(true)
 	// Overwrite the partial page, then free the blocks of the whole pages after it.
 	pageBoundary := min(alignUp(pos, pageBytes), f.size)
 	if pageBoundary > pos {
@@ -49,7 +49,7 @@ func (f *File) Erase(pos int64, checkAll bool, o *Options) error {
 		return fmt.Errorf("erase %s from byte %d: %w", f.Path(), pos, err)
 	}
 	syncErased := func(*os.File) error { return asSyncError(f.region.SyncData(pos, f.size-pos)) }
-	if err := f.withFile(syncErased); err != nil {
+	if err := f.withDescriptor(syncErased); err != nil {
 		return fmt.Errorf("sync %s after erasing from byte %d: %w", f.Path(), pos, err)
 	}
 	return nil
@@ -59,7 +59,7 @@ func (f *File) Erase(pos int64, checkAll bool, o *Options) error {
 // writes only to pages that hold data, which needs no new blocks. The file must have no transient
 // buffers. Only the appending goroutine may call it.
 func (f *File) EraseUnpublished(n int64) error {
-	pos := f.wrote.Load()
+	pos := f.writePos.Load()
 	// Erase the partial first page separately, so that the other writes are page-aligned.
 	firstPageEnd := min(nextPage(pos), pos+n)
 	if err := f.overwriteNonzero(pos, firstPageEnd); err != nil {
@@ -76,11 +76,11 @@ func (f *File) eraseWholePages(from int64, o *Options) error {
 		return nil
 	}
 	if o.Allocate != Sparse { // later appends must allocate the freed blocks again
-		f.allocated.Store(min(f.allocated.Load(), from))
+		f.allocatedPos.Store(min(f.allocatedPos.Load(), from))
 	}
-	err := f.withFile(func(file *os.File) error { return o.Disk.PunchHole(file, from, f.size-from) })
+	err := f.withDescriptor(func(file *os.File) error { return o.Disk.PunchHole(file, from, f.size-from) })
 	if errors.Is(err, errors.ErrUnsupported) || fsutil.IsDiskFull(err) {
-		o.Optional.Record("punch hole", err, "stale data is overwritten with zeros")
+		o.OptionalCalls.Record("punch hole", err, "stale data is overwritten with zeros")
 		return f.overwriteNonzero(from, f.size)
 	}
 	return err
@@ -143,7 +143,7 @@ func (f *File) DataExtents(pos, limit int64) (extents []Extent, err error) {
 			break
 		}
 		var holeStart int64
-		err = f.withFile(func(file *os.File) (err error) {
+		err = f.withDescriptor(func(file *os.File) (err error) {
 			holeStart, err = f.opt.Disk.NextHole(file, dataStart, f.size)
 			return err
 		})
@@ -166,7 +166,7 @@ func (f *File) NextData(pos int64) (next int64, err error) {
 	if err := f.ensureOpen(); err != nil {
 		return 0, err
 	}
-	err = f.withFile(func(file *os.File) (err error) {
+	err = f.withDescriptor(func(file *os.File) (err error) {
 		next, err = f.opt.Disk.NextData(file, pos, f.size)
 		return err
 	})

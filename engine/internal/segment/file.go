@@ -18,23 +18,23 @@ var ErrClosed = errors.New("segment: file is closed")
 // A File is one memory-mapped file of a Queue. A store can have hundreds of thousands, so the
 // struct is kept within Go's size class of 320 bytes.
 type File struct {
-	location string   // immutable; the file's path, or its directory if inDir is set
+	location string   // immutable; the file's path, or its directory if locationIsDir is set
 	base     int64    // immutable; log offset of the first byte
 	size     int64    // immutable
 	opt      *Options // immutable
 
-	inDir    bool // immutable; see shareDir
-	prefetch bool // immutable; prefetch cache lines for the next append
+	locationIsDir  bool // immutable; see shareDir
+	prefetchesNext bool // immutable; prefetch cache lines for the next append
 	// missing is true if the file did not exist when the log was opened. Only recovery, which has
 	// exclusive access, changes it.
 	missing bool
 
-	short       atomic.Bool // the file on disk is too short; cleared by RestoreLength and on first use
-	noReadAhead atomic.Bool // see EndReadAhead
-	writing     atomic.Bool // Options.WriteAdvice is in effect
-	revoked     atomic.Bool
-	changed     atomic.Bool // see AdvanceModTime
-	zeroFills   atomic.Bool // see ZeroFills
+	shortOnDisk    atomic.Bool // the file on disk is too short; cleared by RestoreLength and on first use
+	noReadAhead    atomic.Bool // see DisableReadAhead
+	hasWriteAdvice atomic.Bool // Options.WriteAdvice is in effect
+	revoked        atomic.Bool
+	modTimeStale   atomic.Bool // see AdvanceModTime
+	zeroFills      atomic.Bool // see ZeroFills
 
 	unsyncedRemoval atomic.Bool // see syncRemoval
 
@@ -44,26 +44,26 @@ type File struct {
 	region mmap.Region
 	data   []byte // region.Bytes()
 
-	file     atomic.Pointer[os.File] // nil before opening and after closeDescriptor
-	reopenMu sync.Mutex              // held while withFile has the file open temporarily
+	descriptor atomic.Pointer[os.File] // nil before opening and after closeDescriptor
+	reopenMu   sync.Mutex              // held while withDescriptor has the file open temporarily
 
-	stage       *stage          // nil if appends write directly to the mapping
+	buffers     *stage          // nil if appends write directly to the mapping
 	placeholder *fsutil.NewFile // stands in for a missing file, once opened; changed only by recovery
 
-	name nameState
-	life lifetime
+	metadata nameState
+	refs     lifetime
 
 	seenResident []atomic.Bool // see ProbablyResident
 
-	// allocated is the file position up to which disk blocks are allocated. trimmedFrom is the
+	// allocatedPos is the file position up to which disk blocks are allocated. trimmedFrom is the
 	// position from which FreeUnusedBlocks last freed blocks. Only the appending goroutine uses
 	// these two fields, except that a Prealloc raises allocatedPos.
-	allocated   atomic.Int64
-	trimmedFrom int64
+	allocatedPos atomic.Int64
+	trimmedFrom  int64
 
-	wrote     atomic.Int64 // written by the appender only
-	committed atomic.Int64 // written by Commit only; unused without transient buffers
-	flushed   atomic.Int64 // written by Sync, MarkSynced and recovery
+	writePos     atomic.Int64 // written by the appender only
+	committedPos atomic.Int64 // written by Commit only; unused without transient buffers
+	flushedPos   atomic.Int64 // written by Sync, MarkSynced and recovery
 
 	teardown teardown
 }
@@ -73,20 +73,20 @@ type File struct {
 func newFile(path string, base int64, o *Options) *File {
 	f := &File{location: path, base: base, size: o.FileBytes, opt: o}
 	if o.Allocate == Sparse {
-		f.allocated.Store(f.size) // so that appends never allocate blocks
+		f.allocatedPos.Store(f.size) // so that appends never allocate blocks
 	}
 	f.seenResident = make([]atomic.Bool, f.size/ResidencyBytes+1)
-	f.life.init(f.lastRelease)
-	f.prefetch = o.Prefetch && o.Transient == nil
-	if o.Transient != nil {
-		f.stage = newStage(o.Transient)
+	f.refs.init(f.onLastRelease)
+	f.prefetchesNext = o.Prefetch && o.TransientPool == nil
+	if o.TransientPool != nil {
+		f.buffers = newStage(o.TransientPool)
 	}
 	return f
 }
 
 // Path returns the path under which the file was opened.
 func (f *File) Path() string {
-	if f.inDir {
+	if f.locationIsDir {
 		return filepath.Join(f.location, FileName(f.base))
 	}
 	return f.location
@@ -95,9 +95,9 @@ func (f *File) Path() string {
 // shareDir saves memory by replacing f's path with the directory string that all files of the queue
 // share. It must be called before f is added to the queue.
 func (f *File) shareDir(dir string) {
-	if f.opt.Lazy {
+	if f.opt.LazyOpen {
 		f.location = dir
-		f.inDir = true
+		f.locationIsDir = true
 	}
 }
 
@@ -110,34 +110,34 @@ func (f *File) Size() int64 { return f.size }
 // End returns the log offset just past the file's last byte.
 func (f *File) End() int64 { return f.base + f.size }
 
-// Wrote returns the position in the file at which the next append will start.
-func (f *File) Wrote() int64 { return f.wrote.Load() }
+// WritePosition returns the position in the file at which the next append will start.
+func (f *File) WritePosition() int64 { return f.writePos.Load() }
 
-// Flushed returns the position in the file up to which data is known to be durable.
-func (f *File) Flushed() int64 { return f.flushed.Load() }
+// FlushedPosition returns the position in the file up to which data is known to be durable.
+func (f *File) FlushedPosition() int64 { return f.flushedPos.Load() }
 
 // ReadPosition returns the position in the file up to which data may be read.
 func (f *File) ReadPosition() int64 {
-	if f.stage == nil { // without transient buffers, appends are readable at once
-		return f.wrote.Load()
+	if f.buffers == nil { // without transient buffers, appends are readable at once
+		return f.writePos.Load()
 	}
-	return f.committed.Load()
+	return f.committedPos.Load()
 }
 
 // Full reports whether the file has no room for further appends.
-func (f *File) Full() bool { return f.wrote.Load() >= f.size }
+func (f *File) Full() bool { return f.writePos.Load() >= f.size }
 
 // Available reports whether the file still accepts new references.
-func (f *File) Available() bool { return f.life.available() }
+func (f *File) Available() bool { return f.refs.available() }
 
 // Reserve returns a buffer for the next n bytes of the file. The caller fills the buffer and then
 // calls Publish. Reserve fails if the file has fewer than n bytes left. If appends are staged in
 // write buffers, it blocks until one has room. Only the appending goroutine may call it.
-func (f *File) Reserve(n int64) ([]byte, error) { return f.ReserveBy(n, nil) }
+func (f *File) Reserve(n int64) ([]byte, error) { return f.ReserveUntil(n, nil) }
 
-// ReserveBy is like Reserve, but stops waiting for a buffer at a deadline.
-func (f *File) ReserveBy(n int64, d *Deadline) ([]byte, error) {
-	pos := f.wrote.Load()
+// ReserveUntil is like Reserve, but stops waiting for a buffer at a deadline.
+func (f *File) ReserveUntil(n int64, d *Deadline) ([]byte, error) {
+	pos := f.writePos.Load()
 	if pos+n > f.size {
 		return nil, fmt.Errorf("segment: cannot reserve %d bytes at position %d of %s: the file size is %d bytes",
 			n, pos, f.Path(), f.size)
@@ -148,8 +148,8 @@ func (f *File) ReserveBy(n int64, d *Deadline) ([]byte, error) {
 	if err := f.Allocate(pos, pos+n); err != nil {
 		return nil, err
 	}
-	if f.stage != nil {
-		return f.stage.reserve(pos, n, d)
+	if f.buffers != nil {
+		return f.buffers.reserve(pos, n, d)
 	}
 	return f.data[pos : pos+n : pos+n], nil
 }
@@ -158,13 +158,13 @@ func (f *File) ReserveBy(n int64, d *Deadline) ([]byte, error) {
 // readers. If appends are staged in write buffers, readers see the bytes only after the next
 // Commit. Only the appending goroutine may call it.
 func (f *File) Publish(n int64) {
-	end := f.wrote.Load() + n
-	f.wrote.Store(end)
-	if f.prefetch { // guess that the next record has the same size
+	end := f.writePos.Load() + n
+	f.writePos.Store(end)
+	if f.prefetchesNext { // guess that the next record has the same size
 		mmap.PrefetchWrite(f.data[end:min(end+n, f.size)])
 	}
-	if f.stage != nil { // last, so that a concurrent Commit cannot get ahead of f.wrote
-		f.stage.publish(n)
+	if f.buffers != nil { // last, so that a concurrent Commit cannot get ahead of f.writePos
+		f.buffers.publish(n)
 	}
 }
 
@@ -172,8 +172,8 @@ func (f *File) Publish(n int64) {
 // are staged in write buffers, it notes where the batch ends. Commit then writes the records so
 // that a killed process leaves either all or none of them in the log.
 func (f *File) PublishBatch(n int64) {
-	if f.stage != nil { // must precede Publish, which lets a commit see the bytes
-		f.stage.batchEnd.Store(f.wrote.Load() + n)
+	if f.buffers != nil { // must precede Publish, which lets a commit see the bytes
+		f.buffers.batchEnd.Store(f.writePos.Load() + n)
 	}
 	f.Publish(n)
 }
@@ -181,9 +181,9 @@ func (f *File) PublishBatch(n int64) {
 // Seal marks the file as full by moving the write position to its end. The skipped bytes are not
 // modified. Only the appending goroutine may call it.
 func (f *File) Seal() {
-	f.wrote.Store(f.size)
-	if f.stage != nil { // last, so that a concurrent Commit cannot get ahead of f.wrote
-		f.stage.sealed.Store(true)
+	f.writePos.Store(f.size)
+	if f.buffers != nil { // last, so that a concurrent Commit cannot get ahead of f.writePos
+		f.buffers.sealed.Store(true)
 	}
 }
 
@@ -193,11 +193,11 @@ func (f *File) View(pos, n int64) (View, error) {
 	if err := f.checkReadable(pos, n); err != nil {
 		return View{}, err
 	}
-	if !f.life.hold() {
+	if !f.refs.tryAcquire() {
 		return View{}, ErrClosed
 	}
 	if err := f.ensureOpen(); err != nil {
-		f.life.release()
+		f.refs.release()
 		return View{}, err
 	}
 	return View{file: f, bytes: f.data[pos : pos+n : pos+n]}, nil
@@ -229,14 +229,14 @@ func (f *File) checkReadable(pos, n int64) error {
 // ReadAt reads from the file with pread instead of through the mapping. The contents of bytes past
 // ReadPosition are undefined.
 func (f *File) ReadAt(p []byte, pos int64) (n int, err error) {
-	if !f.life.hold() {
+	if !f.refs.tryAcquire() {
 		return 0, ErrClosed
 	}
-	defer f.life.release()
+	defer f.refs.release()
 	if err := f.ensureOpen(); err != nil {
 		return 0, err
 	}
-	err = f.withFile(func(*os.File) (err error) { // the region needs an open descriptor
+	err = f.withDescriptor(func(*os.File) (err error) { // the region needs an open descriptor
 		n, err = f.region.ReadAt(p, pos)
 		return err
 	})
@@ -250,8 +250,8 @@ func (f *File) Write(p []byte, pos int64) error {
 	if err := f.ensureOpen(); err != nil {
 		return err
 	}
-	f.changed.Store(true)
-	err := f.withFile(func(*os.File) error { // the region needs an open descriptor
+	f.modTimeStale.Store(true)
+	err := f.withDescriptor(func(*os.File) error { // the region needs an open descriptor
 		_, err := f.region.WriteAt(p, pos)
 		return err
 	})
@@ -264,16 +264,16 @@ func (f *File) Write(p []byte, pos int64) error {
 // Commit writes the contents of the transient buffers to the file and returns the number of bytes
 // written. It does nothing for a file without transient buffers. Calls must not overlap.
 func (f *File) Commit() (int64, error) {
-	if f.stage == nil {
+	if f.buffers == nil {
 		return 0, nil
 	}
-	if !f.life.hold() {
+	if !f.refs.tryAcquire() {
 		return 0, ErrClosed
 	}
-	defer f.life.release()
-	before := f.committed.Load()
-	err := f.stage.commit(f)
-	return f.committed.Load() - before, err // a failed commit may have written a part
+	defer f.refs.release()
+	before := f.committedPos.Load()
+	err := f.buffers.commit(f)
+	return f.committedPos.Load() - before, err // a failed commit may have written a part
 }
 
 // DiagnoseFault finds out why an append of n bytes through the mapping caused a memory fault. It
@@ -284,7 +284,7 @@ func (f *File) DiagnoseFault(n int64) error {
 	if err := f.CheckLength(); err != nil {
 		return err
 	}
-	pos := f.wrote.Load()
+	pos := f.writePos.Load()
 	for at := pos; at < min(pos+n, f.size); at = nextPage(at) {
 		if _, err := f.region.WriteAt([]byte{0}, at); err != nil {
 			return fmt.Errorf("write at byte %d of %s: %w", at, f.Path(), fsutil.WithFreeSpace(f.Path(), err))
@@ -296,7 +296,7 @@ func (f *File) DiagnoseFault(n int64) error {
 // setPositions marks the file as written, committed and flushed up to byte pos. It is used only
 // while a file is being opened or recovered.
 func (f *File) setPositions(pos int64) {
-	f.wrote.Store(pos)
-	f.committed.Store(pos)
-	f.flushed.Store(pos)
+	f.writePos.Store(pos)
+	f.committedPos.Store(pos)
+	f.flushedPos.Store(pos)
 }

@@ -13,7 +13,7 @@ var ErrTruncated = errors.New("truncated by another process")
 // CheckLength returns an error that wraps ErrTruncated if another process has shortened the open
 // file. Accessing the mapping past the new end would fault, and pwrite there would leave a hole.
 func (f *File) CheckLength() error {
-	return f.withFile(f.checkLength)
+	return f.withDescriptor(f.checkLength)
 }
 
 // checkLength returns ErrTruncated if file is shorter than f.size. It moves the descriptor's
@@ -36,7 +36,7 @@ func (f *File) checkLength(file *os.File) error {
 // RestoreLength extends a file that another process has truncated or deleted to its full length.
 // The lost bytes read as zeros, and existing views remain valid. A deleted file is not recreated
 // while its descriptor is still open. Only the appender may call it.
-func (f *File) RestoreLength() error { return f.withFileAs(os.O_RDWR|os.O_CREATE, f.lengthen) }
+func (f *File) RestoreLength() error { return f.withDescriptorFlags(os.O_RDWR|os.O_CREATE, f.lengthen) }
 
 // lengthen extends a truncated file to its full length. It first removes a partial entry at the
 // end, which could look valid once it is padded with zeros.
@@ -48,14 +48,14 @@ func (f *File) lengthen(file *os.File) error {
 	if info.Size() >= f.size {
 		return nil
 	}
-	f.name.needsSync.Store(true)           // the new length must become durable
-	f.allocated.Store(0)                   // the truncation has freed blocks
+	f.metadata.needsSync.Store(true)       // the new length must become durable
+	f.allocatedPos.Store(0)                // the truncation has freed blocks
 	entryBytes := max(f.opt.EntryBytes, 1) // the option is 0 if entries have no fixed size
 	partialEntryBytes := info.Size() % entryBytes
 	if err := file.Truncate(info.Size() - partialEntryBytes); err != nil {
 		return err
 	}
-	if f.short.Load() {
+	if f.shortOnDisk.Load() {
 		// The file was already short when it was loaded. No later write is certain to replace the
 		// partial entry, so its removal must be durable.
 		if err := f.opt.Disk.SyncFile(file); err != nil {
@@ -65,6 +65,6 @@ func (f *File) lengthen(file *os.File) error {
 	if err := file.Truncate(f.size); err != nil {
 		return err
 	}
-	f.short.Store(false) // cleared last, because a reader may be opening the file
+	f.shortOnDisk.Store(false) // cleared last, because a reader may be opening the file
 	return nil
 }

@@ -21,8 +21,8 @@ type Queue struct {
 
 	files atomic.Pointer[[]*File] // replaced as a whole under mu
 	mu    sync.Mutex
-	// unfinishedPath is the path of an empty last file, left by a crash while it was being created.
-	unfinishedPath string // guarded by mu
+	// emptyLastPath is the path of an empty last file, left by a crash while it was being created.
+	emptyLastPath string // guarded by mu
 
 	logger *slog.Logger // immutable
 }
@@ -47,7 +47,7 @@ func OpenQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
 }
 
 // MakeDir creates the directory of an empty queue. It also makes the directory durable, unless
-// Options.SyncLater is set.
+// Options.DeferMetadataSync is set.
 func (q *Queue) MakeDir() error {
 	if len(q.Files()) > 0 {
 		return nil
@@ -55,7 +55,7 @@ func (q *Queue) MakeDir() error {
 	if err := fsutil.MkdirAll(q.dir); err != nil {
 		return fmt.Errorf("create log directory: %w", err)
 	}
-	if q.opt.SyncLater {
+	if q.opt.DeferMetadataSync {
 		return nil
 	}
 	if err := q.opt.Disk.SyncDir(filepath.Dir(q.dir)); err != nil {
@@ -116,17 +116,17 @@ func (q *Queue) Add(f *File) {
 	q.files.Store(&files)
 }
 
-// removeUnfinished deletes the empty last file that LoadQueue found, if any. The caller holds mu.
-func (q *Queue) removeUnfinished() error {
-	if q.unfinishedPath == "" {
+// removeEmptyLast deletes the empty last file that LoadQueue found, if any. The caller holds mu.
+func (q *Queue) removeEmptyLast() error {
+	if q.emptyLastPath == "" {
 		return nil
 	}
 	q.logger.Warn("removing an empty last log file, left by a crash while it was being created",
-		"file", q.unfinishedPath)
-	if err := errors.Join(q.opt.Disk.Remove(q.unfinishedPath), q.opt.Disk.SyncDir(q.dir)); err != nil {
+		"file", q.emptyLastPath)
+	if err := errors.Join(q.opt.Disk.Remove(q.emptyLastPath), q.opt.Disk.SyncDir(q.dir)); err != nil {
 		return fmt.Errorf("remove empty last log file: %w", err)
 	}
-	q.unfinishedPath = ""
+	q.emptyLastPath = ""
 	return nil
 }
 
@@ -137,7 +137,7 @@ func (q *Queue) Create(base int64) (*File, error) { return q.create(base, Create
 // queue. It first makes the previous file's name durable, so that a crash leaves no gap.
 func (q *Queue) create(base int64, createFile func(string, int64, *Options) (*File, error)) (*File, error) {
 	if lastFile := q.Last(); lastFile != nil {
-		if err := lastFile.SyncName(); err != nil {
+		if err := lastFile.SyncMetadata(); err != nil {
 			return nil, err
 		}
 		// Close the full file's descriptor now instead of in the next Sync. Recovery fills many
@@ -151,7 +151,7 @@ func (q *Queue) create(base int64, createFile func(string, int64, *Options) (*Fi
 		return nil, err
 	}
 	f.shareDir(q.dir)
-	f.name.firstInQueue = len(q.Files()) == 0
+	f.metadata.firstInQueue = len(q.Files()) == 0
 	q.Add(f)
 	return f, nil
 }
@@ -172,7 +172,7 @@ func (q *Queue) RemoveFirst(f *File) {
 func (q *Queue) Truncate(end int64) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if err := q.removeUnfinished(); err != nil {
+	if err := q.removeEmptyLast(); err != nil {
 		return err
 	}
 	keptFiles, err := destroyAfter(q.Files(), end)
@@ -221,7 +221,7 @@ func (f *File) recoverTo(pos int64) error {
 		}
 	}
 	f.setPositions(pos)
-	if f.short.Load() {
+	if f.shortOnDisk.Load() {
 		if err := f.RestoreLength(); err != nil {
 			return fmt.Errorf("extend %s to its full length: %w", f.Path(), err)
 		}
@@ -229,9 +229,9 @@ func (f *File) recoverTo(pos int64) error {
 	return nil
 }
 
-// Limit makes the log end at the given offset in memory only, without changing anything on disk.
+// TruncateInMemory makes the log end at the given offset in memory only, without changing anything on disk.
 // Later files are closed rather than deleted. The queue is read-only afterwards.
-func (q *Queue) Limit(end int64) {
+func (q *Queue) TruncateInMemory(end int64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	var keptFiles []*File
@@ -251,8 +251,8 @@ func (q *Queue) Limit(end int64) {
 // Sync of each file includes it. It is used by recovery.
 func (q *Queue) MarkUnsynced(from int64) {
 	for _, f := range q.Files() {
-		if pos := max(from-f.base, 0); f.flushed.Load() > pos {
-			f.flushed.Store(pos)
+		if pos := max(from-f.base, 0); f.flushedPos.Load() > pos {
+			f.flushedPos.Store(pos)
 		}
 	}
 }

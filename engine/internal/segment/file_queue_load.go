@@ -12,11 +12,11 @@ import (
 )
 
 // LoadQueue loads the log files in dir without modifying anything. It follows symbolic links, and
-// ignores other directory entries with a warning. Files are mapped unless Options.Lazy is set.
+// ignores other directory entries with a warning. Files are mapped unless Options.LazyOpen is set.
 // Every file is treated as full, so the caller must find the real end of the log and call Truncate.
 //
 // A file of the wrong size is an error, with two exceptions. An empty last file, left by a crash
-// during its creation, is ignored and later deleted by Truncate. With Options.Lazy, a short file is
+// during its creation, is ignored and later deleted by Truncate. With Options.LazyOpen, a short file is
 // accepted and reads as zeros past its end.
 //
 // The offsets in the file names must differ by multiples of the file size. Files missing from the
@@ -28,14 +28,14 @@ func LoadQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
 		return nil, fmt.Errorf("open log directory: %w", err)
 	}
 	if n := len(entries); n > 0 && entries[n-1].size == 0 {
-		q.unfinishedPath = entries[n-1].path
+		q.emptyLastPath = entries[n-1].path
 		entries = entries[:n-1]
 	}
 	files, err := q.filesFor(entries)
 	if err != nil {
 		return nil, err
 	}
-	if !o.Lazy {
+	if !o.LazyOpen {
 		if err := openAll(files); err != nil {
 			return nil, err
 		}
@@ -50,7 +50,7 @@ func (q *Queue) filesFor(entries []entry) ([]*File, error) {
 	o := q.opt
 	files := make([]*File, 0, len(entries))
 	for _, e := range entries {
-		acceptedShort := o.Lazy && e.size < o.FileBytes
+		acceptedShort := o.LazyOpen && e.size < o.FileBytes
 		if e.size != o.FileBytes && !acceptedShort {
 			return nil, wrongSizeError(e.path, e.size, o.FileBytes)
 		}
@@ -63,9 +63,9 @@ func (q *Queue) filesFor(entries []entry) ([]*File, error) {
 		}
 		f := existingFile(e.path, e.base, o)
 		f.shareDir(q.dir)
-		f.name.firstInQueue = len(files) == 0
+		f.metadata.firstInQueue = len(files) == 0
 		if acceptedShort {
-			f.short.Store(true)
+			f.shortOnDisk.Store(true)
 			q.logger.Warn("file is shorter than the configured size and may have been truncated; "+
 				"the missing bytes read as zeros", "file", e.path, "bytes", e.size, "expected", o.FileBytes)
 		}

@@ -42,7 +42,7 @@ func TestFind_ReturnsTheFileWithTheOffset(t *testing.T) {
 	if q.MinOffset() != base || q.Last() != q.Files()[2] {
 		t.Errorf("min %d, last %v", q.MinOffset(), q.Last().Path())
 	}
-	if _, err := q.Files()[0].Destroy(start, Never); err != nil {
+	if _, err := q.Files()[0].Destroy(start, UnlimitedGrace); err != nil {
 		t.Fatal(err)
 	}
 	if q.MinOffset() != base+testFileBytes {
@@ -82,10 +82,10 @@ func TestTruncate_KeepsTheFileAtTheNewEnd(t *testing.T) {
 			t.Fatal(err)
 		}
 		last := q.Last()
-		positioned := last.Wrote() == c.wrote && last.ReadPosition() == c.wrote && last.Flushed() == c.wrote
+		positioned := last.WritePosition() == c.wrote && last.ReadPosition() == c.wrote && last.FlushedPosition() == c.wrote
 		if len(q.Files()) != c.files || !positioned {
 			t.Errorf("truncated to %d: %d files, the last written to %d, want %d, %d",
-				c.end, len(q.Files()), last.Wrote(), c.files, c.wrote)
+				c.end, len(q.Files()), last.WritePosition(), c.files, c.wrote)
 		}
 		for _, f := range q.Files()[:c.files-1] {
 			if !f.Full() {
@@ -123,8 +123,8 @@ func TestOpenQueue_LoadsFilesAsFull(t *testing.T) {
 	}
 	defer again.Close()
 	for _, f := range again.Files() {
-		if !f.Full() || f.Flushed() != f.Size() {
-			t.Errorf("%s: written to %d, flushed to %d", f.Path(), f.Wrote(), f.Flushed())
+		if !f.Full() || f.FlushedPosition() != f.Size() {
+			t.Errorf("%s: written to %d, flushed to %d", f.Path(), f.WritePosition(), f.FlushedPosition())
 		}
 	}
 	v, err := again.Files()[0].View(99, 2)
@@ -191,8 +191,8 @@ func TestTruncate_DeletesLaterFilesFromDisk(t *testing.T) {
 		t.Errorf("directory %v, %d files listed, %d mappings removed",
 			got, len(q.Files()), count(heap, mmaptest.OpUnmap))
 	}
-	if last := q.Last(); last.Base()+last.Wrote() != end {
-		t.Errorf("the log ends at %d, want %d", last.Base()+last.Wrote(), end)
+	if last := q.Last(); last.Base()+last.WritePosition() != end {
+		t.Errorf("the log ends at %d, want %d", last.Base()+last.WritePosition(), end)
 	}
 	q.Close()
 	again, err := OpenQueue(q.Dir(), o, quiet())
@@ -219,7 +219,7 @@ func TestOpenQueue_UsesAPlaceholderForAMissingFile(t *testing.T) {
 			if err := os.Remove(filepath.Join(q.Dir(), FileName(testFileBytes))); err != nil {
 				t.Fatal(err)
 			}
-			o.Lazy = late
+			o.LazyOpen = late
 			again, err := OpenQueue(q.Dir(), o, quiet())
 			if err != nil {
 				t.Fatal(err)
@@ -228,7 +228,7 @@ func TestOpenQueue_UsesAPlaceholderForAMissingFile(t *testing.T) {
 			f := again.Find(testFileBytes)
 			if b := []byte{1}; !f.Missing() || again.Files()[2].Missing() {
 				t.Error("another file is missing")
-			} else if n, err := f.Peek(b, 5); n != 1 || err != nil || b[0] != 0 {
+			} else if n, err := f.ReadWithoutMapping(b, 5); n != 1 || err != nil || b[0] != 0 {
 				t.Errorf("the missing file has %v, %v", b, err)
 			}
 			if got := entries(t, q.Dir()); len(got) != 2 {

@@ -14,14 +14,14 @@ func (f *File) Sync(method SyncPath) (int64, error) { return f.SyncBefore(f.size
 
 // SyncBefore is like Sync, but syncs only the data before byte pos.
 func (f *File) SyncBefore(pos int64, method SyncPath) (int64, error) {
-	from, to := f.flushed.Load(), min(pos, f.ReadPosition())
+	from, to := f.flushedPos.Load(), min(pos, f.ReadPosition())
 	if from >= to {
 		return 0, nil
 	}
-	if !f.life.hold() {
+	if !f.refs.tryAcquire() {
 		return 0, ErrClosed
 	}
-	defer f.life.release()
+	defer f.refs.release()
 	if err := f.ensureOpen(); err != nil {
 		return 0, err
 	}
@@ -30,7 +30,7 @@ func (f *File) SyncBefore(pos int64, method SyncPath) (int64, error) {
 	}
 	f.setFlushed(to)
 	if to == f.size { // the file is full and durable
-		f.endWriting()
+		f.endWriteAdvice()
 		f.closeDescriptor()
 	}
 	return to - from, nil
@@ -41,8 +41,8 @@ func (f *File) syncRange(from, to int64, method SyncPath) (err error) {
 	if method == SyncMsync {
 		err = asSyncError(f.region.Sync(from, to-from))
 	} else {
-		// SyncData uses the descriptor internally, so withFile must keep it open.
-		err = f.withFile(func(*os.File) error { return asSyncError(f.region.SyncData(from, to-from)) })
+		// SyncData uses the descriptor internally, so withDescriptor must keep it open.
+		err = f.withDescriptor(func(*os.File) error { return asSyncError(f.region.SyncData(from, to-from)) })
 	}
 	if err != nil {
 		return err
@@ -51,7 +51,7 @@ func (f *File) syncRange(from, to int64, method SyncPath) (err error) {
 	if err := f.CheckLength(); err != nil {
 		return err
 	}
-	return f.endSync()
+	return f.syncAndCheckMetadata()
 }
 
 // SyncAll syncs the whole file, including parts that are believed to be durable already. It does
@@ -69,12 +69,12 @@ func (f *File) syncTo(pos int64, sync func(r mmap.Region, off, n int64) error) e
 	if err := f.ensureOpen(); err != nil {
 		return err
 	}
-	f.changed.Store(true)
+	f.modTimeStale.Store(true)
 	syncDataAndName := func() error {
-		if err := f.withFile(func(*os.File) error { return asSyncError(sync(f.region, 0, pos)) }); err != nil {
+		if err := f.withDescriptor(func(*os.File) error { return asSyncError(sync(f.region, 0, pos)) }); err != nil {
 			return err
 		}
-		return f.endSync()
+		return f.syncAndCheckMetadata()
 	}
 	if err := syncDataAndName(); err != nil && !errors.Is(err, ErrClosed) {
 		return fmt.Errorf("sync %s up to byte %d: %w", f.Path(), pos, err)
@@ -85,9 +85,9 @@ func (f *File) syncTo(pos int64, sync func(r mmap.Region, off, n int64) error) e
 // setFlushed records that the file was synced up to byte pos. If the whole file is now synced, it
 // also advances the modification time.
 func (f *File) setFlushed(pos int64) {
-	f.changed.Store(true)
+	f.modTimeStale.Store(true)
 	if pos == f.size {
 		f.AdvanceModTime()
 	}
-	f.flushed.Store(pos)
+	f.flushedPos.Store(pos)
 }

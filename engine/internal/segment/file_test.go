@@ -33,8 +33,8 @@ func TestCreate_SyncsBeforeMapping(t *testing.T) {
 		if got := ops(heap, steps...); !slices.Equal(got, want) {
 			t.Errorf("%s: got %v, want %v", allocate, got, want)
 		}
-		if f.Wrote() != 0 || f.ReadPosition() != 0 || f.Flushed() != 0 || f.Full() {
-			t.Errorf("%s: positions of a new file: %d, %d, %d", allocate, f.Wrote(), f.ReadPosition(), f.Flushed())
+		if f.WritePosition() != 0 || f.ReadPosition() != 0 || f.FlushedPosition() != 0 || f.Full() {
+			t.Errorf("%s: positions of a new file: %d, %d, %d", allocate, f.WritePosition(), f.ReadPosition(), f.FlushedPosition())
 		}
 	}
 }
@@ -69,7 +69,7 @@ func TestCreate_WritesZerosWithoutFallocate(t *testing.T) {
 	for _, errno := range []error{syscall.EOPNOTSUPP, syscall.ENOSYS, syscall.EINVAL} {
 		o, heap := newOptions()
 		var notices bytes.Buffer
-		o.Optional = NewOptionalCalls(slog.New(slog.NewTextHandler(&notices, nil)))
+		o.OptionalCalls = NewOptionalCalls(slog.New(slog.NewTextHandler(&notices, nil)))
 		heap.Fail(fmt.Errorf("%w: %w", errors.ErrUnsupported, errno), 3, mmaptest.OpAllocate)
 		for i := range 3 {
 			newFileAt(t, o, int64(i)*o.FileBytes)
@@ -77,7 +77,7 @@ func TestCreate_WritesZerosWithoutFallocate(t *testing.T) {
 		if n := count(heap, mmaptest.OpWrite); n != 3 {
 			t.Errorf("%v: %d files filled with zeros, want 3", errno, n)
 		}
-		if got := o.Optional.Outcomes()["fallocate"]; !strings.Contains(got, errno.Error()) {
+		if got := o.OptionalCalls.Outcomes()["fallocate"]; !strings.Contains(got, errno.Error()) {
 			t.Errorf("%v: outcome %q", errno, got)
 		}
 		said := notices.String()
@@ -101,7 +101,7 @@ func TestCreate_ToleratesFailedOptionalCalls(t *testing.T) {
 	f := newFileAt(t, o, 0)
 	appendBytes(t, f, 100, 1)
 	for _, call := range []string{"mlock", "madvise hugepage"} {
-		if got := o.Optional.Outcomes()[call]; !strings.HasPrefix(got, "failed: ") {
+		if got := o.OptionalCalls.Outcomes()[call]; !strings.HasPrefix(got, "failed: ") {
 			t.Errorf("%s: outcome %q", call, got)
 		}
 	}
@@ -134,7 +134,7 @@ func TestFile_ChecksBounds(t *testing.T) {
 		t.Errorf("clipped to %d bytes, want 10", len(v.Bytes()))
 	}
 	v.Release()
-	if got := f.life.state.Load() >> 1; got != 1 {
+	if got := f.refs.state.Load() >> 1; got != 1 {
 		t.Errorf("references: got %d, want the owner's", got)
 	}
 	f.Seal()
@@ -153,11 +153,11 @@ func TestSync_AdvancesOnlyOnSuccess(t *testing.T) {
 		if n, err := f.Sync(path); n != 0 || !errors.Is(err, syscall.EIO) || !strings.Contains(err.Error(), f.Path()) {
 			t.Errorf("%s: failed sync: %d, %v", path, n, err)
 		}
-		if f.Flushed() != 0 {
-			t.Errorf("%s: flushed %d after a failed sync", path, f.Flushed())
+		if f.FlushedPosition() != 0 {
+			t.Errorf("%s: flushed %d after a failed sync", path, f.FlushedPosition())
 		}
-		if n, err := f.Sync(path); n != 1000 || err != nil || f.Flushed() != 1000 {
-			t.Errorf("%s: sync: %d, %v, flushed %d", path, n, err, f.Flushed())
+		if n, err := f.Sync(path); n != 1000 || err != nil || f.FlushedPosition() != 1000 {
+			t.Errorf("%s: sync: %d, %v, flushed %d", path, n, err, f.FlushedPosition())
 		}
 		before := len(heap.Trace())
 		if n, err := f.Sync(path); n != 0 || err != nil || len(heap.Trace()) != before {
@@ -174,8 +174,8 @@ func TestSync_FailsOnATruncatedFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := f.Sync(SyncMsync)
-	if err == nil || !strings.Contains(err.Error(), "truncated by another process") || f.Flushed() != 0 {
-		t.Errorf("got %v, flushed %d", err, f.Flushed())
+	if err == nil || !strings.Contains(err.Error(), "truncated by another process") || f.FlushedPosition() != 0 {
+		t.Errorf("got %v, flushed %d", err, f.FlushedPosition())
 	}
 	if err := f.DiagnoseFault(1); err == nil || !strings.Contains(err.Error(), "expected 16384") {
 		t.Errorf("DiagnoseFault: got %v", err)

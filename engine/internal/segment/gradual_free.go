@@ -11,41 +11,41 @@ import (
 
 // A disk that discards freed blocks serves little else meanwhile, so freeing 1 GiB at once stalls
 // reads and syncs. With ReaperOptions.Gradual, a large file is truncated in pieces instead. The
-// pauses between them follow what a piece has cost, and shorten as Reaper.SetLeastRate demands.
+// pauses between them follow what a piece has cost, and shorten as Reaper.SetMinFreeRate demands.
 const (
-	// mostFreedAtOnce is the size of the largest file that is simply closed.
-	mostFreedAtOnce = 8 * shrinkBytes
-	// shrinkBytes is the size of the smallest piece.
-	shrinkBytes = 4 << 20
+	// maxBytesFreedAtOnce is the size of the largest file that is simply closed.
+	maxBytesFreedAtOnce = 8 * minPieceBytes
+	// minPieceBytes is the size of the smallest piece.
+	minPieceBytes = 4 << 20
 	// piecesPerSecond is the frequency above which a higher rate makes the pieces larger.
 	piecesPerSecond = 100
-	// shrinkPause is the longest pause, as a multiple of the time that the last piece took.
-	shrinkPause = 2
+	// maxPauseFactor is the longest pause, as a multiple of the time that the last piece took.
+	maxPauseFactor = 2
 )
 
 // pieceBytes returns how many bytes the next truncation of a deleted file should free. That is
-// normally shrinkBytes. At a high rate the pieces grow, so that piecesPerSecond truncations are
+// normally minPieceBytes. At a high rate the pieces grow, so that piecesPerSecond truncations are
 // enough: 1000 MiB/s gives pieces of 10 MiB.
 func pieceBytes(remainingBytes int64, minBytesPerSecond float64) int64 {
-	wantedBytes := max(shrinkBytes, minBytesPerSecond/piecesPerSecond)
+	wantedBytes := max(minPieceBytes, minBytesPerSecond/piecesPerSecond)
 	return int64(min(wantedBytes, float64(remainingBytes)))
 }
 
 // pauseAfter returns how long to leave the disk to other work after a truncation that freed
-// freedBytes in the time elapsed. The pause is shrinkPause times elapsed. It is shortened if space
+// freedBytes in the time elapsed. The pause is maxPauseFactor times elapsed. It is shortened if space
 // would otherwise be freed more slowly than minBytesPerSecond.
 func pauseAfter(freedBytes int64, elapsed time.Duration, minBytesPerSecond float64) time.Duration {
 	// The budget covers the truncation and the pause: 40 ms for 4 MiB at 100 MiB/s.
 	budgetNs := float64(freedBytes) / minBytesPerSecond * float64(time.Second)
 	spareNs := max(budgetNs-float64(elapsed), 0)
-	maxPauseNs := float64(shrinkPause * elapsed)
+	maxPauseNs := float64(maxPauseFactor * elapsed)
 	return time.Duration(min(spareNs, maxPauseNs))
 }
 
 // freesGradually reports whether f's disk space is freed by many small truncations after its
 // deletion. Freeing a large file at once can stall the disk.
 func (f *File) freesGradually() bool {
-	return f.opt.Reaper != nil && f.opt.Reaper.opt.Gradual && f.size > mostFreedAtOnce
+	return f.opt.Reaper != nil && f.opt.Reaper.opt.Gradual && f.size > maxBytesFreedAtOnce
 }
 
 // openForShrink opens the descriptor through which shrink will truncate the file after the unlink.
@@ -86,7 +86,7 @@ func (f *File) shrink() (pauseTime time.Duration, err error) {
 func (f *File) truncateGradually(file *os.File) (actualPause time.Duration) {
 	var plannedPause time.Duration // a running total, so that oversleeping shortens later pauses
 	for size := f.size; size > 0; {
-		rate := f.opt.Reaper.rateFor(f)
+		rate := f.opt.Reaper.minFreeRate(f)
 		wantedAtOnce := math.IsInf(rate, 1)
 		if wantedAtOnce {
 			break
@@ -107,32 +107,32 @@ func (f *File) truncateGradually(file *os.File) (actualPause time.Duration) {
 	return actualPause
 }
 
-// rateFor returns the minimum rate, in bytes per second, at which f must be freed. Only the file
+// minFreeRate returns the minimum rate, in bytes per second, at which f must be freed. Only the file
 // that Step is working on may be freed slowly. For other files, and after StopPacing, the rate is
 // infinite.
-func (r *Reaper) rateFor(f *File) float64 {
+func (r *Reaper) minFreeRate(f *File) float64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	inProgress := len(r.queue) > 0 && r.queue[0] == f
-	if r.hurried || !inProgress {
+	inProgress := len(r.backlog) > 0 && r.backlog[0] == f
+	if r.pacingOff || !inProgress {
 		return math.Inf(1)
 	}
-	return r.leastRate
+	return r.minBytesPerSecond
 }
 
-// SetLeastRate sets the minimum rate, in bytes per second, at which files are freed gradually.
+// SetMinFreeRate sets the minimum rate, in bytes per second, at which files are freed gradually.
 // Pauses are shortened to maintain it. The rate may be infinite, and applies from the next piece
 // on.
-func (r *Reaper) SetLeastRate(rate float64) {
+func (r *Reaper) SetMinFreeRate(rate float64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.leastRate = rate
+	r.minBytesPerSecond = rate
 }
 
-// Hurry makes the Reaper free all files at once from now on, so that closing the store does not
+// StopPacing makes the Reaper free all files at once from now on, so that closing the store does not
 // wait for the pauses between pieces.
-func (r *Reaper) Hurry() {
+func (r *Reaper) StopPacing() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.hurried = true
+	r.pacingOff = true
 }

@@ -11,7 +11,7 @@ import (
 
 // The reaper truncates a large deleted file, but not one that still has another name.
 func TestReaper_ShrinksOnlyFilesWithoutAName(t *testing.T) {
-	const size = mostFreedAtOnce + pageBytes
+	const size = maxBytesFreedAtOnce + pageBytes
 	for name, c := range map[string]struct {
 		link func(path, other string) error
 		left int64
@@ -38,11 +38,11 @@ func TestReaper_ShrinksOnlyFilesWithoutAName(t *testing.T) {
 			if err := c.link(f.Path(), filepath.Join(t.TempDir(), "other")); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := f.Destroy(start, Never); err != nil {
+			if _, err := f.Destroy(start, UnlimitedGrace); err != nil {
 				t.Fatal(err)
 			}
 			d.run(t)
-			if gone, err := f.Destroy(start, Never); !gone || err != nil {
+			if gone, err := f.Destroy(start, UnlimitedGrace); !gone || err != nil {
 				t.Errorf("gone %v, %v", gone, err)
 			}
 			info, err := witness.Stat()
@@ -59,7 +59,7 @@ func TestReaper_ShrinksOnlyFilesWithoutAName(t *testing.T) {
 // A retention pass deletes several files, and each of them is freed in pieces. A file that is freed
 // at once keeps its size for a process that still has it open.
 func TestReaper_ShrinksEveryFileOfAPassUnlessHurried(t *testing.T) {
-	const size = mostFreedAtOnce + pageBytes
+	const size = maxBytesFreedAtOnce + pageBytes
 	for hurry, want := range map[bool]int64{false: 0, true: size} {
 		d := newDestroying(t, DestroyBackground)
 		d.FileBytes, d.Allocate, d.Populate, d.Mapper, d.Disk = size, Sparse, PopulateNone, mmap.OS, OSDisk{}
@@ -73,12 +73,12 @@ func TestReaper_ShrinksEveryFileOfAPassUnlessHurried(t *testing.T) {
 			}
 			defer witness.Close()
 			witnesses = append(witnesses, witness)
-			if _, err := f.Destroy(start, Never); err != nil {
+			if _, err := f.Destroy(start, UnlimitedGrace); err != nil {
 				t.Fatal(err)
 			}
 		}
 		if hurry {
-			d.Reaper.Hurry()
+			d.Reaper.StopPacing()
 		}
 		d.run(t)
 		for i, witness := range witnesses {
@@ -92,13 +92,13 @@ func TestReaper_ShrinksEveryFileOfAPassUnlessHurried(t *testing.T) {
 func TestReaper_ReportsThePausesOfAGradualTruncation(t *testing.T) {
 	for _, gradual := range []bool{false, true} {
 		d := newDestroying(t, DestroyBackground)
-		d.FileBytes = mostFreedAtOnce + pageBytes
+		d.FileBytes = maxBytesFreedAtOnce + pageBytes
 		d.Allocate = Sparse
 		d.Populate = PopulateNone
 		d.Mapper = mmap.OS
 		d.Disk = OSDisk{}
 		d.Reaper.opt.Gradual = gradual
-		if _, err := newFileAt(t, d.Options, 0).Destroy(start, Never); err != nil {
+		if _, err := newFileAt(t, d.Options, 0).Destroy(start, UnlimitedGrace); err != nil {
 			t.Fatal(err)
 		}
 		d.run(t)
@@ -113,8 +113,8 @@ func TestReaper_ReportsThePausesOfAGradualTruncation(t *testing.T) {
 
 func TestPacing_FollowsTheCostAndTheLeastRate(t *testing.T) {
 	for _, cost := range []time.Duration{0, time.Microsecond, time.Millisecond, time.Second} {
-		last := pauseAfter(shrinkBytes, cost, 0)
-		if last != shrinkPause*cost {
+		last := pauseAfter(minPieceBytes, cost, 0)
+		if last != maxPauseFactor*cost {
 			t.Errorf("cost %v: the pause is %v without urgency", cost, last)
 		}
 		for rate := 1e3; rate < 1e13; rate *= 1.1 {

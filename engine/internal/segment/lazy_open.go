@@ -10,7 +10,7 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// With Options.Lazy, an existing file is not opened or mapped until its contents are first needed,
+// With Options.LazyOpen, an existing file is not opened or mapped until its contents are first needed,
 // for example by View, Reserve or Sync. ReadWithoutMapping, Destroy and the position getters do not
 // map it.
 //
@@ -21,7 +21,7 @@ import (
 // is treated as completely written and flushed.
 func existingFile(path string, base int64, o *Options) *File {
 	f := newFile(path, base, o)
-	f.name.needsSync.Store(o.SyncLater && o.Unclean) // a crash may have prevented the deferred sync
+	f.metadata.needsSync.Store(o.DeferMetadataSync && o.UncleanShutdown) // a crash may have prevented the deferred sync
 	f.setPositions(f.size)
 	return f
 }
@@ -35,10 +35,10 @@ func (f *File) EnsureOpen() error {
 	if f.opened.Load() {
 		return nil
 	}
-	if !f.life.hold() {
+	if !f.refs.tryAcquire() {
 		return ErrClosed
 	}
-	defer f.life.release()
+	defer f.refs.release()
 	return f.openOnce()
 }
 
@@ -80,7 +80,7 @@ func (f *File) open() error {
 	if err != nil {
 		return fmt.Errorf("open log file: %w", err)
 	}
-	if f.short.Load() {
+	if f.shortOnDisk.Load() {
 		if err := f.lengthen(file); err != nil {
 			return errors.Join(fmt.Errorf("extend a log file to its full length: %w", err), file.Close())
 		}
@@ -90,7 +90,7 @@ func (f *File) open() error {
 	}
 	if f.Full() {
 		f.advise(f.opt.Advise, f.opt)
-		if f.opt.Lazy { // otherwise openAll decides which descriptors to close
+		if f.opt.LazyOpen { // otherwise openAll decides which descriptors to close
 			f.closeDescriptor()
 		}
 	} else {
@@ -113,14 +113,14 @@ func (f *File) mapFile(file *os.File) error {
 func (f *File) adopt(file *os.File, region mmap.Region) {
 	f.region = region
 	f.data = region.Bytes()
-	f.file.Store(file)
+	f.descriptor.Store(file)
 	f.opened.Store(true)
 }
 
-// Peek reads len(p) bytes at byte pos without mapping the file. Recovery uses it, so it may read
+// ReadWithoutMapping reads len(p) bytes at byte pos without mapping the file. Recovery uses it, so it may read
 // past the end of the appended data. Reading past the end of the file is an error, unless the file
 // was already truncated when it was loaded. In that case the rest of p is filled with zeros.
-func (f *File) Peek(p []byte, pos int64) (int, error) {
+func (f *File) ReadWithoutMapping(p []byte, pos int64) (int, error) {
 	if f.opened.Load() {
 		return f.ReadAt(p, pos)
 	}
@@ -128,7 +128,7 @@ func (f *File) Peek(p []byte, pos int64) (int, error) {
 		clear(p)
 		return len(p), nil
 	}
-	short := f.short.Load()
+	short := f.shortOnDisk.Load()
 	n, err := fsutil.Peek(f.Path(), p, pos)
 	if short && errors.Is(err, io.EOF) {
 		clear(p[n:])
@@ -139,7 +139,7 @@ func (f *File) Peek(p []byte, pos int64) (int, error) {
 
 // Short reports whether the file on disk is shorter than the configured size. Opening the file
 // extends it, after which Short returns false.
-func (f *File) Short() bool { return !f.opened.Load() && f.short.Load() }
+func (f *File) Short() bool { return !f.opened.Load() && f.shortOnDisk.Load() }
 
 // EnsureOpen opens and maps all files of the queue, skipping those that have been shut down.
 func (q *Queue) EnsureOpen() error {

@@ -21,7 +21,7 @@ func newLazyQueue(t *testing.T, o *Options, n int) *Queue {
 		appendBytes(t, f, int(o.FileBytes), byte(i+1))
 	}
 	q.Close()
-	o.Lazy = true
+	o.LazyOpen = true
 	late, err := OpenQueue(q.Dir(), o, quiet())
 	if err != nil {
 		t.Fatal(err)
@@ -50,14 +50,14 @@ func TestLazy_MapsOnlyUsedFiles(t *testing.T) {
 	mapped := count(heap, mmaptest.OpMap)
 	for i, f := range q.Files() {
 		got := make([]byte, 50)
-		if n, err := f.Peek(got, 7); n != 50 || err != nil || !bytes.Equal(got, bytes.Repeat([]byte{byte(i + 1)}, 50)) {
+		if n, err := f.ReadWithoutMapping(got, 7); n != 50 || err != nil || !bytes.Equal(got, bytes.Repeat([]byte{byte(i + 1)}, 50)) {
 			t.Errorf("peek: %v, %d, %v", got, n, err)
 		}
-		if n, err := f.Peek(got, f.Size()-10); n != 10 || err == nil {
+		if n, err := f.ReadWithoutMapping(got, f.Size()-10); n != 10 || err == nil {
 			t.Errorf("peek beyond the end: %d, %v", n, err)
 		}
-		if !f.Full() || f.Flushed() != f.Size() || f.Opened() {
-			t.Errorf("%s: written to %d, flushed to %d, opened %v", f.Path(), f.Wrote(), f.Flushed(), f.Opened())
+		if !f.Full() || f.FlushedPosition() != f.Size() || f.Opened() {
+			t.Errorf("%s: written to %d, flushed to %d, opened %v", f.Path(), f.WritePosition(), f.FlushedPosition(), f.Opened())
 		}
 		if n, err := f.Sync(SyncMsync); n != 0 || err != nil {
 			t.Errorf("sync: %d, %v", n, err)
@@ -69,7 +69,7 @@ func TestLazy_MapsOnlyUsedFiles(t *testing.T) {
 		t.Errorf("%d mappings for one file", got)
 	}
 	got := make([]byte, 1)
-	if _, err := q.Files()[1].Peek(got, 9); err != nil || got[0] != 2 {
+	if _, err := q.Files()[1].ReadWithoutMapping(got, 9); err != nil || got[0] != 2 {
 		t.Errorf("peek into an open file: %v, %v", got, err)
 	}
 	if err := q.EnsureOpen(); err != nil || count(heap, mmaptest.OpMap)-mapped != 3 {
@@ -113,8 +113,8 @@ func TestLazy_RetriesAFailedOpen(t *testing.T) {
 	q := newLazyQueue(t, o, 1)
 	f := q.Last()
 	heap.Fail(errInjected, 2, mmaptest.OpMap)
-	if _, err := f.View(0, 1); !errors.Is(err, errInjected) || f.life.state.Load()>>1 != 1 {
-		t.Errorf("view: %v, %d references", err, f.life.state.Load()>>1)
+	if _, err := f.View(0, 1); !errors.Is(err, errInjected) || f.refs.state.Load()>>1 != 1 {
+		t.Errorf("view: %v, %d references", err, f.refs.state.Load()>>1)
 	}
 	if err := q.EnsureOpen(); !errors.Is(err, errInjected) {
 		t.Errorf("use: %v", err)
@@ -152,7 +152,7 @@ func TestLazy_OnlyUnlinksAnUnusedFile(t *testing.T) {
 			q := newLazyQueue(t, d.Options, 2)
 			before := len(d.heap.Trace())
 			f := q.Files()[0]
-			if _, err := f.Destroy(start, Never); err != nil {
+			if _, err := f.Destroy(start, UnlimitedGrace); err != nil {
 				t.Fatal(err)
 			}
 			d.run(t)
@@ -180,10 +180,10 @@ func TestLazy_NeverOpensANewerFileOfTheSameName(t *testing.T) {
 	q := newLazyQueue(t, o, 1)
 	f := q.Last()
 	mapped := count(heap, mmaptest.OpMap)
-	if !f.life.hold() {
+	if !f.refs.tryAcquire() {
 		t.Fatal("closed")
 	}
-	if gone, err := f.Destroy(start, Never); gone || err != nil {
+	if gone, err := f.Destroy(start, UnlimitedGrace); gone || err != nil {
 		t.Fatalf("destroyed under a reader: %v, %v", gone, err)
 	}
 	if err := os.WriteFile(f.Path(), make([]byte, testFileBytes), 0o644); err != nil {
@@ -195,7 +195,7 @@ func TestLazy_NeverOpensANewerFileOfTheSameName(t *testing.T) {
 	if _, err := f.Destroy(start, 0); err != nil || f.revoked.Load() {
 		t.Errorf("by force: %v, revoked %v", err, f.revoked.Load())
 	}
-	f.life.release()
+	f.refs.release()
 	if gone, err := f.Destroy(start, 0); !gone || err != nil || count(heap, mmaptest.OpMap) != mapped {
 		t.Errorf("gone %v (%v), %d mappings", gone, err, count(heap, mmaptest.OpMap)-mapped)
 	}
@@ -204,7 +204,7 @@ func TestLazy_NeverOpensANewerFileOfTheSameName(t *testing.T) {
 	}
 }
 
-// Errors in a directory are detected when the queue is loaded, with or without Lazy.
+// Errors in a directory are detected when the queue is loaded, with or without LazyOpen.
 func TestLazy_ValidatesTheDirectoryOnLoad(t *testing.T) {
 	for name, change := range map[string]func(dir string) error{
 		"name": func(dir string) error {
@@ -219,7 +219,7 @@ func TestLazy_ValidatesTheDirectoryOnLoad(t *testing.T) {
 				t.Fatal(err)
 			}
 			_, err := OpenQueue(q.Dir(), o, quiet())
-			o.Lazy = false
+			o.LazyOpen = false
 			if _, early := OpenQueue(q.Dir(), o, quiet()); err == nil || early == nil || err.Error() != early.Error() {
 				t.Errorf("lazy: %v, eager: %v", err, early)
 			}

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 )
 
-// nameState tracks the deferred metadata sync of a file created with Options.SyncLater.
+// nameState tracks the deferred metadata sync of a file created with Options.DeferMetadataSync.
 type nameState struct {
 	needsSync    atomic.Bool // the blocks, length and name are not durable yet
 	firstInQueue bool        // immutable; the file's directory may be new and unsynced too
@@ -18,43 +18,43 @@ type nameState struct {
 	syncErr atomic.Pointer[error] // first failed fsync; stored under mu before needsSync is cleared
 }
 
-// SyncName performs the metadata sync that Options.SyncLater deferred when the file was created. It
+// SyncMetadata performs the metadata sync that Options.DeferMetadataSync deferred when the file was created. It
 // makes the file's blocks, length and directory entry durable. It does nothing if they already are,
 // or if the file is closed.
 //
 // Call it before creating the next file of the log, or a crash could leave a gap between files. It
 // may run concurrently with Sync.
-func (f *File) SyncName() error {
-	if err := f.syncName(); err != nil && !errors.Is(err, ErrClosed) {
+func (f *File) SyncMetadata() error {
+	if err := f.syncMetadata(); err != nil && !errors.Is(err, ErrClosed) {
 		return fmt.Errorf("sync the metadata of %s: %w", f.Path(), err)
 	}
 	return nil
 }
 
-// NameSynced reports whether the file's blocks, length and directory entry are durable.
-func (f *File) NameSynced() bool { return !f.name.needsSync.Load() }
+// MetadataSynced reports whether the file's blocks, length and directory entry are durable.
+func (f *File) MetadataSynced() bool { return !f.metadata.needsSync.Load() }
 
-// syncName syncs the file and its directory, if Options.SyncLater deferred those syncs. It returns
+// syncMetadata syncs the file and its directory, if Options.DeferMetadataSync deferred those syncs. It returns
 // ErrClosed for a closed file.
-func (f *File) syncName() error {
-	if !f.name.needsSync.Load() {
+func (f *File) syncMetadata() error {
+	if !f.metadata.needsSync.Load() {
 		return nil
 	}
-	f.name.mu.Lock()
-	defer f.name.mu.Unlock()
-	if !f.name.needsSync.Load() { // another goroutine has synced meanwhile
+	f.metadata.mu.Lock()
+	defer f.metadata.mu.Unlock()
+	if !f.metadata.needsSync.Load() { // another goroutine has synced meanwhile
 		return nil
 	}
-	if !f.life.hold() {
+	if !f.refs.tryAcquire() {
 		return ErrClosed
 	}
-	defer f.life.release()
+	defer f.refs.release()
 	if err := f.ensureOpen(); err != nil {
 		return err
 	}
-	if err := f.withFile(func(file *os.File) error { return asSyncError(f.opt.Disk.SyncFile(file)) }); err != nil {
+	if err := f.withDescriptor(func(file *os.File) error { return asSyncError(f.opt.Disk.SyncFile(file)) }); err != nil {
 		if WritesLost(err) {
-			f.name.syncErr.CompareAndSwap(nil, &err) // later data syncs must fail too
+			f.metadata.syncErr.CompareAndSwap(nil, &err) // later data syncs must fail too
 		}
 		return err
 	}
@@ -64,7 +64,7 @@ func (f *File) syncName() error {
 		}
 		return err
 	}
-	f.name.needsSync.Store(false)
+	f.metadata.needsSync.Store(false)
 	return nil
 }
 
@@ -75,20 +75,20 @@ func (f *File) syncDirectories() error {
 	if err := f.opt.syncDir(dir); err != nil {
 		return err
 	}
-	if f.name.firstInQueue {
+	if f.metadata.firstInQueue {
 		return f.opt.syncDir(filepath.Dir(dir))
 	}
 	return nil
 }
 
-// endSync completes a data sync by making the file's metadata and directory entry durable too.
-func (f *File) endSync() error {
-	if err := f.syncName(); err != nil {
+// syncAndCheckMetadata completes a data sync by making the file's metadata and directory entry durable too.
+func (f *File) syncAndCheckMetadata() error {
+	if err := f.syncMetadata(); err != nil {
 		return err
 	}
 	// The kernel reports lost writes only once. If an earlier fsync got that report, data may be
 	// lost even though this sync has succeeded.
-	if earlierErr := f.name.syncErr.Load(); earlierErr != nil {
+	if earlierErr := f.metadata.syncErr.Load(); earlierErr != nil {
 		return fmt.Errorf("an earlier sync of the file's metadata failed: %w", *earlierErr)
 	}
 	return nil

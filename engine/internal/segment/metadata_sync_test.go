@@ -14,11 +14,11 @@ func nameSyncs(h *mmaptest.Heap) [2]int {
 }
 
 // A dispatcher that created a queue file once waited 136 ms for its two syncs, which were queued
-// after a commit log flush. SyncLater defers them. The first sync of a queue also makes its
+// after a commit log flush. DeferMetadataSync defers them. The first sync of a queue also makes its
 // directory durable.
 func TestSyncLater_DefersMetadataToTheFirstSync(t *testing.T) {
 	o, heap := newOptions()
-	o.SyncLater = true
+	o.DeferMetadataSync = true
 	before := nameSyncs(heap)
 	q := newQueue(t, o, 0, 0)
 	f, err := q.Create(0)
@@ -44,7 +44,7 @@ func TestSyncLater_DefersMetadataToTheFirstSync(t *testing.T) {
 // a gap.
 func TestSyncLater_SyncsANameBeforeCreatingTheNextFile(t *testing.T) {
 	o, heap := newOptions()
-	o.SyncLater = true
+	o.DeferMetadataSync = true
 	q := newQueue(t, o, 0, 1)
 	before := nameSyncs(heap)
 	heap.Fail(errInjected, 1, mmaptest.OpSyncDir)
@@ -69,10 +69,10 @@ func TestSyncLater_SyncsANameBeforeCreatingTheNextFile(t *testing.T) {
 func TestSyncLater_SyncsNamesAfterACrash(t *testing.T) {
 	for _, unclean := range []bool{false, true} {
 		o, heap := newOptions()
-		o.SyncLater = true
+		o.DeferMetadataSync = true
 		f := newFileAt(t, o, 0)
 		f.Shutdown()
-		o.Unclean = unclean
+		o.UncleanShutdown = unclean
 		f, err := Open(f.Path(), 0, o)
 		if err != nil {
 			t.Fatal(err)
@@ -93,18 +93,18 @@ func TestSyncLater_SyncsNamesAfterACrash(t *testing.T) {
 // A sync fails if it cannot make the file's name durable.
 func TestSync_FailsIfTheNameCannotBeSynced(t *testing.T) {
 	o, heap := newOptions()
-	o.SyncLater = true
+	o.DeferMetadataSync = true
 	f := newFileAt(t, o, 0)
 	appendBytes(t, f, 100, 1)
 	heap.Fail(errInjected, 1, mmaptest.OpSyncDir)
-	if n, err := f.Sync(SyncMsync); !errors.Is(err, errInjected) || n != 0 || f.Flushed() != 0 {
-		t.Errorf("got %d bytes, flushed %d, %v; want none and the error", n, f.Flushed(), err)
+	if n, err := f.Sync(SyncMsync); !errors.Is(err, errInjected) || n != 0 || f.FlushedPosition() != 0 {
+		t.Errorf("got %d bytes, flushed %d, %v; want none and the error", n, f.FlushedPosition(), err)
 	}
 	if n, err := f.Sync(SyncMsync); err != nil || n != 100 {
 		t.Errorf("again: %d bytes, %v", n, err)
 	}
 	f.Shutdown()
-	if err := f.SyncName(); err != nil {
+	if err := f.SyncMetadata(); err != nil {
 		t.Errorf("closed file: %v", err)
 	}
 }

@@ -45,28 +45,28 @@ const ResidencyBytes = 2 << 20
 // StartWriteback starts writing [pos, pos+n) to the disk without waiting for it.
 func (f *File) StartWriteback(pos, n int64) error {
 	startWriteback := func(*os.File) error { return f.region.StartWriteback(pos, n) }
-	return f.whileMapped(func() error { return f.withFile(startWriteback) })
+	return f.whileMapped(func() error { return f.withDescriptor(startWriteback) })
 }
 
-// Drop removes the pages of [pos, pos+n) from the page cache, except those that are dirty or
+// DropPages removes the pages of [pos, pos+n) from the page cache, except those that are dirty or
 // locked. Views of them remain valid, and fault the pages in again.
-func (f *File) Drop(pos, n int64) error {
+func (f *File) DropPages(pos, n int64) error {
 	return f.whileMapped(func() error {
 		// Mapped pages cannot be evicted, so remove them from the page tables first.
 		if err := f.region.Advise(pos, n, mmap.DontNeed); err != nil {
 			return err
 		}
-		return f.withFile(func(file *os.File) error { return fsutil.Evict(file, pos, n) })
+		return f.withDescriptor(func(file *os.File) error { return fsutil.Evict(file, pos, n) })
 	})
 }
 
 // whileMapped maps the file if necessary, and keeps it mapped while do runs. It returns ErrClosed
 // if the file has been shut down.
 func (f *File) whileMapped(do func() error) error {
-	if !f.life.hold() {
+	if !f.refs.tryAcquire() {
 		return ErrClosed
 	}
-	defer f.life.release()
+	defer f.refs.release()
 	if err := f.ensureOpen(); err != nil {
 		return err
 	}
@@ -86,6 +86,6 @@ func (f *File) Evict() error {
 		for i := range f.seenResident {
 			f.seenResident[i].Store(false)
 		}
-		return f.Drop(0, f.size)
+		return f.DropPages(0, f.size)
 	})
 }

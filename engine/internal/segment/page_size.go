@@ -17,11 +17,11 @@ const kernelWritebackTime = 5 * time.Second
 // A pageSize chooses between huge and small pages for the part of a log that is about to be
 // written.
 type pageSize struct {
-	flushEvery time.Duration
-	huge       bool         // new pages are huge
-	hugeTo     int64        // log offset up to which pages may be huge
-	hugeNow    atomic.Bool  // a copy of huge for other goroutines
-	bypassTo   atomic.Int64 // see Window.Bypass
+	flushEvery      time.Duration
+	huge            bool         // new pages are huge
+	hugeEndOffset   int64        // log offset up to which pages may be huge
+	sharedHuge      atomic.Bool  // a copy of huge for other goroutines
+	bypassEndOffset atomic.Int64 // see Window.ShouldBypassMapping
 }
 
 // choose selects huge or small pages for the write rate, and reports whether the choice has
@@ -29,37 +29,37 @@ type pageSize struct {
 // fills many of them between flushes.
 //
 // For the same reason, a slow writer should use pwrite where the mapping already has huge pages.
-// choose sets the log offset up to which it does so; see Window.Bypass.
+// choose sets the log offset up to which it does so; see Window.ShouldBypassMapping.
 func (p *pageSize) choose(rate *writeRate) (changed bool) {
 	if rate.slow() {
-		p.bypassTo.Store(p.hugeTo) // use pwrite until the writer is past the existing huge pages
+		p.bypassEndOffset.Store(p.hugeEndOffset) // use pwrite until the writer is past the existing huge pages
 	} else {
-		p.bypassTo.Store(0) // every write goes through the mapping
+		p.bypassEndOffset.Store(0) // every write goes through the mapping
 	}
 	flushInterval := min(p.flushEvery, kernelWritebackTime)
-	hugePagesPerFlush := rate.perSecond * flushInterval.Seconds() / hugePageBytes
+	hugePagesPerFlush := rate.bytesPerSecond * flushInterval.Seconds() / hugePageBytes
 	wasHuge := p.huge
 	if wasHuge { // the threshold for switching off is lower, which keeps the choice stable
 		p.huge = hugePagesPerFlush >= hugePagesOff
 	} else {
 		p.huge = hugePagesPerFlush >= hugePagesOn
 	}
-	p.hugeNow.Store(p.huge)
+	p.sharedHuge.Store(p.huge)
 	return p.huge != wasHuge
 }
 
-// HugePages reports whether the writer is fast enough to get huge pages. It is safe for concurrent
+// UsesHugePages reports whether the writer is fast enough to get huge pages. It is safe for concurrent
 // use.
-func (w *Window) HugePages() bool { return w.pages.hugeNow.Load() }
+func (w *Window) UsesHugePages() bool { return w.pages.sharedHuge.Load() }
 
-// Bypass reports whether size bytes at a log offset should be written with pwrite instead of
+// ShouldBypassMapping reports whether size bytes at a log offset should be written with pwrite instead of
 // through the mapping. It never blocks. Only the writer may call it, once per write.
 //
 // It returns true for a writer that has slowed down but is still within huge pages. A write through
 // the mapping would make the next flush write a whole huge page. pwrite dirties only the changed
 // blocks.
-func (w *Window) Bypass(offset, size int64) bool {
-	if offset >= w.pages.bypassTo.Load() {
+func (w *Window) ShouldBypassMapping(offset, size int64) bool {
+	if offset >= w.pages.bypassEndOffset.Load() {
 		return false
 	}
 	// pwrite is too slow for a burst, and the background service would notice the burst too late.
@@ -70,10 +70,10 @@ func (w *Window) Bypass(offset, size int64) bool {
 	return w.bypassRate.slow()
 }
 
-// advise keeps the madvise advice up to date for tail, the file being written, and for the next
+// updateAdvice keeps the madvise advice up to date for tail, the file being written, and for the next
 // file. Each file is advised once, and again whenever the write rate calls for another page size.
 // It returns true if huge pages are configured but the writer is too slow for them.
-func (w *Window) advise(tail *File) (tooSlowForHugePages bool) {
+func (w *Window) updateAdvice(tail *File) (tooSlowForHugePages bool) {
 	o := w.queue.opt
 	sizeFollowsRate := o.WriteAdvice == AdviseHugePage && !o.preparesWholeFile()
 	if sizeFollowsRate {
@@ -87,7 +87,7 @@ func (w *Window) advise(tail *File) (tooSlowForHugePages bool) {
 	w.eachFile(firstUnadvisedOffset, throughLastFile, func(f *File, _, _ int64) {
 		f.adviseWriting(o)
 		if sizeFollowsRate {
-			f.advisePages(w.pages.huge)
+			f.advisePageSize(w.pages.huge)
 		}
 		w.advisedTo = f.End()
 	})
@@ -102,8 +102,8 @@ func (w *Window) advise(tail *File) (tooSlowForHugePages bool) {
 func (w *Window) requestSmallPages(endOffset int64) {
 	startOffset := max(w.requestedTo, w.populatedTo) // skip pages already requested or prefaulted
 	w.eachFile(startOffset, endOffset, func(f *File, pos, n int64) {
-		for piecePos, pieceLen := range w.pieces(f, pos, n) {
-			f.Request(piecePos, piecePos+pieceLen)
+		for piecePos, pieceLen := range w.pacedPieces(f, pos, n) {
+			f.StartLoading(piecePos, piecePos+pieceLen)
 		}
 		w.requestedTo = f.base + pos + n
 	})

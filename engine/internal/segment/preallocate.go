@@ -25,21 +25,21 @@ const noFile = -1
 // being written, so that the appender gets a file that is already allocated, mapped and locked.
 // In on-demand mode there is no background work and Take creates the file.
 type Prealloc struct {
-	dir    string
-	opt    *Options
-	inline bool
-	wake   func()
+	dir      string
+	opt      *Options
+	onDemand bool
+	wake     func()
 
-	mu             sync.Mutex
-	wantedBase     int64         // guarded by mu; log offset of the file to create, or noFile
-	growingTail    *File         // guarded by mu; the current file, until the next is due
-	readyFile      *File         // guarded by mu; created and not yet taken
-	createErr      error         // guarded by mu; error of the last attempt
-	freedAtAttempt int64         // guarded by mu; Reaper.FreedFiles before the last attempt
-	retryAt        time.Time     // guarded by mu; earliest time of the next attempt
-	filesToUnlock  []*File       // guarded by mu; full files still to be unlocked
-	attemptDone    chan struct{} // guarded by mu; closed and replaced by wakeWaiters
-	stopped        bool          // guarded by mu
+	mu                  sync.Mutex
+	wantedBase          int64         // guarded by mu; log offset of the file to create, or noFile
+	postponedBy         *File         // guarded by mu; the current file, until the next is due
+	readyFile           *File         // guarded by mu; created and not yet taken
+	createErr           error         // guarded by mu; error of the last attempt
+	freedFilesAtAttempt int64         // guarded by mu; Reaper.FreedFiles before the last attempt
+	retryAt             time.Time     // guarded by mu; earliest time of the next attempt
+	filesToUnlock       []*File       // guarded by mu; full files still to be unlocked
+	attemptDone         chan struct{} // guarded by mu; closed and replaced by wakeWaiters
+	stopped             bool          // guarded by mu
 }
 
 // NewPrealloc returns a Prealloc that creates log files in dir. It calls the wake function when
@@ -49,7 +49,7 @@ func NewPrealloc(dir string, o *Options, onDemand bool, wake func()) *Prealloc {
 	return &Prealloc{
 		dir:         dir,
 		opt:         o,
-		inline:      onDemand,
+		onDemand:    onDemand,
 		wake:        wake,
 		wantedBase:  noFile,
 		attemptDone: make(chan struct{}),
@@ -72,7 +72,7 @@ func (p *Prealloc) Step(now time.Time) (int, error) {
 	shouldCreate := p.needsFile() && !p.stopped && !now.Before(p.retryAt)
 	p.mu.Unlock()
 	for _, f := range fullFiles {
-		f.unlock(p.opt)
+		f.unlockPages(p.opt)
 	}
 	if !shouldCreate {
 		return len(fullFiles), nil
@@ -84,7 +84,7 @@ func (p *Prealloc) Step(now time.Time) (int, error) {
 // needsFile reports whether the next file should be created now. The caller holds mu.
 func (p *Prealloc) needsFile() bool {
 	requested := p.wantedBase != noFile
-	due := requested && p.growingTail == nil
+	due := requested && p.postponedBy == nil
 	return due && p.readyFile == nil
 }
 
@@ -105,7 +105,7 @@ func (p *Prealloc) createNext(base int64, now time.Time) (createdFiles int, err 
 	}
 	p.readyFile = file
 	p.createErr = err
-	p.freedAtAttempt = freedFiles
+	p.freedFilesAtAttempt = freedFiles
 	p.wakeWaiters()
 	if err != nil {
 		p.retryAt = now.Add(retryAfter)
@@ -114,12 +114,12 @@ func (p *Prealloc) createNext(base int64, now time.Time) (createdFiles int, err 
 	return 1, nil
 }
 
-// allocateAhead allocates more disk blocks for p.growingTail, the file being written. While that
+// allocateAhead allocates more disk blocks for p.postponedBy, the file being written. While that
 // field is set, the creation of the next file is postponed. allocateAhead clears the field once it
 // is time to create that file.
 func (p *Prealloc) allocateAhead() error {
 	p.mu.Lock()
-	f := p.growingTail
+	f := p.postponedBy
 	p.mu.Unlock()
 	if f == nil {
 		return nil
@@ -127,21 +127,21 @@ func (p *Prealloc) allocateAhead() error {
 	nextFileDue, err := f.allocateAhead() // nextFileDue is valid even after an error
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	stillPostponed := p.growingTail == f // may have changed while mu was released
-	if nextFileDue && !f.justBegun() && stillPostponed {
-		p.growingTail = nil
+	stillPostponed := p.postponedBy == f // may have changed while mu was released
+	if nextFileDue && !f.justRolledTo() && stillPostponed {
+		p.postponedBy = nil
 	}
 	return err
 }
 
-// justBegun reports whether the log has only just moved on from a full file to f. The oldest file
+// justRolledTo reports whether the log has only just moved on from a full file to f. The oldest file
 // is often deleted at that moment. Creating the next file should then wait, because its syncs would
 // delay the deletion. The result is always false for a small file.
-func (f *File) justBegun() bool {
+func (f *File) justRolledTo() bool {
 	const largeFileBytes = 8 * StrideBytes
 	hasPredecessor := f.base > 0
 	large := f.size >= largeFileBytes
-	return hasPredecessor && large && f.Wrote() < StrideBytes
+	return hasPredecessor && large && f.WritePosition() < StrideBytes
 }
 
 // wakeWaiters wakes all goroutines waiting in Take. The caller holds mu.
@@ -154,16 +154,16 @@ func (p *Prealloc) wakeWaiters() {
 // is nil. The creation is postponed if tail has only a part of its disk blocks, or if the writer
 // has only just entered it. Step ends the postponement, so it must be called as tail grows.
 func (p *Prealloc) RequestAfter(tail *File) {
-	if p.inline {
+	if p.onDemand {
 		return
 	}
 	p.mu.Lock()
 	p.wantedBase = 0 // the first file
-	p.growingTail = nil
+	p.postponedBy = nil
 	if tail != nil {
 		p.wantedBase = tail.End()
-		if tail.allocated.Load() < tail.size || tail.justBegun() {
-			p.growingTail = tail
+		if tail.allocatedPos.Load() < tail.size || tail.justRolledTo() {
+			p.postponedBy = tail
 		}
 	}
 	p.mu.Unlock()
@@ -184,9 +184,9 @@ func (p *Prealloc) peekReady() *File {
 	return p.readyFile
 }
 
-// Reserved returns the bytes of disk space that are allocated but not yet written in tail and in
+// ReservedBytes returns the bytes of disk space that are allocated but not yet written in tail and in
 // the next file. tail may be nil.
-func (p *Prealloc) Reserved(tail *File) int64 {
+func (p *Prealloc) ReservedBytes(tail *File) int64 {
 	return tail.unusedBytes() + p.peekReady().unusedBytes()
 }
 
@@ -194,8 +194,8 @@ func (p *Prealloc) Reserved(tail *File) int64 {
 // create the file or, in on-demand mode, creates it itself. If the creation fails, Take returns
 // the error, and a later call tries again.
 func (p *Prealloc) Take(base int64, d *Deadline) (*File, error) {
-	if p.inline {
-		defer d.Waited(waits.NextFile, time.Now())
+	if p.onDemand {
+		defer d.RecordWait(waits.NextFile, time.Now())
 		return Create(filepath.Join(p.dir, FileName(base)), base, p.opt)
 	}
 	alreadyRequested := false
@@ -212,9 +212,9 @@ func (p *Prealloc) Take(base int64, d *Deadline) (*File, error) {
 		p.wake()
 		select {
 		case <-attemptDone:
-			d.Waited(waits.NextFile, began)
+			d.RecordWait(waits.NextFile, began)
 		case <-d.Done():
-			d.Waited(waits.NextFile, began)
+			d.RecordWait(waits.NextFile, began)
 			return nil, d.Err(waits.NextFile)
 		}
 	}
@@ -244,10 +244,10 @@ func (p *Prealloc) takeOrRequest(
 		return file, nil, nil
 	}
 	p.wantedBase = base
-	p.growingTail = nil // the file is needed now, so stop postponing it
+	p.postponedBy = nil // the file is needed now, so stop postponing it
 	// Report a recent failure instead of retrying, unless a full disk has gained space since.
 	attemptIsRecent := alreadyRequested || time.Now().Before(p.retryAt)
-	spaceFreedSince := fsutil.IsDiskFull(p.createErr) && p.opt.Reaper.FreedFiles() > p.freedAtAttempt
+	spaceFreedSince := fsutil.IsDiskFull(p.createErr) && p.opt.Reaper.FreedFiles() > p.freedFilesAtAttempt
 	if p.createErr != nil && attemptIsRecent && !spaceFreedSince {
 		return nil, nil, p.createErr
 	}
@@ -257,13 +257,13 @@ func (p *Prealloc) takeOrRequest(
 	return nil, p.attemptDone, nil
 }
 
-// Rolled releases the memory lock of a file that the writer has left, normally in the background.
-func (p *Prealloc) Rolled(f *File) {
+// UnlockFullFile releases the memory lock of a file that the writer has left, normally in the background.
+func (p *Prealloc) UnlockFullFile(f *File) {
 	if !p.opt.MemoryLock {
 		return
 	}
-	if p.inline {
-		f.unlock(p.opt)
+	if p.onDemand {
+		f.unlockPages(p.opt)
 		return
 	}
 	p.mu.Lock()
@@ -276,7 +276,7 @@ func (p *Prealloc) Rolled(f *File) {
 func (p *Prealloc) Stop() error {
 	p.mu.Lock()
 	p.stopped = true
-	p.growingTail = nil
+	p.postponedBy = nil
 	ready := p.readyFile
 	p.readyFile = nil
 	p.wakeWaiters()

@@ -149,7 +149,7 @@ func TestPrealloc_UnlocksFullFiles(t *testing.T) {
 		o.MemoryLock = true
 		p := NewPrealloc(t.TempDir(), o, inline, func() {})
 		f := newFileAt(t, o, 0)
-		p.Rolled(f)
+		p.UnlockFullFile(f)
 		if !inline {
 			if n, err := p.Step(start); n != 1 || err != nil {
 				t.Errorf("step: %d, %v", n, err)
@@ -189,7 +189,7 @@ func TestPrealloc_WaitsUntilTheWriterIsPastTheFirstStride(t *testing.T) {
 	for _, want := range []int{0, 1} {
 		appendBytes(t, tail, StrideBytes/2, 1)
 		if n, err := p.Step(start); n != want || err != nil {
-			t.Errorf("after %d bytes: created %d files, %v; want %d", tail.Wrote(), n, err, want)
+			t.Errorf("after %d bytes: created %d files, %v; want %d", tail.WritePosition(), n, err, want)
 		}
 	}
 	if err := p.Stop(); err != nil {

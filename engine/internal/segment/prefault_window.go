@@ -14,8 +14,8 @@ const StrideBytes = 2 << 20
 const windowTime = 250 * time.Millisecond
 
 const (
-	// leastWindowBytes covers the writer's stride and the next one.
-	leastWindowBytes = 2 * StrideBytes
+	// minWindowBytes covers the writer's stride and the next one.
+	minWindowBytes = 2 * StrideBytes
 	// smallWindowBytes limits the window while the writer is too slow for huge pages. Small pages
 	// that are prepared at the start of a burst take the place of huge ones.
 	smallWindowBytes = 3 * StrideBytes
@@ -30,10 +30,10 @@ const (
 //	─────────┼─────────────────┼────────────────┼──────
 //	 written │    populated    │   next strides   │
 type Window struct {
-	queue  *Queue
-	next   func() *File // returns the file after the last one of queue, or nil
-	writer writeRate
-	pages  pageSize
+	queue    *Queue
+	nextFile func() *File // returns the file after the last one of queue, or nil
+	writer   writeRate
+	pages    pageSize
 
 	bypassRate writeRate // belongs to the writer; see ShouldBypassMapping
 
@@ -47,7 +47,7 @@ type Window struct {
 // NewWindow returns a Window for a queue that is flushed at the given interval. Near the end of a
 // file, the window extends into the next file if prealloc has already created it.
 func NewWindow(queue *Queue, prealloc *Prealloc, flushEvery time.Duration) *Window {
-	return &Window{queue: queue, next: prealloc.peekReady, pages: pageSize{flushEvery: flushEvery}}
+	return &Window{queue: queue, nextFile: prealloc.peekReady, pages: pageSize{flushEvery: flushEvery}}
 }
 
 // Name implements service.Service.
@@ -63,39 +63,39 @@ func (w *Window) Step(now time.Time) (int, error) {
 		w.writer.seenAt = now // the write rate is measured from here
 		return 0, nil
 	}
-	writerPos := tail.Wrote()
+	writerPos := tail.WritePosition()
 	writerStrideOffset := tail.base + alignDown(writerPos, StrideBytes)
-	w.followWriter(tail.base+writerPos, now)
+	w.resizeForWriter(tail.base+writerPos, now)
 	w.populatedTo = max(w.populatedTo, writerStrideOffset) // skip what the writer has passed
 
-	tooSlowForHugePages := w.advise(tail)
+	tooSlowForHugePages := w.updateAdvice(tail)
 	if tooSlowForHugePages {
 		w.sizeBytes = min(w.sizeBytes, smallWindowBytes)
-		requestBytes := max(alignDown(w.sizeBytes, StrideBytes), leastWindowBytes)
+		requestBytes := max(alignDown(w.sizeBytes, StrideBytes), minWindowBytes)
 		w.requestSmallPages(writerStrideOffset + requestBytes)
 	}
 
 	// A stride gets no huge page if the writer or requestSmallPages has put small pages in it.
 	expectHugePage := w.pages.huge && w.populatedTo > writerStrideOffset && w.populatedTo >= w.requestedTo
-	populatedBytes := w.populate(expectHugePage)
+	populatedBytes := w.populateNextStride(expectHugePage)
 	if w.pages.huge { // record how far huge pages may reach, for ShouldBypassMapping
-		populatedToInWindow := min(w.populatedTo, w.end())
-		w.pages.hugeTo = max(w.pages.hugeTo, populatedToInWindow, writerStrideOffset+StrideBytes)
+		populatedToInWindow := min(w.populatedTo, w.endOffset())
+		w.pages.hugeEndOffset = max(w.pages.hugeEndOffset, populatedToInWindow, writerStrideOffset+StrideBytes)
 	}
 	return int(populatedBytes), nil
 }
 
-func (w *Window) end() int64 { return w.writer.offset + w.sizeBytes }
+func (w *Window) endOffset() int64 { return w.writer.offset + w.sizeBytes }
 
-// followWriter updates the write rate for a writer that has reached the given log offset. From that
+// resizeForWriter updates the write rate for a writer that has reached the given log offset. From that
 // rate it sets w.sizeBytes, the distance ahead of the writer in which pages are prefaulted.
-func (w *Window) followWriter(writerOffset int64, now time.Time) {
+func (w *Window) resizeForWriter(writerOffset int64, now time.Time) {
 	o := w.queue.opt
 	if w.writer.seenAt.IsZero() { // the first call
 		w.writer = writeRate{offset: writerOffset, seenAt: now}
 		// An earlier process may have left huge pages in the page cache. Record how far they may
 		// reach, for ShouldBypassMapping.
-		w.pages.hugeTo = min(writerOffset+o.PopulateWindowBytes, w.queue.Last().End())
+		w.pages.hugeEndOffset = min(writerOffset+o.PopulateWindowBytes, w.queue.Last().End())
 	}
 	w.writer.observe(writerOffset, now)
 	if o.Populate != PopulateWindow || w.writer.slow() {
@@ -103,32 +103,32 @@ func (w *Window) followWriter(writerOffset int64, now time.Time) {
 		return
 	}
 	// Cover what the writer will append during windowTime, plus a fixed minimum.
-	wantedBytes := int64(w.writer.perSecond*windowTime.Seconds()) + leastWindowBytes
-	diskLimitBytes := freeDiskBytes(w.queue.dir) / logShare // dirty pages take disk space
+	wantedBytes := int64(w.writer.bytesPerSecond*windowTime.Seconds()) + minWindowBytes
+	diskLimitBytes := freeDiskBytes(w.queue.dir) / logReserveDivisor // dirty pages take disk space
 	w.sizeBytes = min(wantedBytes, o.PopulateWindowBytes, diskLimitBytes)
 }
 
-// populate prefaults the next stride, up to StrideBytes from w.populatedTo, and advances that
+// populateNextStride prefaults the next stride, up to StrideBytes from w.populatedTo, and advances that
 // offset. It does nothing if the stride is too far ahead of the writer. With expectHugePage, it
 // also records whether the kernel provided a huge page.
-func (w *Window) populate(expectHugePage bool) (populatedBytes int64) {
+func (w *Window) populateNextStride(expectHugePage bool) (populatedBytes int64) {
 	o := w.queue.opt
-	f := w.find(w.populatedTo)
+	f := w.findFile(w.populatedTo)
 	if f == nil || w.sizeBytes == 0 {
 		return 0
 	}
 	stridePos := w.populatedTo - f.base
 	strideLen := min(StrideBytes, f.size-stridePos)
-	if w.populatedTo+strideLen > w.end() {
+	if w.populatedTo+strideLen > w.endOffset() {
 		return 0
 	}
-	if !f.life.hold() { // the file is closed
+	if !f.refs.tryAcquire() { // the file is closed
 		return 0
 	}
-	defer f.life.release()
-	for piecePos, pieceLen := range w.pieces(f, stridePos, strideLen) {
+	defer f.refs.release()
+	for piecePos, pieceLen := range w.pacedPieces(f, stridePos, strideLen) {
 		prefault := func() bool { return f.populate(piecePos, pieceLen, o) }
-		populated := o.Optional.checkHugePages(expectHugePage, pieceLen, prefault)
+		populated := o.OptionalCalls.touchAndCheckHuge(expectHugePage, pieceLen, prefault)
 		if !populated {
 			w.populatedTo = f.End() // give up on the rest of this file
 			return 0
@@ -138,10 +138,10 @@ func (w *Window) populate(expectHugePage bool) (populatedBytes int64) {
 	return strideLen
 }
 
-// pieces paces the work on the pages in [pos, pos+n) of f, which could otherwise occupy a CPU for
+// pacedPieces paces the work on the pages in [pos, pos+n) of f, which could otherwise occupy a CPU for
 // milliseconds. It yields the position and length of one short piece at a time, and sleeps in
 // between so that other threads can run. Once shouldPauseAt is false, it yields all the rest.
-func (w *Window) pieces(f *File, pos, n int64) iter.Seq2[int64, int64] {
+func (w *Window) pacedPieces(f *File, pos, n int64) iter.Seq2[int64, int64] {
 	const (
 		pieceBytes = 128 << 10
 		pause      = 50 * time.Microsecond
@@ -170,14 +170,14 @@ func (w *Window) shouldPauseAt(offset int64) bool {
 	if tail == nil {
 		return false
 	}
-	bytesAheadOfWriter := offset - (tail.base + tail.Wrote())
+	bytesAheadOfWriter := offset - (tail.base + tail.WritePosition())
 	wellAheadBytes := max(StrideBytes, w.sizeBytes/3)
 	return bytesAheadOfWriter >= wellAheadBytes
 }
 
-// find returns the file that contains a log offset, even if the writer has not reached it, or nil.
-func (w *Window) find(offset int64) *File {
-	if f := w.next(); f != nil && f.base <= offset && offset < f.End() {
+// findFile returns the file that contains a log offset, even if the writer has not reached it, or nil.
+func (w *Window) findFile(offset int64) *File {
+	if f := w.nextFile(); f != nil && f.base <= offset && offset < f.End() {
 		return f
 	}
 	return w.queue.Find(offset)
@@ -188,13 +188,13 @@ func (w *Window) find(offset int64) *File {
 // is closed or does not exist yet.
 func (w *Window) eachFile(from, to int64, do func(f *File, pos, n int64)) {
 	for from < to {
-		f := w.find(from)
-		if f == nil || !f.life.hold() {
+		f := w.findFile(from)
+		if f == nil || !f.refs.tryAcquire() {
 			return
 		}
 		overlapBytes := min(to, f.End()) - from
 		do(f, from-f.base, overlapBytes)
-		f.life.release()
+		f.refs.release()
 		from = f.End()
 	}
 }

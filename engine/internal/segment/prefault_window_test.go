@@ -77,7 +77,7 @@ func TestWindow_StaysAheadOfTheWriter(t *testing.T) {
 func TestWindow_ContinuesIntoTheNextFile(t *testing.T) {
 	w, f, heap := newWindow(t)
 	next := newFileAt(t, w.queue.opt, f.End())
-	w.next = func() *File { return next }
+	w.nextFile = func() *File { return next }
 	f.Publish(7 * StrideBytes)
 	n, trace := w.drain(t, start), heap.Trace()
 	if last := trace[len(trace)-1]; n != 2*StrideBytes || last.Path != next.Path() || last.Off+last.N != StrideBytes {
@@ -90,7 +90,7 @@ func TestWindow_WorksInPiecesUntilTheWriterIsNear(t *testing.T) {
 	f.Publish(StrideBytes)
 	w.drain(t, start)
 	count, end := 0, int64(3*StrideBytes)
-	for pos, n := range w.pieces(f, end, StrideBytes) {
+	for pos, n := range w.pacedPieces(f, end, StrideBytes) {
 		if pos != end {
 			t.Errorf("piece %d starts at %d, want %d", count, pos, end)
 		}
@@ -144,26 +144,26 @@ func TestWindow_IsBypassedByASlowWriterInHugePages(t *testing.T) {
 	o.WriteAdvice = AdviseHugePage
 	w := windowOf(t, o, time.Second)
 	w.queue.Last().Publish(4 * StrideBytes)
-	if w.drain(t, start); w.Bypass(4*StrideBytes, 1) {
+	if w.drain(t, start); w.ShouldBypassMapping(4*StrideBytes, 1) {
 		t.Error("bypassed during a burst")
 	}
-	if w.drain(t, start.Add(time.Second)); !w.Bypass(8*StrideBytes-1, 1) || w.Bypass(8*StrideBytes, 1) {
-		t.Errorf("after the burst: bypassed up to offset %d, want the end of the window", w.pages.bypassTo.Load())
+	if w.drain(t, start.Add(time.Second)); !w.ShouldBypassMapping(8*StrideBytes-1, 1) || w.ShouldBypassMapping(8*StrideBytes, 1) {
+		t.Errorf("after the burst: bypassed up to offset %d, want the end of the window", w.pages.bypassEndOffset.Load())
 	}
 }
 
 func TestWindow_EndsTheBypassBeforeAStepNoticesABurst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var w Window
-		w.pages.bypassTo.Store(1)
+		w.pages.bypassEndOffset.Store(1)
 		bypassed := func(bytesPerSecond time.Duration) (n int) {
-			for ; n < StrideBytes && w.Bypass(0, 1024); n += 1024 {
+			for ; n < StrideBytes && w.ShouldBypassMapping(0, 1024); n += 1024 {
 				time.Sleep(1024 * time.Second / bytesPerSecond)
 			}
 			time.Sleep(time.Second)
 			return n
 		}
-		if fast, slow := bypassed(10*leastRate), bypassed(leastRate/2); fast > StrideBytes/3 || slow < StrideBytes {
+		if fast, slow := bypassed(10*minPrefaultRate), bypassed(minPrefaultRate/2); fast > StrideBytes/3 || slow < StrideBytes {
 			t.Errorf("of a stride, a burst bypassed %d bytes and a slow writer %d; want at most a third, and all",
 				fast, slow)
 		}
@@ -181,7 +181,7 @@ func TestWindow_GivesUpIfPopulateFails(t *testing.T) {
 	if n := count(heap, mmaptest.OpPopulate); n != 1 {
 		t.Errorf("tried %d times, want once", n)
 	}
-	if got := w.queue.opt.Optional.Outcomes()["populate"]; !strings.HasPrefix(got, "failed: ") {
+	if got := w.queue.opt.OptionalCalls.Outcomes()["populate"]; !strings.HasPrefix(got, "failed: ") {
 		t.Errorf("outcome %q", got)
 	}
 }

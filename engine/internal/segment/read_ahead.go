@@ -6,12 +6,12 @@ const (
 	// readAheadBytes is how much a scan loads at a time. As much again is requested in the
 	// background. More would only make a sync of the log wait longer for the disk.
 	readAheadBytes = 1 << 20
-	// leastScanBytes is the shortest range that is worth system calls. It keeps them away from a
+	// minScanBytes is the shortest range that is worth system calls. It keeps them away from a
 	// reader that follows the writer.
-	leastScanBytes = 128 << 10
-	// leastWillNeedBytes is how much one MADV_WILLNEED reads on any common device. The kernel
+	minScanBytes = 128 << 10
+	// minWillNeedBytes is how much one MADV_WILLNEED reads on any common device. The kernel
 	// truncates the range to the larger of the device's read-ahead and its largest request.
-	leastWillNeedBytes = 128 << 10
+	minWillNeedBytes = 128 << 10
 )
 
 // A ReadAhead loads mapped files in large requests for one sequential reader. The kernel's
@@ -20,8 +20,8 @@ const (
 //
 // The zero value is ready for use. The reader may jump to another position or file at any time.
 type ReadAhead struct {
-	from, to    int64 // log offsets of the range that was loaded last
-	requestedTo int64 // log offset up to which the data after that range has been requested
+	loadedFrom, loadedTo int64 // log offsets of the range that was loaded last
+	requestedTo          int64 // log offset up to which the data after that range has been requested
 }
 
 // Load reads ahead for a reader that needs [pos, pos+n) of f now and will continue up to
@@ -33,37 +33,37 @@ type ReadAhead struct {
 // the pages in, and gets any error that way.
 func (a *ReadAhead) Load(f *File, pos, n, scanEndPos int64) (nextLoadPos int64) {
 	logOffset := f.base + pos
-	alreadyLoaded := a.from <= logOffset && logOffset+n <= a.to
+	alreadyLoaded := a.loadedFrom <= logOffset && logOffset+n <= a.loadedTo
 	if alreadyLoaded {
-		return a.to - f.base
+		return a.loadedTo - f.base
 	}
-	if scanEndPos-pos < leastScanBytes { // too little is left to be worth the system calls
+	if scanEndPos-pos < minScanBytes { // too little is left to be worth the system calls
 		return scanEndPos
 	}
 	scanEndPos = min(scanEndPos, f.size)
 	loadEndPos := min(pos+max(n, readAheadBytes), scanEndPos)
 	requestPos := pos
 	requestEndPos := min(loadEndPos+readAheadBytes, scanEndPos)
-	withinLastRequest := a.from <= logOffset && logOffset < a.requestedTo
+	withinLastRequest := a.loadedFrom <= logOffset && logOffset < a.requestedTo
 	if withinLastRequest { // request only the part that is new
 		requestPos = min(a.requestedTo-f.base, requestEndPos)
 	}
-	f.Request(requestPos, requestEndPos)
+	f.StartLoading(requestPos, requestEndPos)
 	_ = f.LoadPages(pos, loadEndPos-pos) // blocks
-	*a = ReadAhead{from: logOffset, to: f.base + loadEndPos, requestedTo: f.base + requestEndPos}
+	*a = ReadAhead{loadedFrom: logOffset, loadedTo: f.base + loadEndPos, requestedTo: f.base + requestEndPos}
 	return loadEndPos
 }
 
-// Request starts to read [pos, end) into the page cache, unless all of it is there. The caller
+// StartLoading starts to read [pos, end) into the page cache, unless all of it is there. The caller
 // must hold a View of f. Errors are ignored, because the pages can still be faulted in.
-func (f *File) Request(pos, end int64) {
+func (f *File) StartLoading(pos, end int64) {
 	if resident, _ := f.region.Resident(pos, end-pos); resident {
 		return
 	}
-	// The kernel may shorten a request to as little as leastWillNeedBytes, depending on the device.
+	// The kernel may shorten a request to as little as minWillNeedBytes, depending on the device.
 	// Advance by only that much, to leave no gap. Where requests overlap, the kernel skips the
 	// pages that were already requested.
-	for ; pos < end; pos += leastWillNeedBytes {
+	for ; pos < end; pos += minWillNeedBytes {
 		_ = f.region.Advise(pos, min(readAheadBytes, end-pos), mmap.WillNeed)
 	}
 }

@@ -23,11 +23,11 @@ type ReaperOptions struct {
 type Reaper struct {
 	opt ReaperOptions
 
-	mu        sync.Mutex
-	queue     []*File // guarded by mu; the first file is in progress
-	stopped   bool    // guarded by mu
-	leastRate float64 // guarded by mu; see SetLeastRate
-	hurried   bool    // guarded by mu
+	mu                sync.Mutex
+	backlog           []*File // guarded by mu; the first file is in progress
+	stopped           bool    // guarded by mu
+	minBytesPerSecond float64 // guarded by mu; see SetMinFreeRate
+	pacingOff         bool    // guarded by mu
 
 	freedBytes atomic.Int64 // see FreedBytes
 	freedFiles atomic.Int64 // see FreedFiles
@@ -44,7 +44,7 @@ func (r *Reaper) Name() string { return "reaper" }
 func (r *Reaper) Backlog() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return len(r.queue)
+	return len(r.backlog)
 }
 
 // FreedBytes returns the total size of the deleted files that have been closed, including holes.
@@ -64,7 +64,7 @@ func (r *Reaper) FreedFiles() int64 {
 // countFreed adds f, which has just been closed, to FreedFiles if it was deleted and held data. r
 // may be nil.
 func (r *Reaper) countFreed(f *File) {
-	if r != nil && f.Destroying() && f.Wrote() > 0 {
+	if r != nil && f.Destroying() && f.WritePosition() > 0 {
 		r.freedFiles.Add(1)
 	}
 }
@@ -80,7 +80,7 @@ func (r *Reaper) submit(f *File) {
 	r.mu.Lock()
 	inline := r.stopped || r.opt.Destroy == DestroyBlocking
 	if !inline {
-		r.queue = append(r.queue, f)
+		r.backlog = append(r.backlog, f)
 	}
 	r.mu.Unlock()
 	if inline {
@@ -94,11 +94,11 @@ func (r *Reaper) submit(f *File) {
 // in the backlog. It returns 1, or 0 if the backlog was empty.
 func (r *Reaper) Step(time.Time) (int, error) {
 	r.mu.Lock()
-	if len(r.queue) == 0 {
+	if len(r.backlog) == 0 {
 		r.mu.Unlock()
 		return 0, nil
 	}
-	f := r.queue[0]
+	f := r.backlog[0]
 	r.mu.Unlock()
 
 	acted, freedBytes, _ := f.runTeardownStep(reaperOrLastReader) // errors are saved for Destroy
@@ -106,8 +106,8 @@ func (r *Reaper) Step(time.Time) (int, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !acted { // no action is left for the Reaper, so move on to the next file
-		r.queue[0] = nil // lets the File be garbage collected
-		r.queue = r.queue[1:]
+		r.backlog[0] = nil // lets the File be garbage collected
+		r.backlog = r.backlog[1:]
 	}
 	return 1, nil
 }
@@ -116,8 +116,8 @@ func (r *Reaper) Step(time.Time) (int, error) {
 // Step.
 func (r *Reaper) Drain() {
 	r.mu.Lock()
-	files := r.queue
-	r.queue = nil
+	files := r.backlog
+	r.backlog = nil
 	r.mu.Unlock()
 	for _, f := range files {
 		r.freedBytes.Add(f.tearDown())

@@ -23,8 +23,8 @@ func (l *lifetime) init(cleanup func()) {
 	l.state.Store(oneReference)
 }
 
-// hold acquires a reference. It returns false if the file has been shut down.
-func (l *lifetime) hold() bool {
+// tryAcquire acquires a reference. It returns false if the file has been shut down.
+func (l *lifetime) tryAcquire() bool {
 	for {
 		s := l.state.Load()
 		if s&closedBit != 0 {
@@ -72,5 +72,5 @@ func (l *lifetime) available() bool { return l.state.Load()&closedBit == 0 }
 // onlyOwner reports whether the file is in use and only its owner holds a reference.
 func (l *lifetime) onlyOwner() bool { return l.state.Load() == oneReference }
 
-// idle reports whether the file has been shut down and all references have been released.
-func (l *lifetime) idle() bool { return l.state.Load() == closedBit }
+// allReleased reports whether the file has been shut down and all references have been released.
+func (l *lifetime) allReleased() bool { return l.state.Load() == closedBit }

@@ -17,7 +17,7 @@ func TestLifetime_CleansUpOnceAfterTheLastRelease(t *testing.T) {
 	var l lifetime
 	l.init(func() { cleaned++ })
 	for range 3 {
-		if !l.hold() {
+		if !l.tryAcquire() {
 			t.Fatal("no reference on an open file")
 		}
 	}
@@ -27,7 +27,7 @@ func TestLifetime_CleansUpOnceAfterTheLastRelease(t *testing.T) {
 	if !l.shutdown() || l.shutdown() {
 		t.Error("shutdown must return true on the first call only")
 	}
-	if l.hold() || l.available() {
+	if l.tryAcquire() || l.available() {
 		t.Error("a reference was given after shutdown")
 	}
 	for range 3 {
@@ -60,7 +60,7 @@ func TestLifetime_CleansUpOnceUnderContention(t *testing.T) {
 		var users sync.WaitGroup
 		for i := range 4 {
 			users.Go(func() {
-				for l.hold() {
+				for l.tryAcquire() {
 					held.Add(1)
 					runtime.Gosched()
 					held.Add(-1)

@@ -25,7 +25,7 @@ func newOptions() (*Options, *mmaptest.Heap) {
 	return &Options{
 		FileBytes: testFileBytes,
 		Allocate:  Fallocate, Populate: PopulateNone, Advise: AdviseNormal,
-		Mapper: heap, Disk: heap, Optional: NewOptionalCalls(nil),
+		Mapper: heap, Disk: heap, OptionalCalls: NewOptionalCalls(nil),
 	}, heap
 }
 

@@ -14,25 +14,25 @@ import (
 type state uint8
 
 const (
-	serving  state = iota // in normal use
-	retired               // Destroy was called, but the file is not deleted yet
-	unnamed               // deleted, or kept on disk after Shutdown
-	revoked               // pages replaced with zeros; the descriptor still holds the blocks
-	emptied               // descriptor closed; readers still hold the zero pages
-	unmapped              // no readers and no mapping
-	closed                // all resources released
+	serving       state = iota // in normal use
+	unlinkPending              // Destroy was called, but the file is not deleted yet
+	unnamed                    // deleted, or kept on disk after Shutdown
+	revoked                    // pages replaced with zeros; the descriptor still holds the blocks
+	blocksFreed                // descriptor closed; readers still hold the zero pages
+	unmapped                   // no readers and no mapping
+	closed                     // all resources released
 )
 
 // An action is the group of system calls that moves a file from one teardown state to the next.
 type action int
 
 const (
-	nothing      action = iota
+	noAction     action = iota
 	removeName          // unlink the file
 	replacePages        // replace the pages that readers hold with zeros
 	unmap               // remove the mapping
 	closeFile           // close the descriptor, which frees the blocks
-	forget              // no system call, because the file was never opened
+	markClosed          // no system call, because the file was never opened
 )
 
 // runsInDestroy reports whether this cleanup action runs on the goroutine that calls Destroy. All
@@ -52,9 +52,9 @@ const (
 
 // conditions holds the facts, other than its state, that determine a file's next teardown action.
 type conditions struct {
-	idle    bool // no references are left
-	opened  bool // the file is mapped; files of a LazyOpen queue may not be
-	overdue bool // the readers' grace period has expired
+	unreferenced bool // no references are left
+	opened       bool // the file is mapped; files of a LazyOpen queue may not be
+	graceExpired bool // the readers' grace period has expired
 }
 
 // nextAction returns the next action needed to release a file in state s, and the state that the
@@ -62,52 +62,52 @@ type conditions struct {
 // first wait for Destroy or for its last reader.
 func nextAction(s state, file conditions) (step action, nextState state) {
 	switch {
-	case s == retired:
+	case s == unlinkPending:
 		return removeName, unnamed
-	case s == unnamed && file.idle && !file.opened:
-		return forget, closed
-	case s == unnamed && file.idle:
+	case s == unnamed && file.unreferenced && !file.opened:
+		return markClosed, closed
+	case s == unnamed && file.unreferenced:
 		return unmap, unmapped
-	case s == unnamed && file.overdue && file.opened:
+	case s == unnamed && file.graceExpired && file.opened:
 		return replacePages, revoked
 	case s == revoked: // the readers see only zeros, so the disk blocks can be freed
-		return closeFile, emptied
-	case s == emptied && file.idle: // the last of those readers has finished
+		return closeFile, blocksFreed
+	case s == blocksFreed && file.unreferenced: // the last of those readers has finished
 		return unmap, closed
 	case s == unmapped:
 		return closeFile, closed
 	}
-	return nothing, s
+	return noAction, s
 }
 
 // teardown tracks the release of a file's resources after the first Destroy or Shutdown. Only one
 // goroutine at a time may perform a cleanup action, such as unmapping, and it does not hold mu
 // meanwhile. mu is also held while a file is opened on first use.
 type teardown struct {
-	shrinkFile *os.File    // used only by the action in progress; see openForShrink
-	destroyed  atomic.Bool // Destroy or RejectReaders was called
+	shrinkFile       *os.File    // used only by the action in progress; see openForShrink
+	destroyRequested atomic.Bool // Destroy or RejectReaders was called
 
-	mu        sync.Mutex
-	state     state        // guarded by mu
-	acting    bool         // guarded by mu; an action is in progress
-	overdue   bool         // guarded by mu; the grace period has expired
-	freeing   bool         // guarded by mu; Destroy is about to tear the file down
-	firstCall *destroyCall // set once, under mu and before destroyRequested
-	err       error        // guarded by mu; errors from unmapping and closing
+	mu              sync.Mutex
+	state           state        // guarded by mu
+	stepRunning     bool         // guarded by mu; an action is in progress
+	graceExpired    bool         // guarded by mu; the grace period has expired
+	destroyWillFree bool         // guarded by mu; Destroy is about to tear the file down
+	firstRequest    *destroyCall // set once, under mu and before destroyRequested
+	err             error        // guarded by mu; errors from unmapping and closing
 }
 
 // A destroyCall records when the deletion of a file was first requested, by a call to Destroy or
 // RejectReaders. The grace period for the file's readers starts at that time.
 type destroyCall struct {
-	now   time.Time // the time that the caller passed
-	began time.Time // the real time
+	callerTime time.Time // the time that the caller passed
+	realTime   time.Time // the real time
 }
 
 // nextTeardownStep returns the file's next teardown action and the resulting state. The caller
 // holds the teardown mutex.
 func (f *File) nextTeardownStep() (step action, nextState state) {
 	t := &f.teardown
-	return nextAction(t.state, conditions{idle: f.life.idle(), opened: f.opened.Load(), overdue: t.overdue})
+	return nextAction(t.state, conditions{unreferenced: f.refs.allReleased(), opened: f.opened.Load(), graceExpired: t.graceExpired})
 }
 
 // runTeardownStep performs the next action needed to release the file, if that action belongs to
@@ -121,16 +121,16 @@ func (f *File) runTeardownStep(role actor) (acted bool, freedBytes int64, err er
 	t.mu.Lock()
 	step, nextState := f.nextTeardownStep()
 	forOtherRole := step.runsInDestroy() != isDestroyCaller
-	if step == nothing || t.acting || forOtherRole {
+	if step == noAction || t.stepRunning || forOtherRole {
 		t.mu.Unlock()
 		return false, 0, nil
 	}
-	t.acting = true
+	t.stepRunning = true
 	t.mu.Unlock()
 
 	freedBytes, err = f.perform(step)
 	t.mu.Lock()
-	t.acting = false
+	t.stepRunning = false
 	if isDestroyCaller && err != nil { // keep the state, so that the next Destroy retries
 		t.mu.Unlock()
 		return true, 0, err
@@ -138,8 +138,8 @@ func (f *File) runTeardownStep(role actor) (acted bool, freedBytes int64, err er
 	t.err = errors.Join(t.err, err) // unmapping and closing are not retried; Destroy reports this
 	t.state = nextState
 	t.mu.Unlock()
-	if nextState == closed && f.teardown.destroyed.Load() {
-		f.observe(PhaseTotal, t.firstCall.began, noPause)
+	if nextState == closed && f.teardown.destroyRequested.Load() {
+		f.reportPhase(PhaseTotal, t.firstRequest.realTime, noPause)
 	}
 	return true, freedBytes, nil
 }
@@ -162,9 +162,9 @@ func (f *File) tearDown() (freedBytes int64) {
 func (f *File) scheduleTeardown() {
 	f.teardown.mu.Lock()
 	step, _ := f.nextTeardownStep()
-	destroyWillFree := f.teardown.freeing
+	destroyWillFree := f.teardown.destroyWillFree
 	f.teardown.mu.Unlock()
-	if step == nothing || step.runsInDestroy() || destroyWillFree {
+	if step == noAction || step.runsInDestroy() || destroyWillFree {
 		return
 	}
 	if f.Destroying() {
@@ -174,14 +174,14 @@ func (f *File) scheduleTeardown() {
 	}
 }
 
-// lastRelease returns the file's transient buffers to the pool and schedules its teardown. It runs
+// onLastRelease returns the file's transient buffers to the pool and schedules its teardown. It runs
 // once, when the last reference is released, possibly on a reader's goroutine.
-func (f *File) lastRelease() {
-	if f.stage != nil {
-		f.stage.drop()
+func (f *File) onLastRelease() {
+	if f.buffers != nil {
+		f.buffers.discard()
 	}
-	if f.teardown.destroyed.Load() {
-		f.observe(PhaseWait, f.teardown.firstCall.began, noPause)
+	if f.teardown.destroyRequested.Load() {
+		f.reportPhase(PhaseWait, f.teardown.firstRequest.realTime, noPause)
 	}
 	f.scheduleTeardown()
 }

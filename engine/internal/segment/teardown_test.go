@@ -13,13 +13,13 @@ import (
 )
 
 var stateNames = map[state]string{
-	serving:  "serving",
-	retired:  "retired",
-	unnamed:  "unnamed",
-	revoked:  "revoked",
-	emptied:  "emptied",
-	unmapped: "unmapped",
-	closed:   "closed",
+	serving:       "serving",
+	unlinkPending: "retired",
+	unnamed:       "unnamed",
+	revoked:       "revoked",
+	blocksFreed:   "emptied",
+	unmapped:      "unmapped",
+	closed:        "closed",
 }
 
 // In every state and under all conditions, the next teardown action is safe for readers, and a file
@@ -27,30 +27,30 @@ var stateNames = map[state]string{
 func TestTeardown_IsSafeAndTerminates(t *testing.T) {
 	for s := serving; s <= closed; s++ {
 		for bits := range 8 {
-			by := conditions{idle: bits&1 > 0, opened: bits&2 > 0, overdue: bits&4 > 0}
+			by := conditions{unreferenced: bits&1 > 0, opened: bits&2 > 0, graceExpired: bits&4 > 0}
 			due, to := nextAction(s, by)
 			at := fmt.Sprintf("%s, %+v: action %d to %s", stateNames[s], by, due, stateNames[to])
-			if due == nothing && to != s || due != nothing && to <= s {
+			if due == noAction && to != s || due != noAction && to <= s {
 				t.Errorf("%s: a state is reached without an action, or again", at)
 			}
-			if (due == unmap || due == forget) && !by.idle {
+			if (due == unmap || due == markClosed) && !by.unreferenced {
 				t.Errorf("%s: readers hold the mapping", at)
 			}
-			if due == closeFile && !by.idle && s != revoked && s != unmapped {
+			if due == closeFile && !by.unreferenced && s != revoked && s != unmapped {
 				t.Errorf("%s: readers hold the pages of the file", at)
 			}
-			if due == replacePages && (by.idle || !by.overdue || !by.opened) {
+			if due == replacePages && (by.unreferenced || !by.graceExpired || !by.opened) {
 				t.Errorf("%s: nobody is to be revoked", at)
 			}
-			revocable := by.overdue && by.opened
+			revocable := by.graceExpired && by.opened
 			keepsPages := s == unnamed && !revocable
-			needsRelease := s == emptied || keepsPages
-			waitsForReader := !by.idle && needsRelease
+			needsRelease := s == blocksFreed || keepsPages
+			waitsForReader := !by.unreferenced && needsRelease
 			waits := s == serving || s == closed || waitsForReader
-			if waits != (due == nothing) {
+			if waits != (due == noAction) {
 				t.Errorf("%s: want an action: %v", at, !waits)
 			}
-			by.idle = true
+			by.unreferenced = true
 			for n := 0; s != serving && to != closed; n++ {
 				if _, to = nextAction(to, by); n > int(closed) {
 					t.Fatalf("%s: does not end", at)
@@ -133,7 +133,7 @@ func TestTeardown_FollowsTheStateDiagram(t *testing.T) {
 					case "destroy":
 						_, err = f.Destroy(start, 0)
 					case "withdraw":
-						if held := f.Withdraw(start, Never); held != f.Held() {
+						if held := f.RejectReaders(start, UnlimitedGrace); held != f.Held() {
 							t.Errorf("held: %v", held)
 						}
 					case "shutdown":
@@ -143,7 +143,7 @@ func TestTeardown_FollowsTheStateDiagram(t *testing.T) {
 					case "release":
 						view.Release()
 					case "close":
-						err = f.file.Load().Close()
+						err = f.descriptor.Load().Close()
 					default:
 						d.heap.Fail(errInjected, 1, mmaptest.Op(op))
 					}
@@ -161,7 +161,7 @@ func TestTeardown_FollowsTheStateDiagram(t *testing.T) {
 					t.Errorf("destroy: %v", err)
 				}
 				if f.teardown.state == closed && !strings.Contains(c.script, "fail:unmap") {
-					if _, err := f.file.Load().Stat(); err == nil {
+					if _, err := f.descriptor.Load().Stat(); err == nil {
 						t.Error("the descriptor is open")
 					}
 					if mapped := count(d.heap, mmaptest.OpMap) - count(d.heap, mmaptest.OpUnmap); mapped != 0 {
@@ -209,8 +209,8 @@ func TestRelease_NeverWaitsForASystemCall(t *testing.T) {
 			})
 			<-reached
 			view.Release()
-			if !f.Destroying() || f.Waiting() != !f.Held() {
-				t.Errorf("destroying %v, held %v, waiting %v", f.Destroying(), f.Held(), f.Waiting())
+			if !f.Destroying() || f.AwaitsReaper() != !f.Held() {
+				t.Errorf("destroying %v, held %v, waiting %v", f.Destroying(), f.Held(), f.AwaitsReaper())
 			}
 			close(goOn)
 			destroyer.Wait()

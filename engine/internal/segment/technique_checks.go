@@ -28,8 +28,8 @@ type Effect struct {
 	Err            error // of the first that failed
 }
 
-// observe records the result of one check of a technique.
-func (o *OptionalCalls) observe(technique string, err error) {
+// recordCheck records the result of one check of a technique.
+func (o *OptionalCalls) recordCheck(technique string, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.effects == nil {
@@ -55,18 +55,18 @@ func (o *OptionalCalls) Effects() map[string]Effect {
 	return maps.Clone(o.effects)
 }
 
-// observeEffect records whether the successful system calls of a technique had an effect.
-func (o *OptionalCalls) observeEffect(technique string, worked bool) {
+// recordEffect records whether the successful system calls of a technique had an effect.
+func (o *OptionalCalls) recordEffect(technique string, worked bool) {
 	if worked {
-		o.observe(technique, nil)
+		o.recordCheck(technique, nil)
 	} else {
-		o.observe(technique, ErrNoEffect)
+		o.recordCheck(technique, ErrNoEffect)
 	}
 }
 
-// checkHugePages calls touch, which faults in n new bytes, and returns its result. With expectHuge,
+// touchAndCheckHuge calls touch, which faults in n new bytes, and returns its result. With expectHuge,
 // it also counts the page faults to record whether the kernel used huge pages.
-func (o *OptionalCalls) checkHugePages(expectHuge bool, n int64, touch func() bool) (touched bool) {
+func (o *OptionalCalls) touchAndCheckHuge(expectHuge bool, n int64, touch func() bool) (touched bool) {
 	if !expectHuge || n < hugePageBytes {
 		return touch()
 	}
@@ -75,7 +75,7 @@ func (o *OptionalCalls) checkHugePages(expectHuge bool, n int64, touch func() bo
 		smallPageCount := n / int64(os.Getpagesize())
 		// Small pages take about one fault each, so fewer than half as many indicate huge pages.
 		gotHugePages := 2*faults < smallPageCount
-		o.observeEffect(HugePages, gotHugePages)
+		o.recordEffect(HugePages, gotHugePages)
 	}
 	return touched
 }
@@ -85,23 +85,23 @@ func (o *OptionalCalls) checkHugePages(expectHuge bool, n int64, touch func() bo
 // Other errors, such as a full disk, are not recorded.
 func (o *OptionalCalls) checkReserved(f *os.File, wantBytes int64, fallocateErr error) {
 	if errors.Is(fallocateErr, errors.ErrUnsupported) {
-		o.observe(ReservedBlocks, fallocateErr)
+		o.recordCheck(ReservedBlocks, fallocateErr)
 		return
 	}
 	allocatedBytes, statErr := fsutil.AllocatedBytes(f)
 	if fallocateErr == nil && statErr == nil {
-		o.observeEffect(ReservedBlocks, allocatedBytes >= wantBytes)
+		o.recordEffect(ReservedBlocks, allocatedBytes >= wantBytes)
 	}
 }
 
-// checkDirect calls read, which reads at byte pos with direct I/O, and records its duration.
+// runDirectRead calls read, which reads at byte pos with direct I/O, and records its duration.
 //
 // It also tests whether direct I/O really bypasses the page cache, which it does not on some file
 // systems. A page that was uncached before the read must still be uncached afterwards. The tests
 // stop after maxChecks results, counted across all files.
-func (f *File) checkDirect(pos int64, read func() error) error {
+func (f *File) runDirectRead(pos int64, read func() error) error {
 	const maxChecks = 8
-	o := f.opt.Optional
+	o := f.opt.OptionalCalls
 	wasUncached := false
 	if o.directChecks.Load() < maxChecks {
 		resident, err := f.region.Resident(pos, 1)
@@ -110,14 +110,14 @@ func (f *File) checkDirect(pos int64, read func() error) error {
 	began := time.Now()
 	err := read()
 	if errors.Is(err, errors.ErrUnsupported) {
-		o.observe(DirectIO, err)
+		o.recordCheck(DirectIO, err)
 		return err
 	}
 	f.opt.DirectReads.AddSince(began)
 	if err == nil && wasUncached {
 		o.directChecks.Add(1)
 		resident, _ := f.region.Resident(pos, 1) // the same call succeeded above
-		o.observeEffect(DirectIO, !resident)
+		o.recordEffect(DirectIO, !resident)
 	}
 	return err
 }

@@ -25,9 +25,9 @@ type Pool struct {
 	onEmpty func()
 	waiting atomic.Int64 // number of appends waiting now
 
-	mu      sync.Mutex
-	failure chan struct{} // guarded by mu; closed and replaced by FailWaiters
-	err     error         // guarded by mu; the error last passed to FailWaiters
+	mu           sync.Mutex
+	commitFailed chan struct{} // guarded by mu; closed and replaced by FailWaiters
+	err          error         // guarded by mu; the error last passed to FailWaiters
 
 	regions   []mmap.Region // immutable after NewPool
 	closeOnce sync.Once
@@ -38,11 +38,11 @@ type Pool struct {
 // append has to wait for a buffer, and must not block.
 func NewPool(count int, size int64, o *Options, onEmpty func()) (*Pool, error) {
 	p := &Pool{
-		bufferBytes: size,
-		free:        make(chan []byte, count),
-		done:        make(chan struct{}),
-		onEmpty:     onEmpty,
-		failure:     make(chan struct{}),
+		bufferBytes:  size,
+		free:         make(chan []byte, count),
+		done:         make(chan struct{}),
+		onEmpty:      onEmpty,
+		commitFailed: make(chan struct{}),
 	}
 	for range count {
 		region, err := mmap.Anonymous(size)
@@ -52,25 +52,25 @@ func NewPool(count int, size int64, o *Options, onEmpty func()) (*Pool, error) {
 		p.regions = append(p.regions, region)
 		if o.MemoryLock {
 			err := region.Lock(0, size)
-			o.Optional.observe(MemoryLock, err)
-			o.Optional.Record("mlock transient buffers", err, "buffers stay unlocked")
+			o.OptionalCalls.recordCheck(MemoryLock, err)
+			o.OptionalCalls.Record("mlock transient buffers", err, "buffers stay unlocked")
 		}
 		p.free <- region.Bytes()
 	}
 	return p, nil
 }
 
-// Starved reports whether an append is currently waiting for a buffer.
-func (p *Pool) Starved() bool { return p.waiting.Load() > 0 }
+// HasWaiters reports whether an append is currently waiting for a buffer.
+func (p *Pool) HasWaiters() bool { return p.waiting.Load() > 0 }
 
-// Fail makes all appends that are waiting for a buffer return err. It is called when a commit
+// FailWaiters makes all appends that are waiting for a buffer return err. It is called when a commit
 // fails. The buffered data is kept for the next commit.
-func (p *Pool) Fail(err error) {
+func (p *Pool) FailWaiters(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.err = err
-	close(p.failure)
-	p.failure = make(chan struct{})
+	close(p.commitFailed)
+	p.commitFailed = make(chan struct{})
 }
 
 // Close unmaps the buffers. No file may still be using one. An append that is waiting for a buffer
@@ -94,10 +94,10 @@ func (p *Pool) borrow(d *Deadline) ([]byte, error) {
 		return b, nil
 	default:
 	}
-	defer d.Waited(waits.Buffer, time.Now())
+	defer d.RecordWait(waits.Buffer, time.Now())
 	p.mu.Lock()
 	// Read before asking for the commit, so that its failure is not missed.
-	commitFailed := p.failure
+	commitFailed := p.commitFailed
 	p.mu.Unlock()
 	p.waiting.Add(1)
 	defer p.waiting.Add(-1)
@@ -135,10 +135,10 @@ type stage struct {
 
 // A chunk is one write buffer, whose data belongs at filePos.
 type chunk struct {
-	base     int64
-	buf      []byte
-	borrowed []byte       // from the pool; the same as buf unless the record is larger
-	used     atomic.Int64 // increased by the appender
+	filePos   int64
+	buf       []byte
+	borrowed  []byte       // from the pool; the same as buf unless the record is larger
+	usedBytes atomic.Int64 // increased by the appender
 }
 
 func newStage(p *Pool) *stage { return &stage{pool: p} }
@@ -147,7 +147,7 @@ func newStage(p *Pool) *stage { return &stage{pool: p} }
 // buffer has no room, it borrows another from the pool, and may wait for one until the deadline.
 func (s *stage) reserve(pos, n int64, d *Deadline) ([]byte, error) {
 	if c := s.tail; c != nil {
-		if used := c.used.Load(); used+n <= s.pool.bufferBytes {
+		if used := c.usedBytes.Load(); used+n <= s.pool.bufferBytes {
 			return c.buf[used : used+n : used+n], nil
 		}
 	}
@@ -155,7 +155,7 @@ func (s *stage) reserve(pos, n int64, d *Deadline) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &chunk{base: pos, buf: buf, borrowed: buf}
+	c := &chunk{filePos: pos, buf: buf, borrowed: buf}
 	if n > s.pool.bufferBytes {
 		// An oversized record, such as a delayed message accepted under a higher size limit, uses
 		// the heap. It keeps the borrowed buffer, so that the pool still limits the chunk count.
@@ -168,7 +168,7 @@ func (s *stage) reserve(pos, n int64, d *Deadline) ([]byte, error) {
 	return c.buf[:n:n], nil
 }
 
-func (s *stage) publish(n int64) { s.tail.used.Add(n) }
+func (s *stage) publish(n int64) { s.tail.usedBytes.Add(n) }
 
 // commit writes all completed appends from the write buffers (chunks) to the file f, which makes
 // them visible to readers. It returns each finished buffer to the pool.
@@ -178,7 +178,7 @@ func (s *stage) commit(f *File) error {
 		oldest, isLast := s.oldestChunk()
 		if oldest == nil {
 			if sealed {
-				f.committed.Store(f.size) // includes the unused bytes that Seal skipped
+				f.committedPos.Store(f.size) // includes the unused bytes that Seal skipped
 			}
 			return nil
 		}
@@ -207,8 +207,8 @@ func (s *stage) oldestChunk() (c *chunk, last bool) {
 
 // commitChunk writes the uncommitted part of c to f.
 func (s *stage) commitChunk(f *File, c *chunk) error {
-	pos := f.committed.Load()
-	end := c.base + c.used.Load()
+	pos := f.committedPos.Load()
+	end := c.filePos + c.usedBytes.Load()
 	if end <= pos {
 		return nil
 	}
@@ -216,11 +216,11 @@ func (s *stage) commitChunk(f *File, c *chunk) error {
 	if err := f.CheckLength(); err != nil {
 		return err
 	}
-	uncommitted := c.buf[pos-c.base : end-c.base]
+	uncommitted := c.buf[pos-c.filePos : end-c.filePos]
 	if err := s.write(f, uncommitted, pos); err != nil {
 		return fmt.Errorf("write %d bytes at position %d of %s: %w", end-pos, pos, f.Path(), err)
 	}
-	f.committed.Store(end)
+	f.committedPos.Store(end)
 	return nil
 }
 
@@ -248,9 +248,9 @@ func (s *stage) write(f *File, records []byte, pos int64) error {
 	return err
 }
 
-// drop returns all buffers to the pool without committing them. It is called when the file is
+// discard returns all buffers to the pool without committing them. It is called when the file is
 // closed.
-func (s *stage) drop() {
+func (s *stage) discard() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, c := range s.chunks {
@@ -263,12 +263,12 @@ func (s *stage) drop() {
 // of the previous call have been used up. The file must have transient buffers. Calls must not
 // overlap with each other or with Commit.
 func (f *File) ZeroAhead(n int64) error {
-	from := f.committed.Load()
+	from := f.committedPos.Load()
 	to := min(alignDown(from+n, pageBytes), f.size)
-	if from < f.stage.zeroedTo || from >= to {
+	if from < f.buffers.zeroedTo || from >= to {
 		return nil
 	}
-	f.stage.zeroedTo = to // set first, so that a failed write is not repeated
+	f.buffers.zeroedTo = to // set first, so that a failed write is not repeated
 	writeAt := func(p []byte, at int64) error {
 		_, err := f.region.WriteAt(p, at)
 		return err

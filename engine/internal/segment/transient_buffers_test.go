@@ -23,7 +23,7 @@ func newStaged(t *testing.T, count int, onEmpty func()) (*File, *Pool, *mmaptest
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { pool.Close() })
-	o.Transient = pool
+	o.TransientPool = pool
 	return newFileAt(t, o, 0), pool, heap
 }
 
@@ -43,8 +43,8 @@ func TestTransient_ReadersSeeOnlyCommittedData(t *testing.T) {
 		appendBytes(t, f, 400, byte(i+1))
 		want = append(want, bytes.Repeat([]byte{byte(i + 1)}, 400)...)
 	}
-	if f.ReadPosition() != 0 || f.Wrote() != 3200 {
-		t.Errorf("before the commit: readable to %d, written to %d", f.ReadPosition(), f.Wrote())
+	if f.ReadPosition() != 0 || f.WritePosition() != 3200 {
+		t.Errorf("before the commit: readable to %d, written to %d", f.ReadPosition(), f.WritePosition())
 	}
 	if _, err := f.View(0, 1); err == nil {
 		t.Error("a byte that is only in a buffer was read")
@@ -91,12 +91,12 @@ func TestTransient_AppenderWaitsForACommit(t *testing.T) {
 		}
 	}()
 	<-called
-	if !pool.Starved() {
+	if !pool.HasWaiters() {
 		t.Error("the pool does not report the waiting append")
 	}
 	mustCommit(t, f, 1800)
 	<-done
-	if pool.Starved() {
+	if pool.HasWaiters() {
 		t.Error("the pool is still starved")
 	}
 }
@@ -119,7 +119,7 @@ func TestTransient_AppenderGetsTheCommitError(t *testing.T) {
 	if n != 0 || !errors.Is(err, syscall.ENOSPC) {
 		t.Fatalf("commit: %d, %v", n, err)
 	}
-	pool.Fail(err)
+	pool.FailWaiters(err)
 	if err := <-result; !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("reserve: got %v, want ENOSPC", err)
 	}
@@ -208,8 +208,8 @@ func TestPool_LocksBuffersWithMemoryLock(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer pool.Close()
-		if tried := o.Optional.Outcomes()["mlock transient buffers"] != ""; tried != lock {
-			t.Errorf("MemoryLock %v: %v", lock, o.Optional.Outcomes())
+		if tried := o.OptionalCalls.Outcomes()["mlock transient buffers"] != ""; tried != lock {
+			t.Errorf("MemoryLock %v: %v", lock, o.OptionalCalls.Outcomes())
 		}
 	}
 }
@@ -221,7 +221,7 @@ func TestLock_SkipsFilesThatExceedMemory(t *testing.T) {
 	if memory == 0 {
 		t.Skip("the size of the memory is not known here")
 	}
-	err := (&File{size: memory / 2}).lock()
+	err := (&File{size: memory / 2}).lockPages()
 	if err == nil || !strings.Contains(err.Error(), "do not fit into the memory") {
 		t.Errorf("two files of half the memory: %v", err)
 	}

@@ -14,7 +14,7 @@ import (
 // with their file system. Methods that need the mapping still open the file, and Unmap closes it
 // again.
 
-// CreateUnmapped is like Create, but leaves the new file closed. It requires Options.SyncLater.
+// CreateUnmapped is like Create, but leaves the new file closed. It requires Options.DeferMetadataSync.
 func (q *Queue) CreateUnmapped(base int64) (*File, error) { return q.create(base, createUnmapped) }
 
 // createUnmapped creates a file of full length at path, and closes it without mapping or syncing
@@ -25,7 +25,7 @@ func createUnmapped(path string, base int64, o *Options) (*File, error) {
 		return nil, fmt.Errorf("create log file: %w", err)
 	}
 	file := newFile(path, base, o)
-	publishErr := publish(diskFile, file, nil) // no initial bytes
+	publishErr := allocateAndLink(diskFile, file, nil) // no initial bytes
 	closeErr := diskFile.Close()
 	if err := errors.Join(publishErr, closeErr); err != nil {
 		if diskFile.Named() { // an unnamed file has disappeared with its descriptor
@@ -33,7 +33,7 @@ func createUnmapped(path string, base int64, o *Options) (*File, error) {
 		}
 		return nil, fmt.Errorf("create log file %s: %w", path, err)
 	}
-	file.name.needsSync.Store(true)
+	file.metadata.needsSync.Store(true)
 	return file, nil
 }
 
@@ -41,19 +41,19 @@ func createUnmapped(path string, base int64, o *Options) (*File, error) {
 // opened only for the duration of the call. After an error the position is unchanged, but a part of
 // p may have been written. Only the appending goroutine may call it.
 func (f *File) Append(p []byte) error {
-	pos := f.wrote.Load()
+	pos := f.writePos.Load()
 	if err := f.Overwrite(p, pos); err != nil {
 		return err
 	}
-	f.wrote.Store(pos + int64(len(p)))
+	f.writePos.Store(pos + int64(len(p)))
 	return nil
 }
 
 // Overwrite writes p at byte pos with pwrite, without mapping the file or moving its append
 // position. The caller must have exclusive access to those bytes.
 func (f *File) Overwrite(p []byte, pos int64) error {
-	f.changed.Store(true)
-	err := f.withFile(func(file *os.File) error {
+	f.modTimeStale.Store(true)
+	err := f.withDescriptor(func(file *os.File) error {
 		// If the file has been truncated, pwrite would extend it again and hide the loss of data.
 		if err := f.checkLength(file); err != nil {
 			return err
@@ -74,16 +74,16 @@ func (f *File) MarkSynced(pos int64, syncedDevice uint64) bool {
 	if err != nil || fileDevice != syncedDevice || size < f.size {
 		return false
 	}
-	if f.name.needsSync.Load() { // the name is durable only if the directory was synced too
+	if f.metadata.needsSync.Load() { // the name is durable only if the directory was synced too
 		dirDevice, _, err := fsutil.DeviceAndSize(filepath.Dir(f.Path()))
 		if err != nil || dirDevice != syncedDevice {
 			return false
 		}
 	}
-	if f.name.syncErr.Load() != nil {
+	if f.metadata.syncErr.Load() != nil {
 		return false
 	}
-	f.name.needsSync.Store(false)
+	f.metadata.needsSync.Store(false)
 	f.setFlushed(pos)
 	return true
 }
@@ -100,7 +100,7 @@ func (f *File) Unmap() error {
 	// A reader takes its reference and then checks opened. Unmap clears opened and then checks the
 	// references. So either Unmap sees the reader, or the reader waits for the mutex and reopens.
 	f.opened.Store(false)
-	if !f.life.onlyOwner() {
+	if !f.refs.onlyOwner() {
 		f.opened.Store(true)
 		return nil
 	}
@@ -109,8 +109,8 @@ func (f *File) Unmap() error {
 		return fmt.Errorf("unmap %s: %w", f.Path(), err)
 	}
 	f.region, f.data = nil, nil
-	f.writing.Store(false)
-	file := f.file.Swap(nil)
+	f.hasWriteAdvice.Store(false)
+	file := f.descriptor.Swap(nil)
 	if file != nil {
 		return file.Close()
 	}

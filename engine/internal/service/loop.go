@@ -60,8 +60,8 @@ type Options struct {
 	// does not take CPU time from latency-sensitive work. It has no effect on platforms without
 	// thread priorities.
 	Nice int
-	// Before, if not nil, is called before each Step. It is the place to yield or to wait.
-	Before func()
+	// BeforeStep, if not nil, is called before each Step. It is the place to yield or to wait.
+	BeforeStep func()
 	// OnError receives each error that Step returns. The loop then pauses and ignores wake-ups, so
 	// that a persistent failure is not retried at full speed. If OnError is nil, an error causes a
 	// panic.
@@ -247,8 +247,8 @@ const stepFailed = -1
 // step calls the service's Step method once, and returns the amount of work done. It passes an
 // error to Options.OnError and then returns stepFailed.
 func (l *Loop) step(now time.Time) int {
-	if l.opt.Before != nil {
-		l.opt.Before()
+	if l.opt.BeforeStep != nil {
+		l.opt.BeforeStep()
 	}
 	worked, err := l.svc.Step(now)
 	if err != nil {

@@ -19,7 +19,7 @@ func (l Layout) AbortMarker() AbortMarker { return AbortMarker{l} }
 
 // Present reports whether the marker exists.
 func (a AbortMarker) Present() (bool, error) {
-	_, err := fsutil.Stat(a.dir.Abort())
+	_, err := fsutil.Stat(a.dir.AbortPath())
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
@@ -31,11 +31,11 @@ func (a AbortMarker) Present() (bool, error) {
 
 // Set durably creates the marker. On a full disk, the marker may be empty, or may take the place of
 // a spare file that was reserved for this purpose.
-func (a AbortMarker) Set() error { return a.dir.withSpares(a.dir.Abort(), a.create) }
+func (a AbortMarker) Set() error { return a.dir.retryWithSpares(a.dir.AbortPath(), a.create) }
 
 // create durably writes the marker with the process id in it, or empty if the disk is full.
 func (a AbortMarker) create() error {
-	f, err := fsutil.OpenFile(a.dir.Abort(), os.O_WRONLY|os.O_CREATE|os.O_TRUNC)
+	f, err := fsutil.OpenFile(a.dir.AbortPath(), os.O_WRONLY|os.O_CREATE|os.O_TRUNC)
 	if err != nil {
 		return fmt.Errorf("set abort marker: %w", err)
 	}
@@ -51,7 +51,7 @@ func (a AbortMarker) create() error {
 
 // Clear durably removes the marker. All other store files must already be durable.
 func (a AbortMarker) Clear() error {
-	if err := fsutil.Remove(a.dir.Abort()); err != nil {
+	if err := fsutil.Remove(a.dir.AbortPath()); err != nil {
 		return fmt.Errorf("clear abort marker: %w", err)
 	}
 	return nil

@@ -47,7 +47,7 @@ type page struct {
 	QueuesSum                     uint64
 	Indexed, IndexEnd             int64
 	DelaysSaved, DelaysSum        int64
-	Sum                           int64
+	CRC                           int64
 	LogDurable, LogDurableInverse int64
 	Replicated                    bool
 	IndexSlotsSum                 uint32
@@ -55,13 +55,13 @@ type page struct {
 
 const (
 	checkpointBytes = 4096
-	pageBytes       = 365
+	pageFieldsBytes = 365
 
-	leastBytes   = 40 // the three times and the two replication offsets
-	positionsAt  = 256
-	sumAt        = 336
-	logDurableAt = 344
-	replicatedAt = 360
+	minCheckpointBytes = 40 // the three times and the two replication offsets
+	positionsAt        = 256
+	crcAt              = 336
+	logDurableAt       = 344
+	replicatedAt       = 360
 
 	positionsMagic = 0x636c_6162_706f_7301
 )
@@ -90,7 +90,7 @@ func encodePage(c Checkpoint) []byte {
 	b := make([]byte, checkpointBytes)
 	encode(b, fields)
 	if c.Positions.Known { // the checksum covers the encoded bytes, so it is added last
-		binary.BigEndian.PutUint64(b[sumAt:], uint64(crc32.ChecksumIEEE(b[positionsAt:sumAt])))
+		binary.BigEndian.PutUint64(b[crcAt:], uint64(crc32.ChecksumIEEE(b[positionsAt:crcAt])))
 	}
 	return b
 }
@@ -105,15 +105,15 @@ func encode(b []byte, v any) {
 // decodePage parses the contents of a checkpoint file. The Positions field of the result is zero if
 // the saved offsets are corrupt, or if RocketMQ has updated the file since they were saved.
 func decodePage(path string, b []byte) (Checkpoint, error) {
-	if len(b) < leastBytes {
+	if len(b) < minCheckpointBytes {
 		return Checkpoint{}, fmt.Errorf("checkpoint file %s has only %d bytes, expected %d",
 			path, len(b), checkpointBytes)
 	}
-	padded := make([]byte, pageBytes) // the missing fields of a short file read as zero
+	padded := make([]byte, pageFieldsBytes) // the missing fields of a short file read as zero
 	copy(padded, b)
 	var fields page
 	if _, err := binary.Decode(padded, binary.BigEndian, &fields); err != nil {
-		panic(err) // possible only if the page struct has outgrown pageBytes
+		panic(err) // possible only if the page struct has outgrown pageFieldsBytes
 	}
 	c := Checkpoint{
 		CommitLogMs:         fields.Times[0],
@@ -122,8 +122,8 @@ func decodePage(path string, b []byte) (Checkpoint, error) {
 		MasterFlushedOffset: fields.MasterFlushed,
 		ConfirmOffset:       fields.Confirm,
 	}
-	sum := int64(crc32.ChecksumIEEE(padded[positionsAt:sumAt]))
-	intact := fields.Magic == positionsMagic && fields.Sum == sum && fields.LogDurableInverse == ^fields.LogDurable
+	sum := int64(crc32.ChecksumIEEE(padded[positionsAt:crcAt]))
+	intact := fields.Magic == positionsMagic && fields.CRC == sum && fields.LogDurableInverse == ^fields.LogDurable
 	upToDate := fields.TimesCopy == fields.Times // RocketMQ updates Times, but not the copy
 	inRange := min(fields.LogDurable, fields.QueuesDurable, fields.Indexed, fields.DelaysSaved) >= 0
 	if intact && upToDate && inRange {
@@ -175,7 +175,7 @@ type CheckpointFile struct {
 // durably initialized with zeros, or left empty if the disk is full. A non-empty file that is too
 // short is an error.
 func (l Layout) OpenCheckpoint() (*CheckpointFile, Checkpoint, error) {
-	f, err := fsutil.OpenFile(l.Checkpoint(), os.O_RDWR|os.O_CREATE)
+	f, err := fsutil.OpenFile(l.CheckpointPath(), os.O_RDWR|os.O_CREATE)
 	if err != nil {
 		return nil, Checkpoint{}, fmt.Errorf("open checkpoint: %w", err)
 	}
@@ -209,14 +209,14 @@ func (c *CheckpointFile) initIfEmpty() error {
 // ReadCheckpoint reads the checkpoint file without changing it. An empty file gives a zero
 // Checkpoint. If the file is missing, the error wraps fs.ErrNotExist.
 func (l Layout) ReadCheckpoint() (Checkpoint, error) {
-	b, err := fsutil.ReadFile(l.Checkpoint())
+	b, err := fsutil.ReadFile(l.CheckpointPath())
 	if err != nil {
 		return Checkpoint{}, fmt.Errorf("read checkpoint: %w", err)
 	}
 	if len(b) == 0 {
 		return Checkpoint{}, nil
 	}
-	c, err := decodePage(l.Checkpoint(), b)
+	c, err := decodePage(l.CheckpointPath(), b)
 	if err != nil {
 		const ifFileIsRemoved = "the next Open cannot tell whether the end of the log was lost"
 		return Checkpoint{}, withRemedy(err, ifFileIsRemoved)
@@ -242,7 +242,7 @@ func (l Layout) appendedAfterClose(savedEnd int64) bool {
 	if unclean, err := l.AbortMarker().Present(); unclean || err != nil {
 		return false // after a crash, records past savedEnd are normal
 	}
-	files, err := listNumbered(l.CommitLog())
+	files, err := listNumbered(l.CommitLogDir())
 	if err != nil {
 		return false
 	}

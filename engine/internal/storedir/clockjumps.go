@@ -7,15 +7,15 @@ type clockJumpsFile struct {
 	Offsets []int64 `json:"offsets"`
 }
 
-// ClockJumps returns the path of the file that lists the log offsets at which the clock was set
+// ClockJumpsPath returns the path of the file that lists the log offsets at which the clock was set
 // back.
-func (l Layout) ClockJumps() string { return l.configFile("clockSteps.json") }
+func (l Layout) ClockJumpsPath() string { return l.configFile("clockSteps.json") }
 
 // LoadClockJumps returns, in ascending order, the log offsets of the records whose store time is
 // earlier than that of the preceding record. A missing file gives an empty list.
 func (l Layout) LoadClockJumps() ([]int64, error) {
 	var f clockJumpsFile
-	if err := loadJSON(l.ClockJumps(), &f); err != nil {
+	if err := loadJSON(l.ClockJumpsPath(), &f); err != nil {
 		return nil, err
 	}
 	slices.Sort(f.Offsets)
@@ -26,7 +26,7 @@ func (l Layout) LoadClockJumps() ([]int64, error) {
 // empty list removes the file.
 func (l Layout) SaveClockJumps(offsets []int64) error {
 	if len(offsets) == 0 {
-		return removeIfExists(l.ClockJumps())
+		return removeIfExists(l.ClockJumpsPath())
 	}
-	return l.saveJSON(l.ClockJumps(), clockJumpsFile{offsets})
+	return l.saveJSON(l.ClockJumpsPath(), clockJumpsFile{offsets})
 }

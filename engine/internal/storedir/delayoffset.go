@@ -23,13 +23,13 @@ type delayOffsetFile struct {
 	OffsetTable DelayOffsets `json:"offsetTable"`
 }
 
-// DelayOffset returns the path of the file that records the delivery progress of delayed messages.
-func (l Layout) DelayOffset() string { return l.configFile("delayOffset.json") }
+// DelayOffsetsPath returns the path of the file that records the delivery progress of delayed messages.
+func (l Layout) DelayOffsetsPath() string { return l.configFile("delayOffset.json") }
 
 // LoadDelayOffsets reads the delivery progress of delayed messages. If the file cannot be read or
 // parsed, it uses the backup (.bak). If neither file exists, the result is empty.
 func (l Layout) LoadDelayOffsets() (DelayOffsets, error) {
-	offsets, err := loadOffsetTable[DelayOffsets](l.DelayOffset())
+	offsets, err := loadOffsetTable[DelayOffsets](l.DelayOffsetsPath())
 	if err != nil {
 		return nil, fmt.Errorf("load the delivery progress of delayed messages: %w; if the file is corrupt, "+
 			"restore it or remove it and its backup, in which case delayed messages may be delivered twice", err)
@@ -41,7 +41,7 @@ func (l Layout) LoadDelayOffsets() (DelayOffsets, error) {
 // kept as a backup (.bak). counter is the number of saves so far, and nowMs is the current Unix
 // time in milliseconds.
 func (l Layout) SaveDelayOffsets(offsets DelayOffsets, counter, nowMs int64) error {
-	path := l.DelayOffset()
+	path := l.DelayOffsetsPath()
 	err := l.backUpDelayOffsets(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) { // the first save has no previous file
 		return fmt.Errorf("back up %s: %w", path, err)

@@ -41,14 +41,14 @@ func TestDelayOffsets_LoadRocketMQFilesAndBackups(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := Layout(t.TempDir())
-			if err := os.MkdirAll(filepath.Dir(l.DelayOffset()), 0o755); err != nil {
+			if err := os.MkdirAll(filepath.Dir(l.DelayOffsetsPath()), 0o755); err != nil {
 				t.Fatal(err)
 			}
-			if err := os.WriteFile(l.DelayOffset(), []byte(c.file), 0o644); err != nil {
+			if err := os.WriteFile(l.DelayOffsetsPath(), []byte(c.file), 0o644); err != nil {
 				t.Fatal(err)
 			}
 			if c.backup != "" {
-				if err := os.WriteFile(l.DelayOffset()+".bak", []byte(c.backup), 0o644); err != nil {
+				if err := os.WriteFile(l.DelayOffsetsPath()+".bak", []byte(c.backup), 0o644); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -67,12 +67,12 @@ func TestDelayOffsets_SaveKeepsTheBackupOfACorruptFile(t *testing.T) {
 	want := DelayOffsets{1: 4}
 	err := errors.Join(
 		l.SaveDelayOffsets(want, 0, 0), l.SaveDelayOffsets(want, 1, 0),
-		os.WriteFile(l.DelayOffset(), make([]byte, 100), 0o644), l.SaveDelayOffsets(DelayOffsets{1: 5}, 2, 0),
+		os.WriteFile(l.DelayOffsetsPath(), make([]byte, 100), 0o644), l.SaveDelayOffsets(DelayOffsets{1: 5}, 2, 0),
 	)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := loadOffsetTable[DelayOffsets](l.DelayOffset() + ".bak"); err != nil || !maps.Equal(got, want) {
+	if got, err := loadOffsetTable[DelayOffsets](l.DelayOffsetsPath() + ".bak"); err != nil || !maps.Equal(got, want) {
 		t.Fatalf("backup: got %v, %v; want %v", got, err, want)
 	}
 }

@@ -9,24 +9,26 @@ type DeletedTopics map[string]DeletedTopic
 
 // A DeletedTopic records the position in the commit log at which a topic was deleted.
 type DeletedTopic struct {
-	// Before is the log offset below which the topic's records no longer belong to any queue.
-	Before int64 `json:"before"`
-	// Next maps each queue id to the queue's next offset at the time of the deletion. It lets the
+	// BeforeOffset is the log offset below which the topic's records no longer belong to any queue.
+	BeforeOffset int64 `json:"before"`
+	// NextQueueOffsets maps each queue id to the queue's next offset at the time of the deletion. It lets the
 	// offsets continue after the queue files have been removed.
-	Next map[int32]int64 `json:"next"`
+	NextQueueOffsets map[int32]int64 `json:"next"`
 	// QueueBefore maps a queue id to the log offset below which that queue's records are deleted.
 	// It is used for topics deleted by RocketMQ, where recovery has to infer an offset for each
 	// queue.
 	QueueBefore map[int32]int64 `json:"queueBefore,omitempty"`
 }
 
-// BeforeIn returns the log offset below which the records of queue id count as deleted. A deletion
+// QueueDeletedBefore returns the log offset below which the records of queue id count as deleted. A deletion
 // may be recorded for the whole topic and for the single queue; the later one applies.
-func (t DeletedTopic) BeforeIn(id int32) int64 { return max(t.Before, t.QueueBefore[id]) }
+func (t DeletedTopic) QueueDeletedBefore(id int32) int64 {
+	return max(t.BeforeOffset, t.QueueBefore[id])
+}
 
-// Last returns the highest log offset below which records of any of the topic's queues are deleted.
-func (t DeletedTopic) Last() int64 {
-	last := t.Before
+// MaxDeletedBefore returns the highest log offset below which records of any of the topic's queues are deleted.
+func (t DeletedTopic) MaxDeletedBefore() int64 {
+	last := t.BeforeOffset
 	for _, before := range t.QueueBefore {
 		last = max(last, before)
 	}
@@ -37,7 +39,7 @@ func (t DeletedTopic) Last() int64 {
 func (d DeletedTopics) Clone() DeletedTopics {
 	clone := make(DeletedTopics, len(d))
 	for topic, t := range d {
-		clone[topic] = DeletedTopic{Before: t.Before, Next: maps.Clone(t.Next), QueueBefore: maps.Clone(t.QueueBefore)}
+		clone[topic] = DeletedTopic{BeforeOffset: t.BeforeOffset, NextQueueOffsets: maps.Clone(t.NextQueueOffsets), QueueBefore: maps.Clone(t.QueueBefore)}
 	}
 	return clone
 }
@@ -50,7 +52,7 @@ func (d DeletedTopics) DeleteQueue(topic string, id int32, before int64) {
 		t.QueueBefore = make(map[int32]int64)
 	}
 	t.QueueBefore[id] = before
-	delete(t.Next, id)
+	delete(t.NextQueueOffsets, id)
 	d[topic] = t
 }
 
@@ -59,13 +61,13 @@ type deletedTopicsFile struct {
 	Topics DeletedTopics `json:"topics"`
 }
 
-// DeletedTopics returns the path of the file that lists the deleted topics.
-func (l Layout) DeletedTopics() string { return l.configFile("deletedTopics.json") }
+// DeletedTopicsPath returns the path of the file that lists the deleted topics.
+func (l Layout) DeletedTopicsPath() string { return l.configFile("deletedTopics.json") }
 
 // LoadDeletedTopics reads the list of deleted topics. A missing file gives an empty list.
 func (l Layout) LoadDeletedTopics() (DeletedTopics, error) {
 	var f deletedTopicsFile
-	if err := loadJSON(l.DeletedTopics(), &f); err != nil {
+	if err := loadJSON(l.DeletedTopicsPath(), &f); err != nil {
 		return nil, withRemedy(err, "the messages of deleted topics may reappear")
 	}
 	return f.Topics, nil
@@ -74,7 +76,7 @@ func (l Layout) LoadDeletedTopics() (DeletedTopics, error) {
 // SaveDeletedTopics durably replaces the list of deleted topics. An empty list removes the file.
 func (l Layout) SaveDeletedTopics(topics DeletedTopics) error {
 	if len(topics) == 0 {
-		return removeIfExists(l.DeletedTopics())
+		return removeIfExists(l.DeletedTopicsPath())
 	}
-	return l.saveJSON(l.DeletedTopics(), deletedTopicsFile{topics})
+	return l.saveJSON(l.DeletedTopicsPath(), deletedTopicsFile{topics})
 }

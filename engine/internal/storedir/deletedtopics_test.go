@@ -15,8 +15,8 @@ func TestDeletedTopics_RoundTrip(t *testing.T) {
 		t.Errorf("nothing to save, nothing there: %v", err)
 	}
 	want := DeletedTopics{
-		"a":        {Before: 1, Next: map[int32]int64{0: 7, 12: 1}},
-		"%RETRY%b": {Before: 1 << 40, Next: map[int32]int64{3: 1 << 50}},
+		"a":        {BeforeOffset: 1, NextQueueOffsets: map[int32]int64{0: 7, 12: 1}},
+		"%RETRY%b": {BeforeOffset: 1 << 40, NextQueueOffsets: map[int32]int64{3: 1 << 50}},
 	}
 	if err := l.SaveDeletedTopics(want); err != nil {
 		t.Fatal(err)
@@ -27,10 +27,10 @@ func TestDeletedTopics_RoundTrip(t *testing.T) {
 	if err := l.SaveDeletedTopics(DeletedTopics{}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := os.Stat(l.DeletedTopics()); !os.IsNotExist(err) {
+	if _, err := os.Stat(l.DeletedTopicsPath()); !os.IsNotExist(err) {
 		t.Errorf("without topics the file is still there: %v", err)
 	}
-	if err := os.WriteFile(l.DeletedTopics(), []byte("{"), 0o644); err != nil {
+	if err := os.WriteFile(l.DeletedTopicsPath(), []byte("{"), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := l.LoadDeletedTopics(); err == nil {

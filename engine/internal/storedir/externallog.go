@@ -26,7 +26,7 @@ func (l Layout) findExternalLog() (string, error) {
 	if checkpoint.Positions.Known {
 		return "", nil // this engine wrote the checkpoint, so recovery knows where the log must end
 	}
-	files, err := listNumbered(l.CommitLog())
+	files, err := listNumbered(l.CommitLogDir())
 	if err != nil {
 		return "", err
 	}
@@ -36,7 +36,7 @@ func (l Layout) findExternalLog() (string, error) {
 			if last.size != f.size {
 				return "", nil // a file has the wrong size; opening the log reports that
 			}
-			missingFile := filepath.Join(l.CommitLog(), segment.FileName(last.end()))
+			missingFile := filepath.Join(l.CommitLogDir(), segment.FileName(last.end()))
 			return missingFile, nil
 		}
 		last = f
@@ -47,7 +47,7 @@ func (l Layout) findExternalLog() (string, error) {
 		return "", err
 	case len(files) == 0 && filePointingPastLog == "" && checkpoint.CommitLogMs > 0:
 		// The checkpoint shows that there was a log, and RocketMQ never deletes its last log file.
-		return l.Checkpoint(), nil
+		return l.CheckpointPath(), nil
 	case len(files) > 0 && filePointingPastLog != "":
 		// The log can continue elsewhere only if its last file here is full.
 		full, err := last.isFull()
@@ -64,7 +64,7 @@ func (l Layout) findExternalLog() (string, error) {
 // findFilePointingPast returns the path of a consume queue file or index file that refers to data
 // past the given commit log offset. It returns "" if there is none.
 func (l Layout) findFilePointingPast(offset int64) (string, error) {
-	for files, err := range filesByQueue(l.ConsumeQueue()) {
+	for files, err := range filesByQueue(l.ConsumeQueueDir()) {
 		if err != nil {
 			return "", err
 		}

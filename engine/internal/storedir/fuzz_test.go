@@ -23,18 +23,18 @@ func stray(t *testing.T, path string, content []byte) {
 func FuzzCheckpoint(f *testing.F) {
 	f.Add([]byte{})
 	f.Add(make([]byte, checkpointBytes))
-	f.Add(make([]byte, leastBytes-1))
-	f.Add(binary.BigEndian.AppendUint64(make([]byte, leastBytes-8), 1<<63))
+	f.Add(make([]byte, minCheckpointBytes-1))
+	f.Add(binary.BigEndian.AppendUint64(make([]byte, minCheckpointBytes-8), 1<<63))
 	f.Fuzz(func(t *testing.T, content []byte) {
 		l := Layout(t.TempDir())
-		stray(t, l.Checkpoint(), content)
+		stray(t, l.CheckpointPath(), content)
 		read, readErr := l.ReadCheckpoint()
 		file, c, err := l.OpenCheckpoint()
 		if (err == nil) != (readErr == nil) || c != read {
 			t.Fatalf("opened %+v (%v), read %+v (%v)", c, err, read, readErr)
 		}
 		if err != nil {
-			if after, err := os.ReadFile(l.Checkpoint()); err != nil || string(after) != string(content) {
+			if after, err := os.ReadFile(l.CheckpointPath()); err != nil || string(after) != string(content) {
 				t.Fatalf("rejected, but changed to %d bytes (%v)", len(after), err)
 			}
 			return
@@ -42,8 +42,8 @@ func FuzzCheckpoint(f *testing.F) {
 		if err := errors.Join(file.Save(c), file.Close()); err != nil {
 			t.Fatal(err)
 		}
-		after, err := os.ReadFile(l.Checkpoint())
-		n := min(len(content), leastBytes)
+		after, err := os.ReadFile(l.CheckpointPath())
+		n := min(len(content), minCheckpointBytes)
 		if err != nil || len(after) < checkpointBytes || string(after[:n]) != string(content[:n]) {
 			t.Fatalf("%d bytes were saved (%v), and not what was read", len(after), err)
 		}
@@ -63,8 +63,8 @@ func FuzzDelayOffsets(f *testing.F) {
 	f.Add([]byte(`null`), []byte(`{}`))
 	f.Fuzz(func(t *testing.T, content, backup []byte) {
 		l := Layout(t.TempDir())
-		stray(t, l.DelayOffset(), content)
-		stray(t, l.DelayOffset()+".bak", backup)
+		stray(t, l.DelayOffsetsPath(), content)
+		stray(t, l.DelayOffsetsPath()+".bak", backup)
 		offsets, err := l.LoadDelayOffsets()
 		if err != nil {
 			return
@@ -88,7 +88,7 @@ func FuzzSkipped(f *testing.F) {
 	f.Add([]byte(`{"ranges":[{"from":1}`))
 	f.Fuzz(func(t *testing.T, content []byte) {
 		l := Layout(t.TempDir())
-		stray(t, l.Skipped(), content)
+		stray(t, l.SkippedPath(), content)
 		ranges, err := l.LoadSkipped()
 		if err != nil {
 			return
@@ -116,7 +116,7 @@ func FuzzAbortMarker(f *testing.F) {
 	f.Add([]byte{0xFF, 0, '\n'})
 	f.Fuzz(func(t *testing.T, content []byte) {
 		l := Layout(t.TempDir())
-		stray(t, l.Abort(), content)
+		stray(t, l.AbortPath(), content)
 		marker := l.AbortMarker()
 		for i, step := range []func() error{func() error { return nil }, marker.Set, marker.Clear} {
 			if err := step(); err != nil {
@@ -138,7 +138,7 @@ func FuzzDeletedTopics(f *testing.F) {
 	f.Add([]byte(`{"topics":{"t":{}`))
 	f.Fuzz(func(t *testing.T, content []byte) {
 		l := Layout(t.TempDir())
-		stray(t, l.DeletedTopics(), content)
+		stray(t, l.DeletedTopicsPath(), content)
 		topics, err := l.LoadDeletedTopics()
 		if err != nil {
 			return
@@ -151,7 +151,7 @@ func FuzzDeletedTopics(f *testing.F) {
 			t.Fatalf("loaded %v, then %v (%v)", topics, again, err)
 		}
 		for name, want := range topics {
-			if got := again[name]; got.Before != want.Before || !maps.Equal(got.Next, want.Next) {
+			if got := again[name]; got.BeforeOffset != want.BeforeOffset || !maps.Equal(got.NextQueueOffsets, want.NextQueueOffsets) {
 				t.Errorf("topic %q: %+v, then %+v", name, want, got)
 			}
 		}
@@ -166,7 +166,7 @@ func FuzzQueueEnds(f *testing.F) {
 	f.Add(`[{"topic":`)
 	f.Fuzz(func(t *testing.T, content string) {
 		l := Layout(t.TempDir())
-		stray(t, l.QueueEnds(), []byte(content))
+		stray(t, l.QueueEndsPath(), []byte(content))
 		ends, err := l.LoadQueueEnds()
 		if content == golden && !slices.Equal(ends, []QueueEnd{{"t", 3, 7, 4096}}) {
 			t.Fatalf("loaded %v (%v)", ends, err)

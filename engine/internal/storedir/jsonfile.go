@@ -41,7 +41,7 @@ func (l Layout) saveJSON(path string, v any) error {
 	if err != nil {
 		return fmt.Errorf("save %s: %w", path, err)
 	}
-	if err := l.MakeConfig(); err != nil {
+	if err := l.MakeConfigDir(); err != nil {
 		return fmt.Errorf("save %s: %w", path, err)
 	}
 	if err := l.replaceFile(path, b); err != nil {

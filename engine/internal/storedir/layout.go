@@ -17,7 +17,7 @@ type Layout string
 func Pin(path string) (l Layout, unpin func()) {
 	name, unpinRoot := fsutil.Pin(path)
 	l = Layout(name)
-	unpinLog, err := fsutil.PinBelow(l.CommitLog())
+	unpinLog, err := fsutil.PinBelow(l.CommitLogDir())
 	if err != nil { // a new store has no log yet, and whoever reads the log reports other errors
 		return l, unpinRoot
 	}
@@ -27,13 +27,13 @@ func Pin(path string) (l Layout, unpin func()) {
 	}
 }
 
-// Separable returns the subdirectories that may be stored apart from the root directory, so that
+// SeparableDirs returns the subdirectories that may be stored apart from the root directory, so that
 // the root's lock does not protect them. These are the commit log directory and every subdirectory
 // that is a symbolic link.
-func (l Layout) Separable() []string {
+func (l Layout) SeparableDirs() []string {
 	var dirs []string
 	for _, dir := range l.Subdirectories() {
-		if isLink(dir) || dir == l.CommitLog() {
+		if isLink(dir) || dir == l.CommitLogDir() {
 			dirs = append(dirs, dir)
 		}
 	}
@@ -47,36 +47,36 @@ func isLink(path string) bool {
 
 // Subdirectories returns the directories in which the store keeps files. They need not exist.
 func (l Layout) Subdirectories() []string {
-	return []string{l.CommitLog(), l.ConsumeQueue(), l.ConsumeQueueExt(), l.Index(), l.Config()}
+	return []string{l.CommitLogDir(), l.ConsumeQueueDir(), l.ConsumeQueueExtDir(), l.IndexDir(), l.ConfigDir()}
 }
 
-// CommitLog returns the directory of the commit log files.
-func (l Layout) CommitLog() string { return l.join("commitlog") }
+// CommitLogDir returns the directory of the commit log files.
+func (l Layout) CommitLogDir() string { return l.join("commitlog") }
 
-// ConsumeQueue returns the root directory of the consume queues.
-func (l Layout) ConsumeQueue() string { return l.join("consumequeue") }
+// ConsumeQueueDir returns the root directory of the consume queues.
+func (l Layout) ConsumeQueueDir() string { return l.join("consumequeue") }
 
-// ConsumeQueueExt returns the root directory of the consume queue extension files.
-func (l Layout) ConsumeQueueExt() string { return l.join("consumequeue_ext") }
+// ConsumeQueueExtDir returns the root directory of the consume queue extension files.
+func (l Layout) ConsumeQueueExtDir() string { return l.join("consumequeue_ext") }
 
-// Index returns the directory of the index files.
-func (l Layout) Index() string { return l.join("index") }
+// IndexDir returns the directory of the index files.
+func (l Layout) IndexDir() string { return l.join("index") }
 
-// Config returns the directory of the JSON files.
-func (l Layout) Config() string { return l.join("config") }
+// ConfigDir returns the directory of the JSON files.
+func (l Layout) ConfigDir() string { return l.join("config") }
 
-// Abort returns the path of the abort marker.
-func (l Layout) Abort() string { return l.join("abort") }
+// AbortPath returns the path of the abort marker.
+func (l Layout) AbortPath() string { return l.join("abort") }
 
-// Checkpoint returns the path of the checkpoint file.
-func (l Layout) Checkpoint() string { return l.join("checkpoint") }
+// CheckpointPath returns the path of the checkpoint file.
+func (l Layout) CheckpointPath() string { return l.join("checkpoint") }
 
-// Lock returns the path of the lock file.
-func (l Layout) Lock() string { return l.join("lock") }
+// LockPath returns the path of the lock file.
+func (l Layout) LockPath() string { return l.join("lock") }
 
-// MakeConfig durably creates the config directory if it does not exist.
-func (l Layout) MakeConfig() error {
-	err := fsutil.Mkdir(l.Config())
+// MakeConfigDir durably creates the config directory if it does not exist.
+func (l Layout) MakeConfigDir() error {
+	err := fsutil.Mkdir(l.ConfigDir())
 	if errors.Is(err, fs.ErrExist) {
 		return nil
 	}

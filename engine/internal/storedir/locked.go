@@ -23,12 +23,12 @@ type Locked struct {
 // to that directory even if it is renamed.
 func Lock(path string) (*Locked, error) {
 	dir, unpin := Pin(path)
-	lock, err := fsutil.ReserveLock(dir.Lock())
+	lock, err := fsutil.ReserveLock(dir.LockPath())
 	if err != nil {
 		unpin()
 		return nil, err
 	}
-	return &Locked{DirLock: lock, Dir: dir, ModTimes: fsutil.NewModTimes(dir.Checkpoint()), unpin: unpin}, nil
+	return &Locked{DirLock: lock, Dir: dir, ModTimes: fsutil.NewModTimes(dir.CheckpointPath()), unpin: unpin}, nil
 }
 
 // FinishRepair completes an offline repair that was interrupted after its new files were complete
@@ -51,7 +51,7 @@ func (l *Locked) IsStaging(dir Layout) bool { return dir != l.Dir }
 // dir is either l.Dir or the staging directory of a repair. A staging directory relies on the locks
 // of the real store, so its subdirectories are only pinned.
 func (l *Locked) HoldSubdirectories(dir Layout) error {
-	for _, subdir := range dir.Separable() {
+	for _, subdir := range dir.SeparableDirs() {
 		unpin, err := fsutil.PinBelow(subdir)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue // recovery creates it, or reports the broken link

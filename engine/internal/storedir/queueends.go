@@ -6,25 +6,25 @@ import "fmt"
 // is an array of them. It lists the queues whose last record retention has deleted before their
 // last entry was durable.
 type QueueEnd struct {
-	Topic  string `json:"topic"`
-	ID     int32  `json:"queue"`
-	Next   int64  `json:"next"`   // queue offset of the next message
-	LogEnd int64  `json:"logEnd"` // log offset after the last record
+	Topic      string `json:"topic"`
+	ID         int32  `json:"queue"`
+	NextOffset int64  `json:"next"`   // queue offset of the next message
+	LogEnd     int64  `json:"logEnd"` // log offset after the last record
 }
 
-// QueueEnds returns the path of the file that lists the ends of queues; see QueueEnd.
-func (l Layout) QueueEnds() string { return l.configFile("queueEnds.json") }
+// QueueEndsPath returns the path of the file that lists the ends of queues; see QueueEnd.
+func (l Layout) QueueEndsPath() string { return l.configFile("queueEnds.json") }
 
 // LoadQueueEnds returns the saved ends of queues. A missing file gives an empty list.
 func (l Layout) LoadQueueEnds() (ends []QueueEnd, err error) {
 	const consequence = "a queue whose messages have all expired may reuse offsets"
-	if err := loadJSON(l.QueueEnds(), &ends); err != nil {
+	if err := loadJSON(l.QueueEndsPath(), &ends); err != nil {
 		return nil, withRemedy(err, consequence)
 	}
 	for _, e := range ends {
 		namesQueue := e.Topic != "" && e.ID >= 0
-		if !namesQueue || e.Next <= 0 || e.LogEnd <= 0 {
-			err := fmt.Errorf("load %s: got %+v, expected a topic, a queue ID and positive offsets", l.QueueEnds(), e)
+		if !namesQueue || e.NextOffset <= 0 || e.LogEnd <= 0 {
+			err := fmt.Errorf("load %s: got %+v, expected a topic, a queue ID and positive offsets", l.QueueEndsPath(), e)
 			return nil, withRemedy(err, consequence)
 		}
 	}
@@ -34,7 +34,7 @@ func (l Layout) LoadQueueEnds() (ends []QueueEnd, err error) {
 // SaveQueueEnds durably replaces the saved ends of queues. An empty list removes the file.
 func (l Layout) SaveQueueEnds(ends []QueueEnd) error {
 	if len(ends) == 0 {
-		return removeIfExists(l.QueueEnds())
+		return removeIfExists(l.QueueEndsPath())
 	}
-	return l.saveJSON(l.QueueEnds(), ends)
+	return l.saveJSON(l.QueueEndsPath(), ends)
 }

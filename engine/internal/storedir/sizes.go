@@ -33,15 +33,15 @@ type Sizes struct {
 // Sizes examines only a sample of the queues. It fails only if a read fails.
 func (l Layout) Sizes(guess index.Layout) (s Sizes, err error) {
 	// largestFile takes a sequence of directories, and the log has only one.
-	logDirs := func(yield func([]numberedFile, error) bool) { yield(listNumbered(l.CommitLog())) }
-	isLogSize := func(size int64) bool { return size >= LeastLogBytes }
+	logDirs := func(yield func([]numberedFile, error) bool) { yield(listNumbered(l.CommitLogDir())) }
+	isLogSize := func(size int64) bool { return size >= MinLogFileBytes }
 	isQueueSize := func(size int64) bool { return size%consumequeue.EntryBytes == 0 }
 	anySize := func(int64) bool { return true }
 
 	var logErr, queueErr, extErr, indexErr error
 	s.CommitLog, logErr = largestFile(logDirs, isLogSize)
-	s.ConsumeQueue, queueErr = largestFile(filesByQueue(l.ConsumeQueue()), isQueueSize)
-	s.ConsumeQueueExt, extErr = largestFile(filesByQueue(l.ConsumeQueueExt()), anySize)
+	s.ConsumeQueue, queueErr = largestFile(filesByQueue(l.ConsumeQueueDir()), isQueueSize)
+	s.ConsumeQueueExt, extErr = largestFile(filesByQueue(l.ConsumeQueueExtDir()), anySize)
 	s.IndexSlots, s.IndexItems, indexErr = l.indexLayout(guess)
 	if err := cmp.Or(logErr, queueErr, extErr, indexErr); err != nil {
 		return Sizes{}, fmt.Errorf("determine the store's file sizes: %w", err)
@@ -49,8 +49,8 @@ func (l Layout) Sizes(guess index.Layout) (s Sizes, err error) {
 	return s, nil
 }
 
-// LeastLogBytes is the smallest size of a commit log file. A smaller file has been truncated.
-const LeastLogBytes = 4096
+// MinLogFileBytes is the smallest size of a commit log file. A smaller file has been truncated.
+const MinLogFileBytes = 4096
 
 const sampleFiles = 16 // files that largestFile examines; loading rejects a larger file later
 
@@ -119,7 +119,7 @@ func bestIndexSample(files []index.Listed) index.Listed {
 // indexFiles lists the index files. A store can be opened even if its index is unreadable, so the
 // only error reported is a broken symbolic link.
 func (l Layout) indexFiles() ([]index.Listed, error) {
-	files, _, err := index.List(l.Index())
+	files, _, err := index.List(l.IndexDir())
 	if errors.Is(err, fsutil.ErrBrokenLink) {
 		return nil, err
 	}

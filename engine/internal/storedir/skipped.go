@@ -12,22 +12,22 @@ type skippedFile struct {
 	Ranges commitlog.Ranges `json:"ranges"`
 }
 
-// Skipped returns the path of the file that lists the skipped ranges.
-func (l Layout) Skipped() string { return l.configFile("skippedRanges.json") }
+// SkippedPath returns the path of the file that lists the skipped ranges.
+func (l Layout) SkippedPath() string { return l.configFile("skippedRanges.json") }
 
 // LoadSkipped returns the skipped ranges in ascending order. A missing file gives an empty list.
 func (l Layout) LoadSkipped() (commitlog.Ranges, error) {
 	// Errors advise restoring or removing the file. This is the consequence of removing it.
 	const consequence = "the store must be opened once with onCorruption set to skip and recoverFrom set to first"
 	var f skippedFile
-	if err := loadJSON(l.Skipped(), &f); err != nil {
+	if err := loadJSON(l.SkippedPath(), &f); err != nil {
 		return nil, withRemedy(err, consequence)
 	}
 	var merged commitlog.Ranges
 	previousEnd := int64(0)
 	for _, r := range f.Ranges {
 		if r.From < previousEnd || r.To <= r.From {
-			err := fmt.Errorf("load %s: range [%d, %d) is empty or out of order", l.Skipped(), r.From, r.To)
+			err := fmt.Errorf("load %s: range [%d, %d) is empty or out of order", l.SkippedPath(), r.From, r.To)
 			return nil, withRemedy(err, consequence)
 		}
 		merged = merged.Add(r)
@@ -39,7 +39,7 @@ func (l Layout) LoadSkipped() (commitlog.Ranges, error) {
 // SaveSkipped durably replaces the list of skipped ranges. An empty list removes the file.
 func (l Layout) SaveSkipped(ranges commitlog.Ranges) error {
 	if len(ranges) == 0 {
-		return removeIfExists(l.Skipped())
+		return removeIfExists(l.SkippedPath())
 	}
-	return l.saveJSON(l.Skipped(), skippedFile{ranges})
+	return l.saveJSON(l.SkippedPath(), skippedFile{ranges})
 }

@@ -32,7 +32,7 @@ func (l Layout) MakeSpares() {
 		if ready {
 			continue
 		}
-		if err := l.MakeConfig(); err != nil {
+		if err := l.MakeConfigDir(); err != nil {
 			return
 		}
 		if err := makeSpare(path); err != nil {
@@ -54,11 +54,11 @@ func makeSpare(path string) error {
 	return errors.Join(f.Publish(), f.Close())
 }
 
-// withSpares calls write, which must create or overwrite the file at path. If the disk is full,
-// withSpares renames a spare file (see MakeSpares) to path and calls write again, so that write can
+// retryWithSpares calls write, which must create or overwrite the file at path. If the disk is full,
+// retryWithSpares renames a spare file (see MakeSpares) to path and calls write again, so that write can
 // reuse the space of that file. It repeats this until the disk-full error stops or no spare file is
 // left, and returns the last result of write.
-func (l Layout) withSpares(path string, write func() error) error {
+func (l Layout) retryWithSpares(path string, write func() error) error {
 	err := write()
 	for i := 0; i < spareFiles && fsutil.IsDiskFull(err); i++ {
 		spare, ready := l.spareFile(i)
@@ -79,5 +79,5 @@ func (l Layout) withSpares(path string, write func() error) error {
 func (l Layout) replaceFile(path string, data []byte) error {
 	defer l.MakeSpares()
 	temporary := path + ".tmp" // the file that fsutil.ReplaceFile writes first
-	return l.withSpares(temporary, func() error { return fsutil.ReplaceFile(path, data) })
+	return l.retryWithSpares(temporary, func() error { return fsutil.ReplaceFile(path, data) })
 }

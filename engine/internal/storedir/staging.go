@@ -38,13 +38,13 @@ var rebuiltDirs = []string{"consumequeue_ext", "consumequeue", "index"}
 
 // A stagingCommit is the format of commit.json.
 type stagingCommit struct {
-	// Checkpoint holds the contents of the store's checkpoint file from before the repair. The
+	// OldCheckpoint holds the contents of the store's checkpoint file from before the repair. The
 	// repaired files are installed only while the checkpoint still matches. A mismatch means that
 	// they are already installed, or that another program has used the store since.
-	Checkpoint []byte `json:"checkpoint"`
-	// Inodes maps the name of each rebuilt directory to its inode number. After a crash, this shows
+	OldCheckpoint []byte `json:"checkpoint"`
+	// RebuiltInodes maps the name of each rebuilt directory to its inode number. After a crash, this shows
 	// whether the directory has already been moved into place.
-	Inodes map[string]uint64 `json:"inodes"`
+	RebuiltInodes map[string]uint64 `json:"inodes"`
 }
 
 // Staging returns the layout of the repair's staging directory.
@@ -69,16 +69,16 @@ func (l Layout) CheckReplaceable() error {
 	return nil
 }
 
-// Stage creates the staging directory, in which an offline repair builds its files. That directory
+// CreateStaging creates the staging directory, in which an offline repair builds its files. That directory
 // is a second store: it links to the real commit log, and has copies of the queues and the
 // metadata. It must not exist yet. If a directory that the repair replaces is a symbolic link, its
 // staged version is created next to the link's target.
 //
 // The caller must hold the store's lock and must call FinishStaging afterward, even on failure.
-func (l Layout) Stage() error {
+func (l Layout) CreateStaging() error {
 	staging := l.Staging()
 	mkdirErr := fsutil.Mkdir(string(staging))
-	linkErr := fsutil.Symlink(filepath.Join("..", "commitlog"), staging.CommitLog())
+	linkErr := fsutil.Symlink(filepath.Join("..", "commitlog"), staging.CommitLogDir())
 	if err := errors.Join(mkdirErr, linkErr); err != nil {
 		return err
 	}
@@ -148,11 +148,11 @@ func copyTree(from, to string) error {
 // they replace, syncs them, and writes commit.json. The caller must then call FinishStaging, which
 // installs them.
 func (l Layout) CommitStaging() error {
-	commit := stagingCommit{Inodes: make(map[string]uint64)}
+	commit := stagingCommit{RebuiltInodes: make(map[string]uint64)}
 	for _, name := range rebuiltDirs {
 		stagedDir, _ := l.stagedPaths(name)
-		commit.Inodes[name] = fsutil.Inode(stagedDir) // identifies it even after a rename
-		if commit.Inodes[name] == 0 {
+		commit.RebuiltInodes[name] = fsutil.Inode(stagedDir) // identifies it even after a rename
+		if commit.RebuiltInodes[name] == 0 {
 			continue // the repair has not built this directory
 		}
 		ownerErr := copyOwners(l.join(name), stagedDir)
@@ -162,7 +162,7 @@ func (l Layout) CommitStaging() error {
 	}
 	// Save the current checkpoint, so that FinishStaging can detect a later use of the store.
 	var err error
-	if commit.Checkpoint, err = readIfExists(l.Checkpoint()); err != nil {
+	if commit.OldCheckpoint, err = readIfExists(l.CheckpointPath()); err != nil {
 		return err
 	}
 	if err := fsutil.SyncDir(string(l)); err != nil {
@@ -222,7 +222,7 @@ func (l Layout) FinishStaging(syncDir func(dir string) error) error {
 	var swapErr error // after a rollback, it is returned once the staged files are removed
 	if l.StagingCommitted() {
 		var rolledBack bool
-		rolledBack, swapErr = l.swap(syncDir)
+		rolledBack, swapErr = l.installStaged(syncDir)
 		if swapErr != nil && !rolledBack {
 			return fmt.Errorf("cannot finish the repair staged in %s (it is retried when the store is next opened): %w",
 				staging, swapErr)
@@ -250,20 +250,20 @@ func (l Layout) removeStaged() (err error) {
 	return err
 }
 
-// swap exchanges the store's directories with the rebuilt ones of a committed repair, and then
+// installStaged exchanges the store's directories with the rebuilt ones of a committed repair, and then
 // installs the repair's metadata files and checkpoint. It is safe to repeat after a crash. If it
 // fails, rolledBack reports whether the old state was restored.
-func (l Layout) swap(syncDir func(dir string) error) (rolledBack bool, err error) {
+func (l Layout) installStaged(syncDir func(dir string) error) (rolledBack bool, err error) {
 	staging := l.Staging()
 	var commit stagingCommit
 	if err := loadJSON(staging.join(commitName), &commit); err != nil {
 		return false, err
 	}
-	checkpoint, err := readIfExists(l.Checkpoint())
+	checkpoint, err := readIfExists(l.CheckpointPath())
 	if err != nil {
 		return false, err
 	}
-	if !bytes.Equal(checkpoint, commit.Checkpoint) {
+	if !bytes.Equal(checkpoint, commit.OldCheckpoint) {
 		return false, nil // the swap is complete, or another program has used the store since
 	}
 	// A killed process may not have synced commit.json.
@@ -274,7 +274,7 @@ func (l Layout) swap(syncDir func(dir string) error) (rolledBack bool, err error
 	var swappedNames []string
 	for _, name := range rebuiltDirs {
 		stagedDir, liveDir := l.stagedPaths(name)
-		rebuiltInode := commit.Inodes[name]
+		rebuiltInode := commit.RebuiltInodes[name]
 		switch rebuiltInode {
 		case 0: // the repair has not built this directory
 			continue
@@ -315,10 +315,10 @@ func (l Layout) swapBack(names []string, syncDir func(dir string) error) (err er
 // overwritten in place, which is atomic and needs no free space.
 func (l Layout) installMetadata() error {
 	staging := l.Staging()
-	if err := l.installConfigFile(staging.DeletedTopics(), l.DeletedTopics()); err != nil {
+	if err := l.installConfigFile(staging.DeletedTopicsPath(), l.DeletedTopicsPath()); err != nil {
 		return err
 	}
-	if err := l.installConfigFile(staging.ClockJumps(), l.ClockJumps()); err != nil {
+	if err := l.installConfigFile(staging.ClockJumpsPath(), l.ClockJumpsPath()); err != nil {
 		return err
 	}
 	checkpoint, err := staging.ReadCheckpoint()
@@ -346,7 +346,7 @@ func (l Layout) installConfigFile(stagedPath, livePath string) error {
 	if staged == nil {
 		return removeIfExists(livePath)
 	}
-	return errors.Join(l.MakeConfig(), fsutil.ReplaceFile(livePath, staged))
+	return errors.Join(l.MakeConfigDir(), fsutil.ReplaceFile(livePath, staged))
 }
 
 // stagedPaths returns two paths for a directory that a repair replaces: where the new version is

@@ -16,16 +16,16 @@ import (
 func committedRepair(t *testing.T) Layout {
 	l := Layout(t.TempDir())
 	write := func(l Layout, state string) error {
-		return errors.Join(os.WriteFile(l.Checkpoint(), encodePage(Checkpoint{CommitLogMs: int64(state[0])}), 0o644),
-			os.WriteFile(filepath.Join(l.ConsumeQueue(), "state"), []byte(state), 0o644),
-			os.WriteFile(filepath.Join(l.Index(), "state"), []byte(state), 0o644),
+		return errors.Join(os.WriteFile(l.CheckpointPath(), encodePage(Checkpoint{CommitLogMs: int64(state[0])}), 0o644),
+			os.WriteFile(filepath.Join(l.ConsumeQueueDir(), "state"), []byte(state), 0o644),
+			os.WriteFile(filepath.Join(l.IndexDir(), "state"), []byte(state), 0o644),
 		)
 	}
 	err := errors.Join(
-		os.Mkdir(l.ConsumeQueue(), 0o755),
-		os.Symlink(t.TempDir(), l.Index()),
+		os.Mkdir(l.ConsumeQueueDir(), 0o755),
+		os.Symlink(t.TempDir(), l.IndexDir()),
 		write(l, "old"),
-		l.Stage(),
+		l.CreateStaging(),
 		write(l.Staging(), "new"),
 		l.CommitStaging(),
 	)
@@ -39,13 +39,13 @@ func committedRepair(t *testing.T) Layout {
 // checkpoint are in the given state.
 func wantState(t *testing.T, l Layout, want string) {
 	t.Helper()
-	queues, _ := os.ReadFile(filepath.Join(l.ConsumeQueue(), "state"))
-	index, _ := os.ReadFile(filepath.Join(l.Index(), "state"))
+	queues, _ := os.ReadFile(filepath.Join(l.ConsumeQueueDir(), "state"))
+	index, _ := os.ReadFile(filepath.Join(l.IndexDir(), "state"))
 	checkpoint, _ := l.ReadCheckpoint()
 	if string(queues) != want || string(index) != want || checkpoint.CommitLogMs != int64(want[0]) {
 		t.Errorf("got queues %q, index %q, checkpoint %c; want all %s", queues, index, checkpoint.CommitLogMs, want)
 	}
-	target, _ := os.Readlink(l.Index())
+	target, _ := os.Readlink(l.IndexDir())
 	for _, dir := range []string{string(l.Staging()), target + stagedSuffix} {
 		if len(dirtest.Checksum(t, dir)) > 0 {
 			t.Errorf("%s is still there", dir)
@@ -73,7 +73,7 @@ func TestFinishStaging_ResumesAfterEveryStep(t *testing.T) {
 func TestFinishStaging_DiscardsARepairThatWasOvertaken(t *testing.T) {
 	l := committedRepair(t)
 	changed := encodePage(Checkpoint{CommitLogMs: 'o', IndexMs: 1})
-	if err := errors.Join(os.WriteFile(l.Checkpoint(), changed, 0o644), l.FinishStaging(fsutil.SyncDir)); err != nil {
+	if err := errors.Join(os.WriteFile(l.CheckpointPath(), changed, 0o644), l.FinishStaging(fsutil.SyncDir)); err != nil {
 		t.Fatal(err)
 	}
 	wantState(t, l, "old")

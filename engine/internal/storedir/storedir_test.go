@@ -36,8 +36,8 @@ func TestAbortMarker_ExistsBetweenSetAndClear(t *testing.T) {
 }
 
 func TestCheckpoint_HasTheDocumentedSize(t *testing.T) {
-	if got := binary.Size(page{}); got != pageBytes {
-		t.Errorf("a page has %d bytes, want %d", got, pageBytes)
+	if got := binary.Size(page{}); got != pageFieldsBytes {
+		t.Errorf("a page has %d bytes, want %d", got, pageFieldsBytes)
 	}
 }
 
@@ -62,7 +62,7 @@ func TestCheckpoint_KeepsItsFieldsAndLayout(t *testing.T) {
 		t.Fatalf("got %+v, %v; want %+v", got, err, want)
 	}
 	defer f.Close()
-	b, err := os.ReadFile(l.Checkpoint())
+	b, err := os.ReadFile(l.CheckpointPath())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +85,7 @@ func TestCheckpoint_WritesQueueOffsetForRocketMQ(t *testing.T) {
 	if err := errors.Join(f.Save(v), f.Close()); err != nil {
 		t.Fatal(err)
 	}
-	b, err := os.ReadFile(l.Checkpoint())
+	b, err := os.ReadFile(l.CheckpointPath())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,7 +96,7 @@ func TestCheckpoint_WritesQueueOffsetForRocketMQ(t *testing.T) {
 
 func TestCheckpoint_RejectsAShortFile(t *testing.T) {
 	l := Layout(t.TempDir())
-	if err := os.WriteFile(l.Checkpoint(), make([]byte, 39), 0o644); err != nil {
+	if err := os.WriteFile(l.CheckpointPath(), make([]byte, 39), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	if _, _, err := l.OpenCheckpoint(); err == nil || !strings.Contains(err.Error(), "39 bytes, expected 4096") {
@@ -109,7 +109,7 @@ func TestReadCheckpoint_CreatesNoFile(t *testing.T) {
 	if _, err := l.ReadCheckpoint(); !errors.Is(err, os.ErrNotExist) {
 		t.Fatalf("missing checkpoint: got %v", err)
 	}
-	if _, err := os.Stat(l.Checkpoint()); !errors.Is(err, os.ErrNotExist) {
+	if _, err := os.Stat(l.CheckpointPath()); !errors.Is(err, os.ErrNotExist) {
 		t.Fatalf("reading made the file: %v", err)
 	}
 	f, _, err := l.OpenCheckpoint()
@@ -162,7 +162,7 @@ func TestCheckpoint_DiscardsPositionsIfTimesChange(t *testing.T) {
 	if got, err := l.ReadCheckpoint(); err != nil || got != want {
 		t.Errorf("saved again: got %+v, %v; want what was noted to stay: %+v", got, err, want)
 	}
-	b, err := os.ReadFile(l.Checkpoint())
+	b, err := os.ReadFile(l.CheckpointPath())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -175,13 +175,13 @@ func TestCheckpoint_DiscardsPositionsIfTimesChange(t *testing.T) {
 		positionsAt + 15,
 		positionsAt + 32,
 		positionsAt + 72,
-		sumAt + 7,
+		crcAt + 7,
 		logDurableAt + 7,
 		logDurableAt + 8,
 	}
 	for _, at := range positions {
 		b[at] ^= 1
-		if err := os.WriteFile(l.Checkpoint(), b, 0o644); err != nil {
+		if err := os.WriteFile(l.CheckpointPath(), b, 0o644); err != nil {
 			t.Fatal(err)
 		}
 		if got, err := l.ReadCheckpoint(); err != nil || got.Positions != (Positions{}) {
@@ -216,10 +216,10 @@ func TestSkippedRanges_RoundTrip(t *testing.T) {
 		`{"ranges":[{"from":-1,"to":9}]}`,
 	}
 	for _, text := range invalid {
-		if err := os.WriteFile(l.Skipped(), []byte(text), 0o644); err != nil {
+		if err := os.WriteFile(l.SkippedPath(), []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := l.LoadSkipped(); err == nil || !strings.Contains(err.Error(), l.Skipped()) {
+		if got, err := l.LoadSkipped(); err == nil || !strings.Contains(err.Error(), l.SkippedPath()) {
 			t.Errorf("%s: got %v, %v; want an error that names the file", text, got, err)
 		}
 	}

@@ -17,9 +17,9 @@ import (
 
 // timerProgress holds the first fields of config/timercheck, which are big-endian.
 type timerProgress struct {
-	DeliveredMs   int64 // timers before this Unix time in milliseconds have been delivered
-	_             int64
-	FirstUnlogged int64 // messages below this queue offset have a timerlog entry
+	DeliveredBeforeMs   int64 // timers before this Unix time in milliseconds have been delivered
+	_                   int64
+	FirstUnloggedOffset int64 // messages below this queue offset have a timerlog entry
 }
 
 // Layout of a timerlog entry. The timer's delivery time is the 8-byte Unix time at timerWrittenAt
@@ -33,9 +33,9 @@ const (
 // findPendingTimer looks for a RocketMQ 5 timer message that has not been delivered. It returns the
 // path of a file that refers to one, or "" if there is none. This store would never deliver such a
 // message, and would delete it when its log file expires.
-// The unused parameter gives it the signature of rule.find.
+// The unused parameter gives it the signature of rule.findEvidence.
 func (l Layout) findPendingTimer(string) (string, error) {
-	queueFiles, err := listNumbered(filepath.Join(l.ConsumeQueue(), message.TimerTopic, "0"))
+	queueFiles, err := listNumbered(filepath.Join(l.ConsumeQueueDir(), message.TimerTopic, "0"))
 	if err != nil {
 		return "", err
 	}
@@ -54,20 +54,20 @@ func (l Layout) findPendingTimer(string) (string, error) {
 			return "", err
 		}
 		queueEnd := f.base/consumequeue.EntryBytes + entryCount // a queue offset
-		if entryCount > 0 && queueEnd > progress.FirstUnlogged {
+		if entryCount > 0 && queueEnd > progress.FirstUnloggedOffset {
 			return f.path, nil
 		}
 	}
 	return l.findPendingInTimerLog(progress)
 }
 
-// DeliveredTimers returns an offset in the queue of timer messages below which RocketMQ 5 has
+// TimersDeliveredBefore returns an offset in the queue of timer messages below which RocketMQ 5 has
 // delivered every message.
 //
 // RocketMQ adds the messages of that queue to its timerlog in order, and delivers them from there.
 // If all timers in the timerlog have been delivered, the result is the offset of the first message
 // that is not in the timerlog yet. Otherwise it is 0.
-func (l Layout) DeliveredTimers() (int64, error) {
+func (l Layout) TimersDeliveredBefore() (int64, error) {
 	progress, err := l.readTimerProgress()
 	if err != nil {
 		return 0, err
@@ -79,7 +79,7 @@ func (l Layout) DeliveredTimers() (int64, error) {
 	if pendingFile != "" {
 		return 0, nil
 	}
-	return progress.FirstUnlogged, nil
+	return progress.FirstUnloggedOffset, nil
 }
 
 // readTimerProgress reads config/timercheck.
@@ -101,7 +101,7 @@ func (l Layout) findPendingInTimerLog(progress timerProgress) (string, error) {
 		return "", err
 	}
 	for _, f := range slices.Backward(files) {
-		if pending, err := f.hasTimerDueFrom(progress.DeliveredMs); pending || err != nil {
+		if pending, err := f.hasTimerDueFrom(progress.DeliveredBeforeMs); pending || err != nil {
 			return f.path, err
 		}
 	}

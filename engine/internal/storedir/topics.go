@@ -8,14 +8,14 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// ListedTopics returns the topics in config/topics.json, a RocketMQ broker's topic table. It
+// BrokerTopics returns the topics in config/topics.json, a RocketMQ broker's topic table. It
 // returns nil if the table is missing, unreadable or empty. It also returns nil if config has a
 // subdirectory, because a RocketMQ 5 broker may keep a newer table there in RocksDB.
-func (l Layout) ListedTopics() map[string]bool {
+func (l Layout) BrokerTopics() map[string]bool {
 	var f struct {
 		Topics map[string]json.RawMessage `json:"topicConfigTable"`
 	}
-	entries, err := fsutil.List(l.Config())
+	entries, err := fsutil.List(l.ConfigDir())
 	if err != nil || slices.ContainsFunc(entries, fs.DirEntry.IsDir) {
 		return nil
 	}

@@ -47,10 +47,10 @@ func (e *UnsupportedError) Error() string {
 type rule struct {
 	pattern string
 	feature Feature
-	// find checks whether the feature is in use. It returns the path of a file that proves it, at
+	// findEvidence checks whether the feature is in use. It returns the path of a file that proves it, at
 	// or under path, or "" if there is none. If it is nil, the directory entry is always
 	// accepted.
-	find func(l Layout, path string) (string, error)
+	findEvidence func(l Layout, path string) (string, error)
 }
 
 // rules covers everything that RocketMQ 4.9, RocketMQ 5 and this store create in the root
@@ -102,7 +102,7 @@ func rulesFor(name string) (matching []rule) {
 		}
 	}
 	if len(matching) == 0 {
-		return []rule{{feature: Unknown, find: findDataExcept()}} // no file is exempt
+		return []rule{{feature: Unknown, findEvidence: findDataExcept()}} // no file is exempt
 	}
 	return matching
 }
@@ -128,10 +128,10 @@ func (l Layout) Unsupported() (found []*UnsupportedError, err error) {
 	}
 	for _, e := range entries {
 		for _, r := range rulesFor(e.Name()) {
-			if r.find == nil { // the entry is always accepted
+			if r.findEvidence == nil { // the entry is always accepted
 				continue
 			}
-			evidencePath, err := r.find(l, l.join(e.Name()))
+			evidencePath, err := r.findEvidence(l, l.join(e.Name()))
 			if err != nil {
 				return nil, fmt.Errorf("inspect store directory: %w", err)
 			}
@@ -177,7 +177,7 @@ func ignoreMissing(err error) error {
 	return err
 }
 
-// findFile returns a function for rule.find that looks for a file with the given name in a
+// findFile returns a function for rule.findEvidence that looks for a file with the given name in a
 // directory. That function returns the file's path, or "" if there is no such file.
 func findFile(name string) func(Layout, string) (string, error) {
 	return func(_ Layout, dir string) (string, error) {
@@ -193,7 +193,7 @@ func findFile(name string) func(Layout, string) (string, error) {
 	}
 }
 
-// findDataExcept returns a function for rule.find that searches a directory tree for any non-empty
+// findDataExcept returns a function for rule.findEvidence that searches a directory tree for any non-empty
 // file. Files whose names match one of the patterns are ignored.
 func findDataExcept(patterns ...string) func(Layout, string) (string, error) {
 	return func(_ Layout, path string) (string, error) { return findNonEmptyFile(path, patterns) }
@@ -225,7 +225,7 @@ func findNonEmptyFile(path string, ignoredPatterns []string) (string, error) {
 	return "", nil
 }
 
-// findTopicAttribute returns a function for rule.find that checks whether any topic in
+// findTopicAttribute returns a function for rule.findEvidence that checks whether any topic in
 // config/topics.json has the given attribute. Such a topic is unsupported even if it has no
 // messages yet, because this store would create its queues in a format that RocketMQ does not load
 // for it.

@@ -10,7 +10,7 @@ import (
 // directories in which maintenance creates and deletes files. It changes nothing. Other faults,
 // such as a broken link, are left for Open to report.
 func (l Layout) CheckWritable() error {
-	paths := []string{string(l), l.Checkpoint(), l.CommitLog(), l.Config()}
+	paths := []string{string(l), l.CheckpointPath(), l.CommitLogDir(), l.ConfigDir()}
 	for _, name := range rebuiltDirs {
 		_ = walkResolved(l.join(name), func(path, _ string, e fs.DirEntry) error {
 			if e.IsDir() && e.Name() == "lost+found" {

@@ -30,7 +30,7 @@ const SectorBytes = 512
 func (h *Heap) CrashClone(srcDir, dstDir string, rng *rand.Rand) error {
 	h.memory.mu.Lock()
 	defer h.memory.mu.Unlock()
-	c := crash{memory: h.memory, dst: dstDir, rng: rng, losesNameChange: make(map[*file]bool)}
+	c := crash{memory: h.memory, dstDir: dstDir, rng: rng, losesNameChange: make(map[*file]bool)}
 	// Decide once per file whether the crash undoes its unsynced creation, renaming or removal.
 	for _, tracked := range h.memory.files {
 		c.losesNameChange[tracked] = h.LoseNames && c.losesChange()
@@ -44,7 +44,7 @@ func (h *Heap) CrashClone(srcDir, dstDir string, rng *rand.Rand) error {
 // crash holds the state of one simulated power failure. memory.mu is held while it is in use.
 type crash struct {
 	memory          *memory
-	src, dst        string
+	srcDir, dstDir  string
 	rng             *rand.Rand     // if nil, all unsynced changes are lost
 	losesNameChange map[*file]bool // files whose unsynced name changes are lost
 }
@@ -55,8 +55,8 @@ func (c *crash) cloneTree(srcDir string) error {
 	if err != nil {
 		return err
 	}
-	c.src = src
-	if err := filepath.WalkDir(src, c.clone); err != nil {
+	c.srcDir = src
+	if err := filepath.WalkDir(src, c.visitEntry); err != nil {
 		return err
 	}
 	return c.restoreNames()
@@ -66,21 +66,21 @@ func (c *crash) cloneTree(srcDir string) error {
 // random if the crash has a random source; otherwise every such change is lost.
 func (c *crash) losesChange() bool { return c.rng == nil || c.rng.IntN(2) == 0 }
 
-// clone is the WalkDir callback that copies one entry. It skips entries that were removed or
+// visitEntry is the WalkDir callback that copies one entry. It skips entries that were removed or
 // renamed after their directory was read, because files outside the Heap can change concurrently.
-func (c *crash) clone(path string, entry fs.DirEntry, err error) error {
+func (c *crash) visitEntry(path string, entry fs.DirEntry, err error) error {
 	if err == nil {
-		err = c.copy(path, entry)
+		err = c.copyEntry(path, entry)
 	}
-	if errors.Is(err, fs.ErrNotExist) && path != c.src { // the source directory itself must exist
+	if errors.Is(err, fs.ErrNotExist) && path != c.srcDir { // the source directory itself must exist
 		return nil
 	}
 	return err
 }
 
-// copy reproduces one file or directory in c.dst, as it would be after the simulated crash. A file
+// copyEntry reproduces one file or directory in c.dstDir, as it would be after the simulated crash. A file
 // that the Heap tracks gets only the contents that survive. Any other file is copied unchanged.
-func (c *crash) copy(path string, entry fs.DirEntry) error {
+func (c *crash) copyEntry(path string, entry fs.DirEntry) error {
 	target, err := c.pathInClone(path)
 	if err != nil {
 		return err
@@ -94,12 +94,12 @@ func (c *crash) copy(path string, entry fs.DirEntry) error {
 	case !info.Mode().IsRegular():
 		return fmt.Errorf("%s is neither a regular file nor a directory", path)
 	}
-	if tracked := c.memory.find(info); tracked != nil {
+	if tracked := c.memory.findTracked(info); tracked != nil {
 		nameSynced := c.memory.syncedNames[filepath.Dir(path)][entry.Name()] == tracked
 		if c.losesNameChange[tracked] && !nameSynced {
 			return nil // the directory entry was never synced, and the crash loses it
 		}
-		return c.write(target, tracked)
+		return c.writeSurviving(target, tracked)
 	}
 	content, err := os.ReadFile(path)
 	if err != nil {
@@ -118,12 +118,12 @@ func (c *crash) restoreNames() error {
 		for _, name := range slices.Sorted(maps.Keys(filesByName)) {
 			target, err := c.pathInClone(filepath.Join(dir, name))
 			if err != nil || !c.losesNameChange[filesByName[name]] {
-				continue // the file is outside c.src, or the crash does not undo its name changes
+				continue // the file is outside c.srcDir, or the crash does not undo its name changes
 			}
 			if _, err := os.Stat(target); !errors.Is(err, fs.ErrNotExist) {
 				continue // the name is already in use in the clone
 			}
-			if err := c.write(target, filesByName[name]); err != nil {
+			if err := c.writeSurviving(target, filesByName[name]); err != nil {
 				return err
 			}
 		}
@@ -133,29 +133,29 @@ func (c *crash) restoreNames() error {
 
 // pathInClone maps a path in the source directory to the corresponding path in the clone.
 func (c *crash) pathInClone(path string) (string, error) {
-	relative, err := filepath.Rel(c.src, path)
+	relative, err := filepath.Rel(c.srcDir, path)
 	if err != nil {
 		return "", err
 	}
 	if !filepath.IsLocal(relative) {
-		return "", fmt.Errorf("%s is not in %s", path, c.src)
+		return "", fmt.Errorf("%s is not in %s", path, c.srcDir)
 	}
-	return filepath.Join(c.dst, relative), nil
+	return filepath.Join(c.dstDir, relative), nil
 }
 
-// write creates the file at the target path, with the contents that survive the simulated crash.
-func (c *crash) write(targetPath string, tracked *file) error {
-	content, err := c.content(tracked)
+// writeSurviving creates the file at the target path, with the contents that survive the simulated crash.
+func (c *crash) writeSurviving(targetPath string, tracked *file) error {
+	content, err := c.survivingContent(tracked)
 	if err != nil {
 		return err
 	}
 	return os.WriteFile(targetPath, content, 0o644)
 }
 
-// content returns the bytes that a file holds after the simulated crash. It starts from the synced
+// survivingContent returns the bytes that a file holds after the simulated crash. It starts from the synced
 // contents. If the crash has a random source, it adds a random subset of the unsynced sectors.
-func (c *crash) content(tracked *file) ([]byte, error) {
-	latestBytes, err := tracked.content()
+func (c *crash) survivingContent(tracked *file) ([]byte, error) {
+	latestBytes, err := tracked.readRealFile()
 	if err != nil {
 		return nil, err
 	}
@@ -163,11 +163,11 @@ func (c *crash) content(tracked *file) ([]byte, error) {
 		return nil, nil // the unsynced length is lost, so the file is empty
 	}
 	survivingBytes := make([]byte, len(latestBytes))
-	copy(survivingBytes, tracked.durable)
+	copy(survivingBytes, tracked.syncedData)
 	if c.rng == nil { // all unsynced changes are lost
 		return survivingBytes, nil
 	}
-	copy(latestBytes, tracked.live) // add the writes that exist only in the mapped memory
+	copy(latestBytes, tracked.mappedData) // add the writes that exist only in the mapped memory
 	for start := 0; start < len(survivingBytes); start += SectorBytes {
 		end := min(start+SectorBytes, len(survivingBytes))
 		unsynced := !bytes.Equal(survivingBytes[start:end], latestBytes[start:end])

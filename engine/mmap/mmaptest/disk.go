@@ -14,7 +14,7 @@ import (
 // Fallocate extends f to size bytes if it is shorter, and starts tracking it. The length is not
 // durable until SyncFile or Region.Sync is called.
 func (m *memory) Fallocate(f *os.File, size int64) error {
-	return m.onFile(f, func(*file) error {
+	return m.withTrackedFile(f, func(*file) error {
 		info, err := f.Stat()
 		if err != nil || info.Size() >= size {
 			return err
@@ -25,7 +25,7 @@ func (m *memory) Fallocate(f *os.File, size int64) error {
 
 // SyncFile makes the length of f and its contents in the simulated page cache durable. Data that
 // was only written through a mapping is not included.
-func (m *memory) SyncFile(f *os.File) error { return m.onFile(f, (*file).sync) }
+func (m *memory) SyncFile(f *os.File) error { return m.withTrackedFile(f, (*file).sync) }
 
 // SyncFileSystem is like SyncFile and SyncDir for everything below dir. Unlike the system call, it
 // leaves the rest of the file system alone.
@@ -54,7 +54,7 @@ func (m *memory) syncPath(path string) error {
 	if err != nil {
 		return err
 	}
-	if tracked := m.find(info); tracked != nil {
+	if tracked := m.findTracked(info); tracked != nil {
 		return tracked.sync()
 	}
 	return nil
@@ -69,8 +69,8 @@ func (m *memory) WriteAt(f *os.File, p []byte, off int64) error {
 	if err != nil {
 		return err
 	}
-	if off < int64(len(tracked.live)) {
-		copy(tracked.live[off:], p)
+	if off < int64(len(tracked.mappedData)) {
+		copy(tracked.mappedData[off:], p)
 	}
 	_, err = f.WriteAt(p, off)
 	return err
@@ -79,9 +79,9 @@ func (m *memory) WriteAt(f *os.File, p []byte, off int64) error {
 // PunchHole zeroes a range of f in the page cache and in all mappings. The change is not durable
 // until it is synced.
 func (m *memory) PunchHole(f *os.File, off, n int64) error {
-	return m.onFile(f, func(tracked *file) error {
-		if mappedBytes := int64(len(tracked.live)); off < mappedBytes {
-			clear(tracked.live[off:min(off+n, mappedBytes)])
+	return m.withTrackedFile(f, func(tracked *file) error {
+		if mappedBytes := int64(len(tracked.mappedData)); off < mappedBytes {
+			clear(tracked.mappedData[off:min(off+n, mappedBytes)])
 		}
 		_, err := f.WriteAt(make([]byte, n), off)
 		return err
@@ -124,7 +124,7 @@ func (m *memory) SyncDir(dir string) error {
 		if err != nil {
 			return err
 		}
-		if tracked := m.find(info); tracked != nil {
+		if tracked := m.findTracked(info); tracked != nil {
 			filesByName[entry.Name()] = tracked
 			tracked.awaitsName = false // a file created with O_TMPFILE now has a durable name
 		}
@@ -133,9 +133,9 @@ func (m *memory) SyncDir(dir string) error {
 	return nil
 }
 
-// onFile passes the simulated state of f to the given function while holding mu. It creates that
+// withTrackedFile passes the simulated state of f to the given function while holding mu. It creates that
 // state if f has not been seen before.
-func (m *memory) onFile(f *os.File, call func(tracked *file) error) error {
+func (m *memory) withTrackedFile(f *os.File, call func(tracked *file) error) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	tracked, _, err := m.track(f)

@@ -66,9 +66,9 @@ func (f *Faults) Fail(err error, times int64, ops ...Op) {
 	})
 }
 
-// call adds the event e to the trace and performs the operation if the current fault injection rule
+// intercept adds the event e to the trace and performs the operation if the current fault injection rule
 // allows it. Errors are prefixed with a description of the event.
-func (f *Faults) call(e Event, do func() error) error {
+func (f *Faults) intercept(e Event, do func() error) error {
 	f.Record(e)
 	err := f.doIfAllowed(e, do)
 	skipped := err == ErrSkip && e.Op != OpMap // a skipped Map would have no Region to return
@@ -91,7 +91,7 @@ func (f *Faults) doIfAllowed(e Event, do func() error) error {
 // Map implements mmap.Mapper.
 func (f *Faults) Map(file *os.File, length int64, p mmap.Prot) (mmap.Region, error) {
 	var r mmap.Region
-	err := f.call(Event{Op: OpMap, Path: file.Name(), N: length}, func() (err error) {
+	err := f.intercept(Event{Op: OpMap, Path: file.Name(), N: length}, func() (err error) {
 		r, err = f.mapper.Map(file, length, p)
 		return err
 	})
@@ -104,39 +104,39 @@ func (f *Faults) Map(file *os.File, length int64, p mmap.Prot) (mmap.Region, err
 // Fallocate implements Disk.
 func (f *Faults) Fallocate(file *os.File, size int64) error {
 	e := Event{Op: OpAllocate, Path: file.Name(), N: size}
-	return f.call(e, func() error { return f.Disk.Fallocate(file, size) })
+	return f.intercept(e, func() error { return f.Disk.Fallocate(file, size) })
 }
 
 // SyncFile implements Disk.
 func (f *Faults) SyncFile(file *os.File) error {
-	return f.call(Event{Op: OpSyncFile, Path: file.Name()}, func() error { return f.Disk.SyncFile(file) })
+	return f.intercept(Event{Op: OpSyncFile, Path: file.Name()}, func() error { return f.Disk.SyncFile(file) })
 }
 
 // SyncDir implements Disk.
 func (f *Faults) SyncDir(dir string) error {
-	return f.call(Event{Op: OpSyncDir, Path: dir}, func() error { return f.Disk.SyncDir(dir) })
+	return f.intercept(Event{Op: OpSyncDir, Path: dir}, func() error { return f.Disk.SyncDir(dir) })
 }
 
 // SyncFileSystem implements Disk.
 func (f *Faults) SyncFileSystem(dir *os.File) error {
-	return f.call(Event{Op: OpSyncFS, Path: dir.Name()}, func() error { return f.Disk.SyncFileSystem(dir) })
+	return f.intercept(Event{Op: OpSyncFS, Path: dir.Name()}, func() error { return f.Disk.SyncFileSystem(dir) })
 }
 
 // WriteAt implements Disk.
 func (f *Faults) WriteAt(file *os.File, p []byte, off int64) error {
 	e := Event{Op: OpWrite, Path: file.Name(), Off: off, N: int64(len(p))}
-	return f.call(e, func() error { return f.Disk.WriteAt(file, p, off) })
+	return f.intercept(e, func() error { return f.Disk.WriteAt(file, p, off) })
 }
 
 // PunchHole implements Disk.
 func (f *Faults) PunchHole(file *os.File, off, n int64) error {
 	e := Event{Op: OpPunchHole, Path: file.Name(), Off: off, N: n}
-	return f.call(e, func() error { return f.Disk.PunchHole(file, off, n) })
+	return f.intercept(e, func() error { return f.Disk.PunchHole(file, off, n) })
 }
 
 // Remove implements Disk.
 func (f *Faults) Remove(path string) error {
-	return f.call(Event{Op: OpRemove, Path: path}, func() error { return f.Disk.Remove(path) })
+	return f.intercept(Event{Op: OpRemove, Path: path}, func() error { return f.Disk.Remove(path) })
 }
 
 // faultyRegion is a Region whose calls pass through Faults.
@@ -146,19 +146,21 @@ type faultyRegion struct {
 	path   string
 }
 
-// call traces the operation op on a range of the region, and runs do if the current Rule allows it.
-func (r *faultyRegion) call(op Op, off, n int64, do func(off, n int64) error) error {
-	return r.faults.call(Event{op, r.path, off, n}, func() error { return do(off, n) })
+// intercept traces the operation op on a range of the region, and runs do if the current Rule allows it.
+func (r *faultyRegion) intercept(op Op, off, n int64, do func(off, n int64) error) error {
+	return r.faults.intercept(Event{op, r.path, off, n}, func() error { return do(off, n) })
 }
 
-func (r *faultyRegion) Sync(off, n int64) error { return r.call(OpSync, off, n, r.Region.Sync) }
+func (r *faultyRegion) Sync(off, n int64) error { return r.intercept(OpSync, off, n, r.Region.Sync) }
 func (r *faultyRegion) SyncData(off, n int64) error {
-	return r.call(OpSyncData, off, n, r.Region.SyncData)
+	return r.intercept(OpSyncData, off, n, r.Region.SyncData)
 }
-func (r *faultyRegion) Unlock(off, n int64) error { return r.call(OpUnlock, off, n, r.Region.Unlock) }
+func (r *faultyRegion) Unlock(off, n int64) error {
+	return r.intercept(OpUnlock, off, n, r.Region.Unlock)
+}
 
 func (r *faultyRegion) WriteAt(p []byte, off int64) (written int, err error) {
-	err = r.call(OpWrite, off, int64(len(p)), func(off, _ int64) (err error) {
+	err = r.intercept(OpWrite, off, int64(len(p)), func(off, _ int64) (err error) {
 		written, err = r.Region.WriteAt(p, off)
 		return err
 	})
@@ -166,21 +168,21 @@ func (r *faultyRegion) WriteAt(p []byte, off int64) (written int, err error) {
 }
 
 func (r *faultyRegion) Advise(off, n int64, a mmap.Advice) error {
-	return r.call(OpAdvise, off, n, func(off, n int64) error { return r.Region.Advise(off, n, a) })
+	return r.intercept(OpAdvise, off, n, func(off, n int64) error { return r.Region.Advise(off, n, a) })
 }
 
 func (r *faultyRegion) Populate(off, n int64, m mmap.PopulateMode) error {
-	return r.call(OpPopulate, off, n, func(off, n int64) error { return r.Region.Populate(off, n, m) })
+	return r.intercept(OpPopulate, off, n, func(off, n int64) error { return r.Region.Populate(off, n, m) })
 }
 
 func (r *faultyRegion) Lock(off, n int64) error {
-	return r.call(OpLock, off, n, r.Region.Lock)
+	return r.intercept(OpLock, off, n, r.Region.Lock)
 }
 
 func (r *faultyRegion) ReplaceWithZeros() error {
-	return r.call(OpReplace, 0, int64(len(r.Bytes())), func(int64, int64) error { return r.Region.ReplaceWithZeros() })
+	return r.intercept(OpReplace, 0, int64(len(r.Bytes())), func(int64, int64) error { return r.Region.ReplaceWithZeros() })
 }
 
 func (r *faultyRegion) Unmap() error {
-	return r.call(OpUnmap, 0, int64(len(r.Bytes())), func(int64, int64) error { return r.Region.Unmap() })
+	return r.intercept(OpUnmap, 0, int64(len(r.Bytes())), func(int64, int64) error { return r.Region.Unmap() })
 }

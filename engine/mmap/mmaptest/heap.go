@@ -46,11 +46,11 @@ type file struct {
 
 	osFile          *os.File    // private descriptor, which also prevents reuse of the inode
 	info            os.FileInfo // for os.SameFile
-	live            []byte      // mapped contents; nil while no Region is mapped
-	mappings        int         // number of Regions not yet unmapped or replaced
+	mappedData      []byte      // mapped contents; nil while no Region is mapped
+	mappingCount    int         // number of Regions not yet unmapped or replaced
 	mayBeModified   bool        // mappedData has had a writable mapping
 	hasStaleReaders bool        // readers of a replaced Region may still use mappedData
-	durable         []byte      // synced contents; bytes past the end of the slice are zero
+	syncedData      []byte      // synced contents; bytes past the end of the slice are zero
 	lengthSynced    bool        // whether the length of the file is durable
 }
 
@@ -73,24 +73,24 @@ func (m *memory) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error)
 	if err != nil {
 		return nil, err
 	}
-	if tracked.mappings == 0 { // the first mapping loads the file into memory
-		tracked.live, err = tracked.content()
+	if tracked.mappingCount == 0 { // the first mapping loads the file into memory
+		tracked.mappedData, err = tracked.readRealFile()
 		if err != nil {
 			return nil, err
 		}
 		// Pad the copy of the synced contents with zeros, so that Sync can copy any range into it.
-		addedBytes := max(0, len(tracked.live)-len(tracked.durable))
-		tracked.durable = append(tracked.durable, make([]byte, addedBytes)...)
+		addedBytes := max(0, len(tracked.mappedData)-len(tracked.syncedData))
+		tracked.syncedData = append(tracked.syncedData, make([]byte, addedBytes)...)
 	}
-	if int64(len(tracked.live)) < length {
+	if int64(len(tracked.mappedData)) < length {
 		return nil, fmt.Errorf("map %d bytes: %w: the file is already mapped with a length of %d bytes",
-			length, errors.ErrUnsupported, len(tracked.live))
+			length, errors.ErrUnsupported, len(tracked.mappedData))
 	}
-	tracked.mappings++
+	tracked.mappingCount++
 	if p == mmap.ReadWrite {
 		tracked.mayBeModified = true
 	}
-	return &region{memory: m, file: tracked, bytes: tracked.live[:length:length], writable: p == mmap.ReadWrite}, nil
+	return &region{memory: m, file: tracked, bytes: tracked.mappedData[:length:length], writable: p == mmap.ReadWrite}, nil
 }
 
 // track returns the state of f, and starts tracking the file if necessary. A newly tracked file has
@@ -100,11 +100,11 @@ func (m *memory) track(f *os.File) (tracked *file, isNew bool, err error) {
 	if err != nil {
 		return nil, false, err
 	}
-	if tracked := m.find(info); tracked != nil {
+	if tracked := m.findTracked(info); tracked != nil {
 		return tracked, false, nil
 	}
 	m.forgetDeletedFiles()
-	fd, err := duplicate(f)
+	fd, err := duplicateDescriptor(f)
 	if err != nil {
 		return nil, false, err
 	}
@@ -127,8 +127,8 @@ func (m *memory) trackAsDurable(f *os.File) (*file, error) {
 	return tracked, nil
 }
 
-// find returns the tracked file that info describes, or nil. The caller holds mu.
-func (m *memory) find(info os.FileInfo) *file {
+// findTracked returns the tracked file that info describes, or nil. The caller holds mu.
+func (m *memory) findTracked(info os.FileInfo) *file {
 	for _, tracked := range m.files {
 		if os.SameFile(tracked.info, info) {
 			return tracked
@@ -152,7 +152,7 @@ func (m *memory) forgetDeletedFiles() {
 		hasNoLinks := err == nil && info.Sys().(*syscall.Stat_t).Nlink == 0
 		// A crash can restore a file with a synced name. A file that awaits its name was created
 		// with O_TMPFILE, so it has no links although it was not deleted.
-		needed := tracked.mappings > 0 || hasSyncedName[tracked] || tracked.awaitsName
+		needed := tracked.mappingCount > 0 || hasSyncedName[tracked] || tracked.awaitsName
 		if hasNoLinks && !needed {
 			tracked.osFile.Close()
 		} else {
@@ -162,8 +162,8 @@ func (m *memory) forgetDeletedFiles() {
 	m.files = keptFiles
 }
 
-// duplicate returns a copy of f's descriptor, which remains valid after f is closed.
-func duplicate(f *os.File) (fd int, err error) {
+// duplicateDescriptor returns a copy of f's descriptor, which remains valid after f is closed.
+func duplicateDescriptor(f *os.File) (fd int, err error) {
 	conn, err := f.SyscallConn()
 	if err != nil {
 		return 0, err
@@ -180,8 +180,8 @@ func duplicate(f *os.File) (fd int, err error) {
 	return fd, errors.Join(err, dupErr)
 }
 
-// content reads the real file, which represents the page cache.
-func (f *file) content() ([]byte, error) {
+// readRealFile reads the real file, which represents the page cache.
+func (f *file) readRealFile() ([]byte, error) {
 	info, err := f.osFile.Stat()
 	if err != nil {
 		return nil, err
@@ -196,7 +196,7 @@ func (f *file) content() ([]byte, error) {
 // sync simulates fsync. It saves the current contents of the real file as those that survive a
 // simulated crash.
 func (f *file) sync() (err error) {
-	f.durable, err = f.content()
+	f.syncedData, err = f.readRealFile()
 	if err != nil {
 		return err
 	}

@@ -17,7 +17,7 @@ const unmappedByte = 0xDE
 type region struct {
 	memory    *memory
 	file      *file
-	bytes     []byte // the mapped part of file.live, or zeros after ReplaceWithZeros
+	bytes     []byte // the mapped part of file.mappedData, or zeros after ReplaceWithZeros
 	writable  bool
 	closedErr error // nil, mmap.ErrReplaced or mmap.ErrUnmapped
 }
@@ -40,7 +40,7 @@ func (r *region) Sync(off, n int64) error {
 				return err
 			}
 		}
-		copy(r.file.durable[off:off+n], mapped)
+		copy(r.file.syncedData[off:off+n], mapped)
 		r.file.lengthSynced = true
 		return nil
 	})
@@ -133,28 +133,28 @@ func (r *region) Unmap() error {
 }
 
 // detach disconnects this simulated mapping from its file. All mappings of a file share the buffer
-// file.live. The last one to detach writes that buffer back, if any mapping was writable, and
+// file.mappedData. The last one to detach writes that buffer back, if any mapping was writable, and
 // releases it. The caller holds memory.mu.
 func (r *region) detach() error {
 	f := r.file
-	if f.mappings > 1 {
-		f.mappings--
+	if f.mappingCount > 1 {
+		f.mappingCount--
 		return nil
 	}
 	if f.mayBeModified {
-		if _, err := f.osFile.WriteAt(f.live, 0); err != nil {
+		if _, err := f.osFile.WriteAt(f.mappedData, 0); err != nil {
 			return err
 		}
 	}
 	// Overwrite the buffer, so that tests notice a use after Unmap. After ReplaceWithZeros,
 	// however, readers may still use it legally.
 	if !f.hasStaleReaders {
-		for i := range f.live {
-			f.live[i] = unmappedByte
+		for i := range f.mappedData {
+			f.mappedData[i] = unmappedByte
 		}
 	}
-	f.mappings = 0
-	f.live = nil
+	f.mappingCount = 0
+	f.mappedData = nil
 	f.mayBeModified = false
 	f.hasStaleReaders = false
 	return nil

@@ -62,11 +62,11 @@ type generate struct {
 // Run writes the generated script to standard output.
 func (c *generate) Run() error {
 	script := interop.Generate(interop.Spec{
-		Seed:        c.Seed,
-		Operations:  c.Operations,
-		NoRewritten: c.NoRewritten,
-		Extension:   c.Extension,
-		DelayLevels: c.DelayLevels,
+		Seed:             c.Seed,
+		Operations:       c.Operations,
+		NoDelayedOrLight: c.NoRewritten,
+		QueueExtension:   c.Extension,
+		DelayLevels:      c.DelayLevels,
 	})
 	return script.Write(os.Stdout)
 }
@@ -226,8 +226,8 @@ func (c *compare) Run() error {
 		return fmt.Errorf("compare %s and %s: both dumps are empty", c.A.Name(), c.B.Name())
 	}
 	fmt.Printf("%d lines match\n", result.Lines)
-	if result.Untimed > 0 {
-		fmt.Printf("%d queue entries of delayed messages have a delivery time in only one dump\n", result.Untimed)
+	if result.MissingDeliveryTimes > 0 {
+		fmt.Printf("%d queue entries of delayed messages have a delivery time in only one dump\n", result.MissingDeliveryTimes)
 	}
 	return nil
 }
