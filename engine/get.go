@@ -314,8 +314,8 @@ func (s *Store) endAtFailedRead(r *GetResult, req *getRequest, afterCorruption i
 	return err
 }
 
-// entriesToExamine returns the queue entries that one Get examines, starting at req.startOffset. r.Min and
-// r.Max must be set. The caller must release the entries.
+// entriesToExamine returns the queue entries that one Get examines, starting at req.startOffset.
+// r.Min and r.Max must be set. The caller must release the entries.
 func (s *Store) entriesToExamine(r *GetResult, req *getRequest) (consumequeue.Entries, error) {
 	count := max(s.readLimits.entriesToExamine, req.maxMessages) // a filter may reject many entries
 	alwaysUsesMapping := s.opt.ColdRead == ColdFault

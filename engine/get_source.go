@@ -9,10 +9,10 @@ import (
 
 // A recordSource supplies the records of one Get, in the order of their queue entries.
 type recordSource struct {
-	// unusedCopies are the old records that gatherOldRecords has read, and that have not been used yet.
+	// unusedCopies are the remaining records of those that gatherOldRecords has read.
 	unusedCopies []blockcache.Item
-	// heldSpan is the part of the log that the result's newest view covers. Reading a record in this
-	// span needs no new view.
+	// heldSpan is the part of the log that the result's newest view covers. Reading a record in
+	// this span needs no new view.
 	heldSpan   logio.Span
 	prefetcher logio.Prefetcher
 }
@@ -22,9 +22,9 @@ func (s *recordSource) hasCopy() bool {
 	return len(s.unusedCopies) > 0 && s.unusedCopies[0].Bytes != nil
 }
 
-// addMessage reads one message of a Get, and adds it to r unless the filter rejects it. Calls must be in
-// queue order. The errors are those of logio.Reader.ReadQueued. The caller must guard against memory
-// faults.
+// addMessage reads one message of a Get, and adds it to r unless the filter rejects it. Calls must
+// be in queue order. The errors are those of logio.Reader.ReadQueued. The caller must guard against
+// memory faults.
 func (s *recordSource) addMessage(
 	reader *logio.Reader, r *Result, req *getRequest, queueOffset, logOffset int64,
 ) (kept bool, err error) {
@@ -133,9 +133,9 @@ func (g *coldGet) Upcoming(from, maxBytes int64) (records []blockcache.Item, nex
 	return g.upcoming, next
 }
 
-// appendOldRecords lists the old records that the consumer needs, by appending their log offsets and sizes
-// to items. It scans entries until it reaches the limit or a recent record. from is the queue
-// offset of the first entry, and next is the queue offset at which the scan stopped.
+// appendOldRecords lists the old records that the consumer needs, by appending their log offsets
+// and sizes to items. It scans entries until it reaches the limit or a recent record. from is the
+// queue offset of the first entry, and next is the queue offset at which the scan stopped.
 func (g *coldGet) appendOldRecords(
 	items []blockcache.Item, entries *consumequeue.Entries, from int64, limit batchLimit,
 ) (_ []blockcache.Item, next int64) {
@@ -156,9 +156,9 @@ func (g *coldGet) appendOldRecords(
 	return items, from + int64(i)
 }
 
-// needsRecord reports whether the record of a queue entry is worth reading from the disk. The record must
-// exist, must lie outside the corrupt ranges that recovery has skipped, and must not be rejected by
-// the filter.
+// needsRecord reports whether the record of a queue entry is worth reading from the disk. The
+// record must exist, must lie outside the corrupt ranges that recovery has skipped, and must not be
+// rejected by the filter.
 func (g *coldGet) needsRecord(e consumequeue.Entry) bool {
 	if !e.Valid() || e.IsPrefill() { // a lost entry or a placeholder has no record
 		return false

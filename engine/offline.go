@@ -117,8 +117,8 @@ type offlineJob struct {
 	delays offline.Delays
 }
 
-// runLocked locks the store directory, prepares a job, and calls operation while it holds the lock. If
-// the end of the log is corrupt, it adds advice to the error.
+// runLocked locks the store directory, prepares a job, and calls operation while it holds the lock.
+// If the end of the log is corrupt, it adds advice to the error.
 func (f Offline) runLocked(operation func(*offlineJob) error) (err error) {
 	if err := audit.CheckStore(f.Dir); err != nil {
 		return err
@@ -188,8 +188,8 @@ func (o Options) forOffline(dir storedir.Layout) Options {
 // the store is not opened and nothing is written.
 type offlineCheck func(s *Store, found *offline.Inspection) error
 
-// checkAndChange loads the store and calls check. Unless this is a dry run, it then recovers the store,
-// calls change and closes the store.
+// checkAndChange loads the store and calls check. Unless this is a dry run, it then recovers the
+// store, calls change and closes the store.
 func (j *offlineJob) checkAndChange(ctx context.Context, check offlineCheck, change func(*Store) error) error {
 	if j.DryRun {
 		return j.checkOnly(ctx, j.Options, check)

@@ -103,8 +103,8 @@ func (j *offlineJob) openAndClose(ctx context.Context) error {
 	return s.Close()
 }
 
-// buildInStaging rebuilds the queues and the index in the repair's staging directory, by opening it as a
-// store and recovering from the first log file. It then closes that store and returns an audit
+// buildInStaging rebuilds the queues and the index in the repair's staging directory, by opening it
+// as a store and recovering from the first log file. It then closes that store and returns an audit
 // report for it.
 func (j *offlineJob) buildInStaging(ctx context.Context, staging storedir.Layout) (*audit.Report, error) {
 	o := j.Options

@@ -80,9 +80,9 @@ func openLocked(dir storedir.Layout, o Options, lock *storedir.Locked, offline *
 	}
 	s := newStore(dir, opt, lock, offline)
 	if err := s.loadAndRecover(); err != nil {
-		releaseErr := s.closeFiles()
+		closeErr := s.closeFiles()
 		lock.UnpinSubdirectories()
-		return nil, errors.Join(fmt.Errorf("open store %s: %w", dir, err), releaseErr)
+		return nil, errors.Join(fmt.Errorf("open store %s: %w", dir, err), closeErr)
 	}
 	s.logSettings()
 	s.start()
@@ -91,14 +91,14 @@ func openLocked(dir storedir.Layout, o Options, lock *storedir.Locked, offline *
 
 // newStore returns a store that has not opened any file yet. The options must be resolved.
 func newStore(dir storedir.Layout, opt Options, lock *storedir.Locked, offline *offlineOpen) *Store {
-	delays, err := message.ParseDelayLevels(opt.DelayLevels)
+	delayLevels, err := message.ParseDelayLevels(opt.DelayLevels)
 	if err != nil {
 		panic("engine: resolved options have invalid delayLevels: " + opt.DelayLevels)
 	}
 	s := &Store{
 		dir:            dir,
 		opt:            opt,
-		delayLevels:    delays,
+		delayLevels:    delayLevels,
 		readLimits:     defaultReadLimits,
 		userLogger:     opt.Logger,
 		warningLimiter: logging.NewWarningLimiter(opt.Logger.Handler()),

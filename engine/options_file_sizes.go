@@ -80,9 +80,9 @@ func (o *Options) defaultLogFileBytes(volume retention.Disk) int64 {
 	return fileBytes
 }
 
-// checkLogFilesFit returns an ErrOption if the commit log files are too large for MaxLogBytes or for
-// the volume. A MaxLogBytes of 0 (no limit) and a volume of 0 bytes (unknown) are not checked. The
-// options must be resolved.
+// checkLogFilesFit returns an ErrOption if the commit log files are too large for MaxLogBytes or
+// for the volume. A MaxLogBytes of 0 (no limit) and a volume of 0 bytes (unknown) are not checked.
+// The options must be resolved.
 func (o Options) checkLogFilesFit(volume retention.Disk) error {
 	r := &resolver{}
 	needed := retention.MinLogFiles * o.CommitLogFileBytes

@@ -165,9 +165,10 @@ func (o *Options) resolveRetention(r *resolver) {
 	oneOfOrFirst(r, "destroy", &o.Destroy, DestroyBackground, DestroyBlocking)
 }
 
-// resolveForDir is like Resolve for the store in dir, which it reads but does not change. File sizes
-// that are zero in o are taken from the existing files, and a size that contradicts them is an
-// error. If the directory uses an unsupported RocketMQ feature, the error is an *UnsupportedError.
+// resolveForDir is like Resolve for the store in dir, which it reads but does not change. File
+// sizes that are zero in o are taken from the existing files, and a size that contradicts them is
+// an error. If the directory uses an unsupported RocketMQ feature, the error is an
+// *UnsupportedError.
 func (o Options) resolveForDir(dir storedir.Layout) (Options, error) {
 	if err := o.checkSupported(dir); err != nil {
 		return o, err
@@ -217,8 +218,8 @@ func (r *resolver) reject(name string, got any, expected string) {
 // maxDurationHours limits duration options to about 34 years, so that sums of them cannot overflow.
 const maxDurationHours = 300_000
 
-// defaultDuration sets a zero duration option to its default. It reports an error if a non-zero value is
-// out of range.
+// defaultDuration sets a zero duration option to its default. It reports an error if a non-zero
+// value is out of range.
 func (r *resolver) defaultDuration(name string, v *time.Duration, byDefault time.Duration) {
 	if *v == 0 {
 		*v = byDefault
@@ -227,7 +228,8 @@ func (r *resolver) defaultDuration(name string, v *time.Duration, byDefault time
 	}
 }
 
-// defaultMinMax replaces a zero number with its default and checks that the result is in [least, most].
+// defaultMinMax replaces a zero number with its default and checks that the result is in [least,
+// most].
 func defaultMinMax[T int | int64](r *resolver, name string, v *T, byDefault, least, most T) {
 	*v = cmp.Or(*v, byDefault)
 	if *v < least || *v > most {
@@ -235,8 +237,8 @@ func defaultMinMax[T int | int64](r *resolver, name string, v *T, byDefault, lea
 	}
 }
 
-// oneOfOrFirst sets an empty option to its default, which is the first allowed value. It reports an error
-// if the option is not one of the allowed values.
+// oneOfOrFirst sets an empty option to its default, which is the first allowed value. It reports an
+// error if the option is not one of the allowed values.
 func oneOfOrFirst[T ~string](r *resolver, name string, v *T, allowed ...T) {
 	*v = cmp.Or(*v, allowed[0])
 	if !slices.Contains(allowed, *v) {

@@ -129,7 +129,7 @@ func (r *Result) nextSlot() *StoredMessage {
 	return &grown[n]
 }
 
-// ensureLease gives r a lease if it has none. It keeps the messages' bytes valid until the release.
+// ensureLease gives r a lease if it has none. The lease keeps the messages' bytes valid.
 func (r *Result) ensureLease() {
 	if r.lease.holder == nil {
 		r.arrayOwner = nil // no copy of r may reuse r.Messages until the release

@@ -231,8 +231,8 @@ func dispatchNap(flush FlushMode) time.Duration {
 	return dispatch.Nap
 }
 
-// idleUntilGrowth returns the sleep time (service.Options.Idle) of a job whose only work comes from new
-// records. The time is 0 while records are being appended or dispatched. Otherwise it is
+// idleUntilGrowth returns the sleep time (service.Options.Idle) of a job whose only work comes from
+// new records. The time is 0 while records are being appended or dispatched. Otherwise it is
 // service.Forever, and the log wakes the job when it grows again.
 func (s *Store) idleUntilGrowth() time.Duration {
 	if s.log.Growing() || s.dispatchPending() {
@@ -252,9 +252,9 @@ func (s *Store) idleUntilDelivery() time.Duration {
 	return min(s.delivery.Idle(), shortestDelay)
 }
 
-// waitWhileOverloaded makes the job that delivers delayed messages wait while the store is overloaded.
-// It runs before each step of that job. Waiting inside the job's puts would block retention,
-// because the job then holds locks that the cleaner needs.
+// waitWhileOverloaded makes the job that delivers delayed messages wait while the store is
+// overloaded. It runs before each step of that job. Waiting inside the job's puts would block
+// retention, because the job then holds locks that the cleaner needs.
 func (s *Store) waitWhileOverloaded() {
 	// Without a deadline (nil), the wait fails only during Close or after dispatch has stopped.
 	_ = s.writer.Gate.Wait(nil)
@@ -266,9 +266,9 @@ func (s *Store) dispatchPending() bool {
 	return s.dispatch != nil && s.dispatch.NextOffset() < s.log.Appended()
 }
 
-// keepCachedFrom returns the log offset from which records should stay in the page cache, because the
-// dispatcher has yet to read them. The repair of a queue may read older records, but it loads and
-// drops them by itself.
+// keepCachedFrom returns the log offset from which records should stay in the page cache, because
+// the dispatcher has yet to read them. The repair of a queue may read older records, but it loads
+// and drops them by itself.
 func (s *Store) keepCachedFrom() int64 {
 	if s.dispatch == nil {
 		return math.MaxInt64 // no part of the log is needed

@@ -57,7 +57,8 @@ type Store struct {
 
 	// indexIncomplete is set if the index is missing keys at Close. The next Open adds them.
 	indexIncomplete bool
-	// versionWithoutLostKeys is the last version of the index in which Query found no dispatch.LostKey.
+	// versionWithoutLostKeys is the last version of the index in which Query found no
+	// dispatch.LostKey.
 	versionWithoutLostKeys atomic.Int64
 
 	closing   chan struct{} // closed when Close begins
@@ -198,6 +199,6 @@ func (s *Store) advanceModTimes() {
 	}
 }
 
-// isRepairStaging reports whether s is the temporary store in which [Offline.Repair] builds the new queues
-// and index.
+// isRepairStaging reports whether s is the temporary store in which [Offline.Repair] builds the new
+// queues and index.
 func (s *Store) isRepairStaging() bool { return s.lock.IsStaging(s.dir) }

@@ -64,7 +64,7 @@ func (o Options) memoryBudget() budget.Memory {
 func (o Options) usesDirectIO() bool { return o.ColdRead != ColdFault }
 
 // logOptions builds the configuration of the commit log from o, whose defaults must be filled in.
-func (o Options) logOptions(optional *segment.OptionalCalls, reaper *segment.Reaper) commitlog.Options {
+func (o Options) logOptions(optionalCalls *segment.OptionalCalls, reaper *segment.Reaper) commitlog.Options {
 	files := segment.Options{
 		FileBytes:           o.CommitLogFileBytes,
 		Allocate:            segment.Allocation(o.Allocate),
@@ -78,7 +78,7 @@ func (o Options) logOptions(optional *segment.OptionalCalls, reaper *segment.Rea
 		FreeInDestroy:       true,
 		Mapper:              o.mapper,
 		Disk:                o.disk,
-		OptionalCalls:       optional,
+		OptionalCalls:       optionalCalls,
 		Reaper:              reaper,
 		ModTimes:            o.modTimes,
 	}
@@ -116,7 +116,7 @@ func (o Options) logOptions(optional *segment.OptionalCalls, reaper *segment.Rea
 // Incremental allocation reserves disk blocks shortly before they are written. That wastes little
 // space, and a full disk causes an error instead of SIGBUS. AdviseRandom turns read-ahead off while
 // a file is being written, so the writer never waits for it.
-func (o Options) derivedFileOptions(optional *segment.OptionalCalls, reaper *segment.Reaper) segment.Options {
+func (o Options) derivedFileOptions(optionalCalls *segment.OptionalCalls, reaper *segment.Reaper) segment.Options {
 	return segment.Options{
 		Allocate:          segment.Incremental,
 		Populate:          segment.PopulateNone,
@@ -125,7 +125,7 @@ func (o Options) derivedFileOptions(optional *segment.OptionalCalls, reaper *seg
 		DeferMetadataSync: true,
 		Mapper:            o.mapper,
 		Disk:              o.disk,
-		OptionalCalls:     optional,
+		OptionalCalls:     optionalCalls,
 		Reaper:            reaper,
 		ModTimes:          o.modTimes,
 	}
@@ -232,9 +232,9 @@ func (s *Store) newDiskWatch() *retention.DiskWatch {
 
 // newCleaner creates the cleaner for the log, the queues and the index, which must be loaded.
 func (s *Store) newCleaner() *retention.Cleaner {
-	var wholeFilesIn string // the log directory, if each new file takes all its disk blocks at once
+	var preallocatedDir string // the log directory, if each new file takes all its disk blocks at once
 	if s.opt.WarmUp || s.opt.MemoryLock {
-		wholeFilesIn = s.dir.CommitLogDir()
+		preallocatedDir = s.dir.CommitLogDir()
 	}
 	return retention.NewCleaner(retention.Config{
 		Log:            s.log,
@@ -255,7 +255,7 @@ func (s *Store) newCleaner() *retention.Cleaner {
 		Manual:         s.opt.manualMaintenance,
 		WaitForReaders: s.opt.Destroy == DestroyBlocking,
 
-		PreallocatedDir: wholeFilesIn,
+		PreallocatedDir: preallocatedDir,
 	})
 }
 

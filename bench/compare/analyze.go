@@ -129,7 +129,7 @@ func (t *Table) comparesRateOf(row int) bool {
 // config returns the configuration with a name, which must exist.
 func (t *Table) config(name string) result.Config { return t.Study.Configs[t.Study.ConfigIndex(name)] }
 
-// compareConfigs adds the latency comparisons between the configurations to t.Latencies. It skips
+// compareConfigs adds the latency comparisons between the configurations to t.Comparisons. It skips
 // the configurations that test a single technique, because compareTechniques compares those.
 //
 // Normally, one comparison holds all configurations. In a condition (a variant of the study with
@@ -158,7 +158,7 @@ func (t *Table) compareConfigs() {
 }
 
 // addComparison compares the latencies of the sides under a load that they all reached, and appends
-// the comparison to t.Latencies. It adds nothing if there is no such load.
+// the comparison to t.Comparisons. It adds nothing if there is no such load.
 //
 // technique is the one difference between the sides, or nil. It gives the comparison its subject,
 // and adds the metric that the technique should improve.

@@ -131,7 +131,8 @@ func TestAnalyze_ComparesLatenciesAtASustainedStep(t *testing.T) {
 		t.Errorf("got the last steps %+v, want one that failed and one that was not reached", s[2:])
 	}
 
-	c = analyze(t, repeated(1, []result.Step{good(200), good(100)}, []result.Step{bad(200), bad(100)}), "").Comparisons[0]
+	neverSustained := repeated(1, []result.Step{good(200), good(100)}, []result.Step{bad(200), bad(100)})
+	c = analyze(t, neverSustained, "").Comparisons[0]
 	if c.Load.Offered != 100 || c.Sides[1].RunsMet != 0 {
 		t.Errorf("got %v/s, %d runs within the objective; want the lowest rate, not sustained",
 			c.Load.Offered, c.Sides[1].RunsMet)
@@ -177,8 +178,9 @@ func TestAnalyze_ListsFailedRuns(t *testing.T) {
 	if f := table.Failures; len(f) != 7 || !f[0].Valid || f[1].Valid {
 		t.Errorf("got the failures %+v, want seven, of which the second is not valid", f)
 	}
-	if a, b := table.Rows[0], table.Rows[1]; a.Bottleneck.Resource != Memory || b.Ratio.SampleCount != 5 || b.Verdict != TooFewRuns {
-		t.Errorf("got the limit %+v, the ratio %+v and the verdict %q", a.Bottleneck, b.Ratio, b.Verdict)
+	a, b := table.Rows[0], table.Rows[1]
+	if a.Bottleneck.Resource != Memory || b.Ratio.SampleCount != 5 || b.Verdict != TooFewRuns {
+		t.Errorf("got the bottleneck %+v, the ratio %+v and the verdict %q", a.Bottleneck, b.Ratio, b.Verdict)
 	}
 
 	for i := 0; i < len(r.Runs); i += 2 {

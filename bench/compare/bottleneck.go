@@ -38,8 +38,8 @@ const (
 	NotReached     Resource = "not reached" // no step failed
 )
 
-// A Limit says what limited a configuration, from the lowest rate that failed in each run.
-type Limit struct {
+// A Bottleneck says what limited a configuration, from the lowest rate that failed in each run.
+type Bottleneck struct {
 	// Resource is the one that more than half of the runs agree on, or else CannotTell.
 	Resource Resource `json:"resource"`
 	// Evidence gives the reason in a few words, from one of those runs, such as "CPUs 97 % busy
@@ -50,30 +50,30 @@ type Limit struct {
 }
 
 // bottleneckOf returns what limited a failing step of a run. The model is nil for the real disk.
-func bottleneckOf(model *result.DiskModel, run *result.Run, step *result.Step) Limit {
-	var limit Limit
+func bottleneckOf(model *result.DiskModel, run *result.Run, step *result.Step) Bottleneck {
+	var bottleneck Bottleneck
 	isLastStep := step == &run.Steps[len(run.Steps)-1]
 	switch {
 	case isLastStep && run.Status == result.OutOfMemory:
-		limit = limitedBy(Memory, "killed at the memory limit")
+		bottleneck = limitedBy(Memory, "killed at the memory limit")
 	case isLastStep && run.Status == result.Hung:
-		limit = limitedBy(CannotTell, "the store stopped replying")
+		bottleneck = limitedBy(CannotTell, "the store stopped replying")
 	default:
-		limit = bottleneckFromCounters(model, run.Store, step)
+		bottleneck = bottleneckFromCounters(model, run.Store, step)
 	}
-	limit.MissedCriteria = step.MissedCriteria
-	return limit
+	bottleneck.MissedCriteria = step.MissedCriteria
+	return bottleneck
 }
 
-func limitedBy(r Resource, evidence string, args ...any) Limit {
-	return Limit{Resource: r, Evidence: fmt.Sprintf(evidence, args...)}
+func limitedBy(r Resource, evidence string, args ...any) Bottleneck {
+	return Bottleneck{Resource: r, Evidence: fmt.Sprintf(evidence, args...)}
 }
 
-// bottleneckFromCounters returns the first resource that the counters of a step show as saturated. It
-// checks the emulated disk, memory, the generator, the CPUs and the real disk, in that order. The
-// model is nil for the real disk. The result is CannotTell if no resource is saturated, or if a
+// bottleneckFromCounters returns the first resource that the counters of a step show as saturated.
+// It checks the emulated disk, memory, the generator, the CPUs and the real disk, in that order.
+// The model is nil for the real disk. The result is CannotTell if no resource is saturated, or if a
 // counter that is needed is unknown.
-func bottleneckFromCounters(model *result.DiskModel, store result.Store, s *result.Step) Limit {
+func bottleneckFromCounters(model *result.DiskModel, store result.Store, s *result.Step) Bottleneck {
 	u := s.Usage
 	cost := costOf(s)
 	generatorBusy := share(u.GeneratorCPU, u.Elapsed)
@@ -115,10 +115,10 @@ func describeCPUShares(model *result.DiskModel, u result.Usage) string {
 	return text
 }
 
-// realDiskBottleneck decides whether the real disk limited a step in which the CPUs had time to spare. A
-// saturated disk is limited by its throughput if the mean request is large, and otherwise by the
-// number of requests.
-func realDiskBottleneck(u result.Usage, c Cost) Limit {
+// realDiskBottleneck decides whether the real disk limited a step in which the CPUs had time to
+// spare. A saturated disk is limited by its throughput if the mean request is large, and otherwise
+// by the number of requests.
+func realDiskBottleneck(u result.Usage, c Cost) Bottleneck {
 	requests := float64(u.Reads + u.Writes)
 	bytes := float64(u.ReadBytes + u.WrittenBytes)
 	seconds := u.Elapsed.Seconds()
@@ -134,11 +134,11 @@ func realDiskBottleneck(u result.Usage, c Cost) Limit {
 	return limitedBy(DiskRequests, "disk %.0f %% busy at %.0f requests/s", 100*c.DeviceBusy, requests/seconds)
 }
 
-// majorityBottleneck combines the bottlenecks of several runs into one. If more than half of the runs
-// were limited by the same resource, it returns that resource and the criteria that those runs
+// majorityBottleneck combines the bottlenecks of several runs into one. If more than half of the
+// runs were limited by the same resource, it returns that resource and the criteria that those runs
 // missed. Otherwise it returns CannotTell and the criteria that any run missed. knees holds the
 // bottleneck of each run, and must not be empty.
-func majorityBottleneck(knees []knee) Limit {
+func majorityBottleneck(knees []knee) Bottleneck {
 	var resources []Resource
 	for _, k := range knees {
 		resources = append(resources, k.bottleneck.Resource)
@@ -147,13 +147,13 @@ func majorityBottleneck(knees []knee) Limit {
 	mostFrequent := resources[0]
 	agreeing := filter(knees, func(k knee) bool { return k.bottleneck.Resource == mostFrequent })
 	if isMajority := 2*len(agreeing) > len(knees); !isMajority {
-		limit := limitedBy(CannotTell, "the runs disagree: %s, %s", mostFrequent, resources[1])
-		limit.MissedCriteria = missedByFrequency(knees)
-		return limit
+		bottleneck := limitedBy(CannotTell, "the runs disagree: %s, %s", mostFrequent, resources[1])
+		bottleneck.MissedCriteria = missedByFrequency(knees)
+		return bottleneck
 	}
-	limit := agreeing[len(agreeing)/2].bottleneck // one run provides the evidence
-	limit.MissedCriteria = missedByFrequency(agreeing)
-	return limit
+	bottleneck := agreeing[len(agreeing)/2].bottleneck // one run provides the evidence
+	bottleneck.MissedCriteria = missedByFrequency(agreeing)
+	return bottleneck
 }
 
 // missedByFrequency returns the criteria that any of the runs missed, the most frequent first.

@@ -7,7 +7,7 @@ import (
 	"commitlab/bench/result"
 )
 
-func TestLimit_FollowsTheUsage(t *testing.T) {
+func TestBottleneck_FollowsTheUsage(t *testing.T) {
 	const s = time.Second
 	for _, c := range []struct {
 		want  Resource
@@ -46,14 +46,14 @@ func TestLimit_FollowsTheUsage(t *testing.T) {
 	}
 }
 
-func TestLimit_NeedsAMajority(t *testing.T) {
+func TestBottleneck_NeedsAMajority(t *testing.T) {
 	for want, resources := range map[Resource][]Resource{
 		CPU:        {Memory, CPU, CPU},
 		CannotTell: {CPU, Memory, CPU, Memory},
 	} {
 		var knees []knee
 		for _, r := range resources {
-			knees = append(knees, knee{bottleneck: Limit{Resource: r}})
+			knees = append(knees, knee{bottleneck: Bottleneck{Resource: r}})
 		}
 		if got := majorityBottleneck(knees).Resource; got != want {
 			t.Errorf("%v: got %s, want %s", resources, got, want)
@@ -61,7 +61,7 @@ func TestLimit_NeedsAMajority(t *testing.T) {
 	}
 }
 
-func TestLimit_IsNotNamedOnAnUnknownCounter(t *testing.T) {
+func TestBottleneck_IsNotNamedOnAnUnknownCounter(t *testing.T) {
 	for unknown, want := range map[result.Unknown]Resource{
 		{}:             CPU,
 		{Disk: true}:   CPU,

@@ -16,8 +16,8 @@ type Comparison struct {
 	Technique *result.Technique
 	// Load is zero for logs that are compared by their tags.
 	Load result.Load
-	// Workload, Disk and MemoryLimitBytes describe the runs of a study. MemoryLimitBytes is their lowest
-	// memory limit, or 0 if any had none. All three are zero if the sides come from several
+	// Workload, Disk and MemoryLimitBytes describe the runs of a study. MemoryLimitBytes is their
+	// lowest memory limit, or 0 if any had none. All three are zero if the sides come from several
 	// sources.
 	Workload         result.Workload
 	Disk             result.Disk

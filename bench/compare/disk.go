@@ -104,8 +104,8 @@ func (t diskTime) maxRateAlongside(other diskTime, otherRate float64) float64 {
 	return min(spareRequestTime/t.requestSeconds, spareTransferTime/t.transferSeconds)
 }
 
-// emulatedDiskBottleneck returns whether an emulated disk was limited more by requests or by throughput.
-// Seeks count as requests.
+// emulatedDiskBottleneck returns whether an emulated disk was limited more by requests or by
+// throughput. Seeks count as requests.
 func emulatedDiskBottleneck(m result.DiskModel, u result.DiskUsage) Resource {
 	transferSeconds := float64(u.Bytes) / m.BytesPerSecond
 	requestSeconds := float64(u.Requests) * requestTime(m)
@@ -140,7 +140,11 @@ func (t *Table) noteLateEmulator() {
 // and the next faster one that failed. If none failed at a higher rate, the last step is used.
 func emulatorWasLate(r RunRate) bool {
 	wasLate := func(s *result.Step) bool {
-		return s != nil && float64(s.Usage.Emulated.ExtraDelay) > maxEmulatorDelay*float64(s.Usage.Emulated.ModelledTime)
+		if s == nil {
+			return false
+		}
+		disk := s.Usage.Emulated
+		return float64(disk.ExtraDelay) > maxEmulatorDelay*float64(disk.ModelledTime)
 	}
 	lowerStep, upperStep := result.BracketHighestRate(r.Run.Steps)
 	if upperStep == nil {

@@ -14,7 +14,7 @@ var (
 	spinning = result.DiskModel{BytesPerSecond: 100e6, Seek: 10 * ms}
 )
 
-func TestDiskLimit_TakesTheCheapestWayToCatchUp(t *testing.T) {
+func TestDiskRateLimit_TakesTheCheapestWayToCatchUp(t *testing.T) {
 	manyRequests := result.DiskModel{IOPS: 1e6, BytesPerSecond: 100e6}
 	for name, c := range map[string]struct {
 		model        result.DiskModel
@@ -59,12 +59,14 @@ func TestScattered_AgreesWithASimulatedReader(t *testing.T) {
 	}
 	got := scatteredCost(volume, recordBytes, share, gap)
 	want := diskTime{requests / wanted / volume.IOPS, bytes / wanted / volume.BytesPerSecond}
-	if math.Abs(got.requestSeconds/want.requestSeconds-1) > 0.02 || math.Abs(got.transferSeconds/want.transferSeconds-1) > 0.02 {
+	requestError := math.Abs(got.requestSeconds/want.requestSeconds - 1)
+	transferError := math.Abs(got.transferSeconds/want.transferSeconds - 1)
+	if requestError > 0.02 || transferError > 0.02 {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
 
-func TestLimit_OfAnEmulatedDiskIsItsScarcestBudget(t *testing.T) {
+func TestBottleneck_OfAnEmulatedDiskIsItsScarcestBudget(t *testing.T) {
 	const s = time.Second
 	for _, c := range []struct {
 		want  Resource

@@ -63,8 +63,8 @@ func (g Gate) CheckStudy(tables []*Table) *Findings {
 	return f
 }
 
-// CheckSources checks the latencies of results or logs. It does not check their highest rates. If the
-// baseline searched for its highest rate, it adds a caveat about that omission.
+// CheckSources checks the latencies of results or logs. It does not check their highest rates. If
+// the baseline searched for its highest rate, it adds a caveat about that omission.
 func (g Gate) CheckSources(s *Sources) *Findings {
 	f := &Findings{gate: g, undecided: slices.Clone(s.missingData)}
 	for _, c := range s.Comparisons {
@@ -225,21 +225,21 @@ func (f *Findings) checkRate(name string, row Row) {
 	f.checkSlowdown(name, slowdown, row.Verdict)
 }
 
-// checkSlowdown records a slowdown factor as undecided, worse or passed. A pass gets a caveat if the
-// confidence interval reaches beyond the gate's limit.
-func (f *Findings) checkSlowdown(name string, factor Ratio, verdict Verdict) {
+// checkSlowdown records a slowdown factor as undecided, worse or passed. A pass gets a caveat if
+// the confidence interval reaches beyond the gate's limit.
+func (f *Findings) checkSlowdown(name string, slowdown Ratio, verdict Verdict) {
 	hasVerdict := slices.Contains([]Verdict{Better, Worse, Same, Inconclusive}, verdict)
 	switch {
 	case !hasVerdict:
 		f.addUndecided(name, string(verdict)) // a reason, such as "too few runs"
-	case factor.Bound == Unknown:
+	case slowdown.Bound == Unknown:
 		f.addUndecided(name, "the values give no ratio")
-	case verdict == Worse && f.exceedsLimit(factor.Value):
-		f.worse = append(f.worse, fmt.Sprintf("%s: %.2f× worse", name, factor.Value))
+	case verdict == Worse && f.exceedsLimit(slowdown.Value):
+		f.worse = append(f.worse, fmt.Sprintf("%s: %.2f× worse", name, slowdown.Value))
 	default:
 		f.Passed++
-		if f.exceedsLimit(factor.High) {
-			f.Caveats = append(f.Caveats, fmt.Sprintf("%s: up to %.2f× worse is not ruled out", name, factor.High))
+		if f.exceedsLimit(slowdown.High) {
+			f.Caveats = append(f.Caveats, fmt.Sprintf("%s: up to %.2f× worse is not ruled out", name, slowdown.High))
 		}
 	}
 }

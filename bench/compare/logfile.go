@@ -23,7 +23,7 @@ const Untagged = "untagged"
 type log struct {
 	result.LogHeader
 	path             string
-	tagPrefix        string                // of its tags, such as "tuned/" in the directory of that configuration
+	tagPrefix        string                // such as "tuned/" in the directory of that configuration
 	valuesByTag      map[string]*hist.Dist // none is empty
 	resolution       hist.Resolution
 	missingTechnique bool // see Table.missedRequiredFeature; set in the first log of a source

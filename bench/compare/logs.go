@@ -61,8 +61,8 @@ func (s *Sources) compareTags(sources []Source, logsBySource [][]log) error {
 	return s.compareMatching(groups, byTag, s.addTagComparison)
 }
 
-// addTagComparison adds the comparison of one tag, given its group in each source. Only the p99 keeps its
-// verdict. The error is always nil; compareMatching requires this signature.
+// addTagComparison adds the comparison of one tag, given its group in each source. Only the p99
+// keeps its verdict. The error is always nil; compareMatching requires this signature.
 func (s *Sources) addTagComparison(subject string, matched []group) error {
 	c := &Comparison{Subject: subject}
 	c.evaluate(sidesOf(matched), tagStatistics, []result.Metric{tagMetric})
@@ -187,7 +187,8 @@ func (s *Sources) noteTagProblems(source Source, tag string, runs []*result.Run,
 	}
 	outOfRange := func(run *result.Run) bool { return run.Steps[0].Latency[tagMetric].Max > hist.HighestNs }
 	if slices.ContainsFunc(runs, outOfRange) {
-		s.addNote("%s has values above %v for %s; check the unit. A percentile above that limit is shown as the maximum.",
+		s.addNote("%s has values above %v for %s; check the unit. "+
+			"A percentile above that limit is shown as the maximum.",
 			source.Path, time.Duration(hist.HighestNs), tag)
 	}
 }

@@ -29,20 +29,20 @@ func (r *Row) WorstRun() *result.Run {
 			}
 		}
 	}
-	destroyLimit := stallThreshold(destroyMedians) // relative to the usual length of a deletion
+	destroyThreshold := stallThreshold(destroyMedians) // relative to the usual length of a deletion
 	worst := slices.MaxFunc(r.Runs, func(a, b RunRate) int {
-		return cmp.Compare(longestOperation(a.Run, destroyLimit), longestOperation(b.Run, destroyLimit))
+		return cmp.Compare(longestOperation(a.Run, destroyThreshold), longestOperation(b.Run, destroyThreshold))
 	})
 	return worst.Run
 }
 
 // longestOperation returns the highest latency in a run. A file deletion counts only if it took
-// longer than destroyLimit.
-func longestOperation(run *result.Run, destroyLimit time.Duration) (longest time.Duration) {
+// longer than destroyThreshold.
+func longestOperation(run *result.Run, destroyThreshold time.Duration) (longest time.Duration) {
 	for _, step := range run.Steps {
 		for _, m := range Operations {
 			length := step.Latency[m].Max
-			if m != result.Destroy || length > destroyLimit {
+			if m != result.Destroy || length > destroyThreshold {
 				longest = max(longest, length)
 			}
 		}

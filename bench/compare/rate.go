@@ -37,12 +37,12 @@ func (r Rate) possibleRange() span {
 // A knee is the place in a run at which the store stops meeting the objective.
 type knee struct {
 	rate       Rate
-	rateRange  span // in which the true rate lies
-	bottleneck Limit
+	rateRange  span
+	bottleneck Bottleneck
 }
 
-// maxConvergedRatio is the largest ratio of the lowest failed rate to the highest held one at which the
-// latter counts as exact. A search that runs out of time can leave more.
+// maxConvergedRatio is the largest ratio of the lowest failed rate to the highest held one at which
+// the latter counts as exact. A search that runs out of time can end with a larger ratio.
 const maxConvergedRatio = 1.25
 
 // findKnee returns the highest rate at which a run met the objective, how precisely that rate is
@@ -53,22 +53,22 @@ func findKnee(model *result.DiskModel, run *result.Run) knee {
 	if held != nil {
 		heldRate = held.Offered
 	}
-	limit := Limit{Resource: NotReached}
+	bottleneck := Bottleneck{Resource: NotReached}
 	if failed != nil {
-		limit = bottleneckOf(model, run, failed)
+		bottleneck = bottleneckOf(model, run, failed)
 	}
 	var rate Rate
 	switch {
-	case failed == nil || limit.Resource == Generator: // the store might have done more
+	case failed == nil || bottleneck.Resource == Generator: // the store might have done more
 		rate = Rate{heldRate, AtLeast}
 	case held == nil: // even the lowest rate failed
 		rate = Rate{failed.Offered, Below}
 	case failed.Offered <= maxConvergedRatio*heldRate:
 		rate = Rate{heldRate, Exact}
 	default: // the search ended early, with the true rate between the two steps
-		return knee{rate: Rate{heldRate, AtLeast}, rateRange: span{heldRate, failed.Offered}, bottleneck: limit}
+		return knee{rate: Rate{heldRate, AtLeast}, rateRange: span{heldRate, failed.Offered}, bottleneck: bottleneck}
 	}
-	return knee{rate: rate, rateRange: rate.possibleRange(), bottleneck: limit}
+	return knee{rate: rate, rateRange: rate.possibleRange(), bottleneck: bottleneck}
 }
 
 // medianRate returns the median of one or more rates, some of which may be only bounds.

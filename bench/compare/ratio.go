@@ -25,7 +25,8 @@ type Ratio struct {
 	// Low and High are the ends of the confidence interval. Low is 0 and High is +Inf where the
 	// interval is open, as both are with fewer than stat.MinRuns pairs of runs.
 	Low, High float64
-	// SampleCount is the number of blocks, or for unpaired runs the number on the side that has fewer.
+	// SampleCount is the number of blocks, or for unpaired runs the number on the side that has
+	// fewer.
 	SampleCount int
 }
 

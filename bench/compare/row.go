@@ -16,14 +16,14 @@ type Row struct {
 	// Steps, and Table.Failures says why.
 	Runs []RunRate `json:"runs"`
 
-	// HighestRate is the highest rate that was held: the median of the runs.
+	// HighestRate is the median of the highest rates that the runs held.
 	HighestRate Rate `json:"highest_rate,omitzero"`
 	// Ratio is the highest rate divided by that of the baseline, and Verdict its meaning. They are
 	// nil and empty for the baseline, for a configuration that declares a technique, and
 	// if no block has a valid run of both. Ratio is also nil if either held no rate.
-	Ratio      *Ratio  `json:"ratio,omitempty"`
-	Verdict    Verdict `json:"verdict,omitempty"`
-	Bottleneck Limit   `json:"limit,omitzero"`
+	Ratio      *Ratio     `json:"ratio,omitempty"`
+	Verdict    Verdict    `json:"verdict,omitempty"`
+	Bottleneck Bottleneck `json:"limit,omitzero"`
 	// DiskRatio and DiskVerdict compare the highest rate with that of the same configuration on the
 	// study's first disk.
 	DiskRatio   *Ratio  `json:"disk_ratio,omitempty"`
@@ -89,8 +89,8 @@ type Latency struct {
 	Values     *hist.Dist    `json:"-"`
 }
 
-// TooFewValuesFor reports whether there are too few values to estimate a percentile (0 to 100), which must
-// then be marked.
+// TooFewValuesFor reports whether there are too few values to estimate a percentile (0 to 100),
+// which must then be marked.
 func (l Latency) TooFewValuesFor(percent float64) bool {
 	return l.Count < Statistic{Percentile: percent}.MinValues()
 }

@@ -42,13 +42,13 @@ func (t *Table) addShortfalls(runs []*result.Run) {
 	}
 }
 
-// missedRequiredFeature reports whether a technique that a configuration needs, such as mlock, was not in
-// effect. It checks the configuration's RequiredFeatures and extraNeeds. addShortfalls must have
-// filled t.NotInEffect.
-func (t *Table) missedRequiredFeature(config string, extraNeeds ...string) bool {
-	needs := slices.Concat(t.config(config).RequiredFeatures, extraNeeds)
+// missedRequiredFeature reports whether a feature that a configuration requires, such as mlock, was
+// not in effect. It checks the configuration's RequiredFeatures and extraFeatures. addShortfalls
+// must have filled t.NotInEffect.
+func (t *Table) missedRequiredFeature(config string, extraFeatures ...string) bool {
+	required := slices.Concat(t.config(config).RequiredFeatures, extraFeatures)
 	for _, shortfall := range t.NotInEffect {
-		if slices.Contains(shortfall.Configs, config) && slices.Contains(needs, shortfall.Feature) {
+		if slices.Contains(shortfall.Configs, config) && slices.Contains(required, shortfall.Feature) {
 			return true
 		}
 	}

@@ -104,7 +104,9 @@ func (s Side) reached(load result.Load) bool { return len(s.runsAt(load)) > 0 }
 // can be too short to reveal an overload. A run is therefore not counted if it failed a hold (a
 // long step) at the same or a lower rate.
 func (s Side) sustained(load result.Load) bool {
-	isFailedHold := func(step result.Step) bool { return step.IsHold && !step.MetObjective && step.Offered <= load.Offered }
+	isFailedHold := func(step result.Step) bool {
+		return step.IsHold && !step.MetObjective && step.Offered <= load.Offered
+	}
 	sustainingRuns := 0
 	for _, run := range s.runsAt(load) {
 		met := run.Steps[stepIndex(run, load)].MetObjective

@@ -168,8 +168,9 @@ func (s *Sources) compareResults() error {
 	return s.compareMatching(groups, byConfig, s.addConfigComparison)
 }
 
-// addConfigComparison adds the comparison of one configuration, given its group in each result, and lists how
-// their conditions differ. Runs are paired only if every group shares a block with the baseline.
+// addConfigComparison adds the comparison of one configuration, given its group in each result, and
+// lists how their conditions differ. Runs are paired only if every group shares a block with the
+// baseline.
 func (s *Sources) addConfigComparison(subject string, matched []group) error {
 	baseline := matched[0]
 	c := &Comparison{Subject: subject, Paired: true}

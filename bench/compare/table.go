@@ -13,17 +13,18 @@ type Table struct {
 	// CompleteBlocks is the number of blocks in which every configuration has been run.
 	CompleteBlocks int `json:"blocks"`
 
-	// DiskRateLimit is the highest rate that the model of an emulated disk allows for the workload, if
-	// the lagging groups find nothing in the page cache. It is 0 for the real disk, and if the
+	// DiskRateLimit is the highest rate that the model of an emulated disk allows for the workload,
+	// if the lagging groups find nothing in the page cache. It is 0 for the real disk, and if the
 	// other load alone exceeds the disk.
 	DiskRateLimit float64 `json:"disk_limit,omitempty"`
 	// WithoutLogs says that the result has no latency logs, so the table has no distributions.
 	WithoutLogs bool `json:"without_logs,omitempty"`
 	// Rows has the baseline first, and then the other configurations in the order of the study.
 	Rows []Row `json:"rows"`
-	// Comparisons compares the configurations that have valid runs, at the highest step that they all
-	// sustained, or else at the lowest. A configuration that declares a technique has a comparison
-	// of its own. In a condition, the last configuration is compared with each of the others.
+	// Comparisons holds the latencies of the configurations that have valid runs, at the highest
+	// step that they all sustained, or else at the lowest. A configuration that declares a
+	// technique has a comparison of its own. In a condition, the last configuration is compared
+	// with each of the others.
 	Comparisons []*Comparison `json:"-"`
 
 	// NotInEffect lists what was asked for but was not in effect, each kind once.

@@ -6,9 +6,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// compareTechniques adds a latency comparison for each technique, such as mlock. A configuration that
-// declares a technique differs from one other configuration only in that technique. The one without
-// it is the baseline.
+// compareTechniques adds a latency comparison for each technique, such as mlock. A configuration
+// that declares a technique differs from one other configuration only in that technique. The one
+// without it is the baseline.
 func (t *Table) compareTechniques() {
 	for _, c := range t.Study.Configs {
 		if c.Technique == nil {

@@ -12,7 +12,8 @@ const (
 	// historyLength is the least number of spans that is kept of each thread and goroutine. What a call
 	// did before them is not explained.
 	historyLength = 1 << 14
-	// maxHolderChain is how many holders of a lock are followed, if each has waited for the one before.
+	// maxHolderChain is how many holders of a lock are followed, if each has waited for the one
+	// before.
 	maxHolderChain = 16
 )
 

@@ -8,7 +8,7 @@ import (
 
 // newProfile returns the lost time by stack. The operation and the cause are labels, and also the
 // two outermost frames, so that a flame graph groups by them.
-func newProfile(samples map[sampleKey]int64, start time.Time, duration time.Duration) *profile.Profile {
+func newProfile(lostNsByStack map[sampleKey]int64, start time.Time, duration time.Duration) *profile.Profile {
 	unit := &profile.ValueType{Type: "stall", Unit: "nanoseconds"}
 	p := &profile.Profile{
 		SampleType:    []*profile.ValueType{unit},
@@ -25,7 +25,7 @@ func newProfile(samples map[sampleKey]int64, start time.Time, duration time.Dura
 		}
 		return locations[name]
 	}
-	for key, lostNs := range samples {
+	for key, lostNs := range lostNsByStack {
 		sample := &profile.Sample{
 			Value: []int64{lostNs},
 			Label: map[string][]string{"operation": {key.operation}, "cause": {string(key.cause)}},

@@ -10,8 +10,8 @@ import (
 	"commitlab/bench/explain/calltrace"
 )
 
-// spanLookaheadNs is how far the kernel's spans are read beyond the end of a call. The span in which the
-// call ends lasts until the next tick, which the hypervisor can delay.
+// spanLookaheadNs is how far the kernel's spans are read beyond the end of a call. The span in
+// which the call ends lasts until the next tick, which the hypervisor can delay.
 const spanLookaheadNs = 200_000_000
 
 // A replay reads Go's execution trace and the kernel's spans side by side. It keeps the recent
@@ -137,7 +137,7 @@ func (r *replay) siteOf(change trace.StateTransition) *site {
 	return r.siteByStack[change.Stack]
 }
 
-// recordGCPause records the start or the end of a pause of the garbage collector.
+// recordGCPause records the start or the end of a stop-the-world pause. It ignores other ranges.
 func (r *replay) recordGCPause(e *trace.Event, at int64) {
 	if !strings.HasPrefix(e.Range().Name, "stop-the-world (GC") {
 		return
@@ -153,9 +153,9 @@ func (r *replay) recordGCPause(e *trace.Event, at int64) {
 
 // addCall explains a slow call of a goroutine by splitting it into spans, each with one cause.
 //
-// The spans are kept in the goroutine's pendingSpans until tallyPendingCall counts them, because the next
-// call may overlap this one. Overlapping calls of the same operation form one stall. They occur
-// when several messages wait for the dispatcher.
+// The spans are kept in the goroutine's pendingSpans until tallyPendingCall counts them, because
+// the next call may overlap this one. Overlapping calls of the same operation form one stall. They
+// occur when several messages wait for the dispatcher.
 func (r *replay) addCall(id trace.GoID, operation string, call period) error {
 	g := r.goroutines[id]
 	if g == nil { // without its history, the call cannot be split
@@ -199,8 +199,8 @@ func (r *replay) tallyPendingCalls() {
 	}
 }
 
-// loadSpansUntil loads the kernel's saved spans into r.threadSpans, until a span ends at or after the given
-// time. Each call continues where the previous one stopped.
+// loadSpansUntil loads the kernel's saved spans into r.threadSpans, until a span ends at or after
+// the given time. Each call continues where the previous one stopped.
 func (r *replay) loadSpansUntil(until int64) error {
 	for r.spansReadUntil < until {
 		tid, s, err := readSpan(r.spanReader, r.spanSites)

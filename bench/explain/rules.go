@@ -12,7 +12,7 @@ type rule struct {
 	cause Cause
 	in    string // a function anywhere on the stack
 	and   string // another one
-	at    string // the function that waits: the innermost that is not one of the primitives
+	at    string // the function that waits: the innermost that is not one of waitPrimitives
 }
 
 const (

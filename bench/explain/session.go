@@ -27,9 +27,9 @@ type Session struct {
 
 	tracer           *tracer
 	goTraceConn      *net.UnixConn // nil if the store sends no execution trace
-	goTraceCopied    chan error    // the end of that trace
+	goTraceCopied    chan error    // receives the result when that trace ends
 	stopped          bool
-	seenThreadGroups map[string]bool  // of the store's threads
+	seenThreadGroups map[string]bool
 	stillBlocked     map[*thread]span // the last span of each thread, if it was blocked in an operation
 	err              error
 }
@@ -127,8 +127,9 @@ func (s *Session) saveSpan(t *thread, sp span, stalls *tally) {
 	}
 }
 
-// startGoTrace requests the store's execution trace, and copies it to s.goTraceSpool in the background.
-// It returns the ID of the sending process, or 0 and no error if no store has connected.
+// startGoTrace requests the store's execution trace, and copies it to s.goTraceSpool in the
+// background. It returns the ID of the sending process, or 0 and no error if no store has
+// connected.
 func (s *Session) startGoTrace() (pid int, err error) {
 	// A store connects before it opens, so a short wait is enough. SetDeadline fails only on a
 	// closed socket, on which the next call fails too.

@@ -139,7 +139,6 @@ func (s *site) isClearStall() bool {
 	return !mayBeVoluntary && s.cause != Running && s.cause != NotExplained
 }
 
-// isCPUWork reports whether the thread does its ordinary work on a CPU.
 func (s *site) isCPUWork() bool {
 	return s.cause == Running || s.cause == FaultWork || s.cause == Freeing
 }

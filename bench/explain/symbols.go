@@ -108,8 +108,8 @@ func kernelName(symbol string) string {
 }
 
 // readGoSymbols loads the function table of a Go process into s, so that s can resolve user-space
-// addresses. It ignores errors: s.goFunctions is not set if the executable cannot be read or is not a Go
-// program.
+// addresses. It ignores errors: s.goFunctions is not set if the executable cannot be read or is not
+// a Go program.
 func (s *symbols) readGoSymbols(process procfs.Proc) {
 	program, err := elf.Open(fmt.Sprintf("/proc/%d/exe", process.PID))
 	if err != nil {

@@ -24,7 +24,7 @@ const (
 // A tally adds up stalls.
 type tally struct {
 	traceStart       int64
-	threadOperations map[string]string // the operations of some groups of threads
+	threadOperations map[string]string // by thread group, if its name implies an operation
 
 	totals         map[totalKey]*Total
 	longest        map[string][]Stall // by operation
@@ -54,8 +54,8 @@ func newTally() *tally {
 	}
 }
 
-// addStall counts one stall of an operation. parts holds the stall's spans, and must not be empty. If
-// the operation is unknown, the caller passes the name of the thread's group instead.
+// addStall counts one stall of an operation. parts holds the stall's spans, and must not be empty.
+// If the operation is unknown, the caller passes the name of the thread's group instead.
 func (t *tally) addStall(operation string, parts []span) {
 	operation = cmp.Or(t.threadOperations[operation], operation)
 	isNew := t.longest[operation] == nil

@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// maxJoinGapNs is the longest work between two waits of one stall. Fifty page faults in a row stall a
-	// thread even if the disk answers each in 0.1 ms.
+	// maxJoinGapNs is the longest work between two waits of one stall. Fifty page faults in a row
+	// stall a thread even if the disk answers each in 0.1 ms.
 	maxJoinGapNs = 100_000
 	// maxStallSpans is the number of spans after which a stall is counted, even if it continues.
 	maxStallSpans = 4096
@@ -33,8 +33,8 @@ func newThreadStalls(to *tally) *threadStalls {
 }
 
 // add takes the next span of a thread, and joins waits that follow each other closely into one
-// stall. The stall is kept in ts.openStalls between calls, and is counted when it finishes. Work on a
-// CPU is not part of a stall.
+// stall. The stall is kept in ts.openStalls between calls, and is counted when it finishes. Work on
+// a CPU is not part of a stall.
 func (ts *threadStalls) add(t *thread, s span) {
 	if isJVMPauseThread(t.name) {
 		ts.trackJVMPause(s)
@@ -101,8 +101,8 @@ func isJVMPauseThread(name taskName) bool {
 }
 
 // trackJVMPause detects a JVM's stop-the-world pauses from the activity of its GC and VM threads. s
-// is the next span of one of those threads. Spans that are at most maxJoinGapNs apart form one pause,
-// which is kept in ts.jvmPause between calls.
+// is the next span of one of those threads. Spans that are at most maxJoinGapNs apart form one
+// pause, which is kept in ts.jvmPause between calls.
 func (ts *threadStalls) trackJVMPause(s span) {
 	switch {
 	case s.site.isAsleep(): // not part of a pause

@@ -6,8 +6,8 @@ import (
 )
 
 const (
-	// tickPeriodNs is the time between two samples of a CPU. It is below Threshold, so that one sample
-	// is never a stall, and it is out of step with round timers.
+	// tickPeriodNs is the time between two samples of a CPU. It is below Threshold, so that one
+	// sample is never a stall, and it is out of step with round timers.
 	tickPeriodNs = 811_000
 	// maxTickDelayNs is how late a tick may be before its CPU counts as stopped.
 	maxTickDelayNs = 200_000
@@ -76,14 +76,13 @@ func (s span) endsThread() bool { return s.site.state == unknown }
 
 // A thread is one thread of the traced process.
 type thread struct {
-	tid          uint32
-	name         taskName
-	state        state
-	stateSince   int64
-	chain        []uint64 // its stack in this state, if known
-	initialStack []string // replaces chain for a thread that was blocked before the trace began
-	// wokenBeforeSleep means that a wake-up came while the thread was still on its way to sleep.
-	wokenBeforeSleep bool
+	tid              uint32
+	name             taskName
+	state            state
+	stateSince       int64
+	chain            []uint64 // its stack in this state, if known
+	initialStack     []string // replaces chain for a thread that was blocked before the trace began
+	wokenBeforeSleep bool     // a wake-up came while it was still on its way to sleep
 }
 
 // A cpu is what the timeline remembers about one CPU.
@@ -142,8 +141,8 @@ func (l *timeline) add(e *event) {
 // detectStop checks whether the CPU was stopped, for example by the hypervisor, before its event at
 // the time now. It is called for every tick, wake-up and context switch.
 //
-// A running CPU reports a clock tick every tickPeriodNs. If the tick is more than maxTickDelayNs late, the
-// time since it was due is added to c.stops.
+// A running CPU reports a clock tick every tickPeriodNs. If the tick is more than maxTickDelayNs
+// late, the time since it was due is added to c.stops.
 func (c *cpu) detectStop(now int64) {
 	const keptStops = 32
 	tickDue := c.lastTickAt + tickPeriodNs
@@ -299,7 +298,6 @@ func (l *timeline) emitSpan(t *thread, st state, p period, c *cpu) {
 	if st != blocked && st != running {
 		chain = userFrames(chain) // kernel frames do not explain the other states
 	}
-	// A thread that was blocked before the trace began has t.initialStack instead of a chain.
 	l.nameBuffer = append(l.nameBuffer[:0], t.initialStack...)
 	l.nameBuffer = l.symbols.appendNames(l.nameBuffer, chain)
 	l.emit(t, span{p, l.sites.intern(st, l.nameBuffer, cpuUser)})
@@ -315,8 +313,8 @@ func (l *timeline) cpuUserSince(since int64, c *cpu) string {
 	return cmp.Or(goroutineJob(l.nameBuffer), threadGroup(c.sampledTask.name))
 }
 
-// endAllThreads emits the waits that are still in progress at the time now, and then forgets all threads and
-// CPUs.
+// endAllThreads emits the waits that are still in progress at the time now, and then forgets all
+// threads and CPUs.
 func (l *timeline) endAllThreads(now int64) {
 	for id, t := range l.threads {
 		if t.state != running {
@@ -328,8 +326,8 @@ func (l *timeline) endAllThreads(now int64) {
 	clear(l.cpus)
 }
 
-// endThread emits an empty span with the state unknown, which marks the end of a thread, and forgets
-// the thread.
+// endThread emits an empty span with the state unknown, which marks the end of a thread, and
+// forgets the thread.
 func (l *timeline) endThread(id uint32) {
 	l.emit(l.threads[id], span{site: l.sites.intern(unknown, nil, noCPUUser)})
 	delete(l.threads, id)

@@ -57,9 +57,9 @@ func startTracer(
 ) (*tracer, error) {
 	symbolTable.readGoSymbols(main)
 	// In a virtual machine, the hypervisor is blamed if a CPU misses its timer ticks.
-	stoppedState := cpuFrozen
+	cpuStopState := cpuFrozen
 	if isVirtual() {
-		stoppedState = cpuStolen
+		cpuStopState = cpuStolen
 	}
 	userStacks := symbolTable.goFunctions != nil // only a Go program's addresses can be resolved
 	events, err := openPerfEvents(userStacks)
@@ -71,7 +71,7 @@ func startTracer(
 		symbols:      symbolTable,
 		sites:        newSiteTable(),
 		isTraced:     isTraced,
-		cpuStopState: stoppedState,
+		cpuStopState: cpuStopState,
 		threads:      existingThreads(main.PID),
 		emit: func(th *thread, s span) {
 			if s.site.state == cpuStolen || s.site.state == signalStopped {

@@ -54,8 +54,8 @@ func (b *backlog) handleReply(reply *target.Frame, now time.Duration) error {
 	return nil
 }
 
-// addSample records the current backlog. The arguments are the bytes that the store has reported; the
-// other parts come from the generator's own counts.
+// addSample records the current backlog. The arguments are the bytes that the store has reported;
+// the other parts come from the generator's own counts.
 func (b *backlog) addSample(unflushed, undispatched int64, now time.Duration) {
 	w := &b.plan.Workload
 	p := &b.producer
@@ -90,12 +90,12 @@ func (b *backlog) awaitEmpty(ctx context.Context) error {
 	})
 }
 
-// maxGrowthShare is the share of the written bytes by which a backlog may rise. In the shortest hold,
-// that is twice as much as a sample can be off because of its timing.
+// maxGrowthShare is the share of the written bytes by which a backlog may rise. In the shortest
+// hold, that is twice as much as a sample can be off because of its timing.
 const maxGrowthShare = 0.02
 
-// backlogKeptGrowing reports whether the store's unfinished work piled up during a step, which means that
-// the rate is not sustainable. Each kind of work is measured in bytes, and may grow by the share
+// backlogKeptGrowing reports whether the store's unfinished work piled up during a step, which
+// means that the rate is not sustainable. Each kind of work is measured in bytes, and may grow by
 // maxGrowthShare of the bytes written in the same time. fileBytes is the size of a log file.
 func backlogKeptGrowing(step *result.Step, fileBytes int64) bool {
 	unanswered := backlogGrowth(step, func(b result.Backlog) int64 { return b.Unanswered })

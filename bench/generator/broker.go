@@ -69,10 +69,10 @@ func (s *Session) markVisible(queue int, end int64, now time.Duration) error {
 	return s.handleArrived(&target.Frame{Queue: uint32(queue), Offset: end}, now)
 }
 
-// pollForDelayed finds out whether a broker has delivered delayed messages to their queues. A broker
-// does not announce this, and there may be no group that reads the queue. So pollForDelayed sends a
-// get to each queue that is still missing acknowledged messages, and the reply updates the ledger.
-// It polls only while the session is idle, and at most once per brokerRetryPause.
+// pollForDelayed finds out whether a broker has delivered delayed messages to their queues. A
+// broker does not announce this, and there may be no group that reads the queue. So pollForDelayed
+// sends a get to each queue that is still missing acknowledged messages, and the reply updates the
+// ledger. It polls only while the session is idle, and at most once per brokerRetryPause.
 func (s *Session) pollForDelayed(now time.Duration) {
 	const maxMessages = 1024
 	if !s.isBroker || now < s.nextDelayedPollAt || !s.idle() {

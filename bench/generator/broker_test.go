@@ -93,7 +93,8 @@ func TestRun_CountsRejectionsByReasonAndEndsAtTheFirstFailingStep(t *testing.T) 
 		"SERVICE_NOT_AVAILABLE": 1,
 		"code 999":              1,
 	}
-	if last := run.Steps[len(run.Steps)-1]; len(run.Steps) != 2 || !maps.Equal(last.Rejections, want) || last.MetObjective {
+	last := run.Steps[len(run.Steps)-1]
+	if len(run.Steps) != 2 || !maps.Equal(last.Rejections, want) || last.MetObjective {
 		t.Errorf("got %d steps, and %v in the last; want the second to fail with %v",
 			len(run.Steps), last.Rejections, want)
 	}
@@ -148,7 +149,8 @@ func TestRun_KeepsItsStepsIfTheBrokerFails(t *testing.T) {
 			run := Run(t.Context(), plan)
 			t.Log(run.Error)
 			failedInSecond := len(run.Steps) == 2 && run.Steps[0].MetObjective && !run.Steps[1].MetObjective
-			if run.Status != c.status || !failedInSecond || run.MergedDist(1, result.Append).Count() < sendInSecondStep {
+			if run.Status != c.status || !failedInSecond ||
+				run.MergedDist(1, result.Append).Count() < sendInSecondStep {
 				t.Errorf("got status %s and %+v, want %s with a whole step and a failed one",
 					run.Status, run.Steps, c.status)
 			}

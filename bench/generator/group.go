@@ -137,8 +137,8 @@ func (g *group) begin(load result.Load, start time.Duration) {
 	g.receivedBytes = 0
 }
 
-// scheduleIfUnread schedules a get for a queue in which a message has arrived, if the group tails that queue
-// and has not scheduled one already.
+// scheduleIfUnread schedules a get for a queue in which a message has arrived, if the group tails
+// that queue and has not scheduled one already.
 func (g *group) scheduleIfUnread(queue int) {
 	if !g.tailing() || !g.subscribesTo(queue) {
 		return
@@ -309,8 +309,8 @@ func (g *group) advance(queue int, from, to int64) {
 	g.nextOffsets[queue] = to
 }
 
-// consumeReply verifies and consumes the records in the reply to a get. Every offset that the reply skips
-// must belong to a message that was deleted or filtered out.
+// consumeReply verifies and consumes the records in the reply to a get. Every offset that the reply
+// skips must belong to a message that was deleted or filtered out.
 func (g *group) consumeReply(r *request, reply *target.Frame, now time.Duration) error {
 	if err := g.checkOffset(r.queue, reply.Offset); err != nil {
 		return err
@@ -339,8 +339,8 @@ func (g *group) consumeReply(r *request, reply *target.Frame, now time.Duration)
 	return g.checkSkipped(r.queue, nextOffset, reply.Offset)
 }
 
-// consumeRecord verifies a record, enters it in the ledger and counts it. A tailing group also records
-// the end-to-end latency, unless the message was delayed on purpose.
+// consumeRecord verifies a record, enters it in the ledger and counts it. A tailing group also
+// records the end-to-end latency, unless the message was delayed on purpose.
 func (g *group) consumeRecord(queue int, record target.Record, now time.Duration) error {
 	sequence, due, err := workload.ReadBody(record.Body)
 	if err != nil {
@@ -361,7 +361,8 @@ func (g *group) consumeRecord(queue int, record target.Record, now time.Duration
 	return nil
 }
 
-// matchesFilter reports whether a message matches the group's filter. A group without tags has no filter.
+// matchesFilter reports whether a message matches the group's filter. A group without tags has no
+// filter.
 func (g *group) matchesFilter(sequence uint64) bool {
 	return g.Tags == 0 || g.messages.Tag(sequence) < g.Tags
 }

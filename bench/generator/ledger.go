@@ -113,9 +113,9 @@ func (s *Session) retainedQueue(queue int) *queue {
 	return q
 }
 
-// forgetBefore frees the entries of deleted messages. It advances q.firstOffset to the first message that
-// is known to be at or after logPosition, but not beyond q.visibleEnd. It uses a binary search,
-// because a scan of millions of entries would delay the load.
+// forgetBefore frees the entries of deleted messages. It advances q.firstOffset to the first
+// message that is known to be at or after logPosition, but not beyond q.visibleEnd. It uses a
+// binary search, because a scan of millions of entries would delay the load.
 func (q *queue) forgetBefore(logPosition int64) {
 	if logPosition <= 0 { // nothing has been deleted yet
 		return
@@ -142,7 +142,7 @@ func (q *queue) dropEntriesBelow(offset int64) {
 }
 
 // handleArrived handles the event that a queue can be read up to event.Offset. It updates the
-// ledger, records the dispatch latencies and wakes the groups.
+// ledger, records the dispatch latencies and schedules the groups' gets.
 func (s *Session) handleArrived(event *target.Frame, now time.Duration) error {
 	if int(event.Queue) >= len(s.ledger.queues) {
 		return fmt.Errorf("%w: a message arrived in queue %d, but there are only %d",
@@ -172,13 +172,15 @@ func (l *ledger) setVisibleEnd(queue int, end int64) {
 	q.visibleEnd = end
 }
 
-// recordDispatched removes from q.awaitingDispatch the puts whose messages have become readable. For each,
-// it records the dispatch latency: the time from the put's return until the store announced the
-// messages. Both times are on the store's clock.
+// recordDispatched removes from q.awaitingDispatch the puts whose messages have become readable.
+// For each, it records the dispatch latency: the time from the put's return until the store
+// announced the messages. Both times are on the store's clock.
 func (s *Session) recordDispatched(q *queue) {
 	dispatchedPuts := 0
-	for dispatchedPuts < len(q.awaitingDispatch) && q.awaitingDispatch[dispatchedPuts].endOffset <= q.visibleEnd {
-		put := q.awaitingDispatch[dispatchedPuts]
+	for _, put := range q.awaitingDispatch {
+		if put.endOffset > q.visibleEnd {
+			break
+		}
 		s.recorder.record(dispatch, time.Duration(q.visibleAtNs-put.returnedNs))
 		dispatchedPuts++
 	}

@@ -24,12 +24,13 @@ func TestQueue_ForgetsExactlyTheDeletedMessages(t *testing.T) {
 		}
 		q.forgetBefore(limit)
 		if q.firstOffset != want || q.entryAt(want).sequencePlus1 != uint64(want+1) {
-			t.Fatalf("limit %d: the first offset is %d with %+v, want %d", limit, q.firstOffset, q.entryAt(q.firstOffset), want)
+			t.Fatalf("limit %d: the first offset is %d with %+v, want %d",
+				limit, q.firstOffset, q.entryAt(q.firstOffset), want)
 		}
 	}
 }
 
-func TestGroup_OnlyACheckReadsTheFirstRecordOfTheLog(t *testing.T) {
+func TestGroup_OnlyReadAllReadsTheFirstRecordOfTheLog(t *testing.T) {
 	s := new(Session)
 	s.ledger.queues = []queue{{chunks: []*chunk{{{positionPlus1: 1}}}}, {chunks: []*chunk{{{positionPlus1: 500}}}}}
 	lagging, checking := &group{Session: s}, &group{Session: s, readsAll: true}

@@ -16,10 +16,10 @@ type producer struct {
 	step         *result.Step
 	sendCursor   schedule
 	dueCursor    schedule // the same schedule, at the first put that the generator has not yet seen due
-	nextSequence uint64   // of the next message
+	nextSequence uint64
 
 	// These are used while the log is filled.
-	lastAcceptedAt time.Duration // of the last put that succeeded
+	lastAcceptedAt time.Duration
 	lastBusyAt     time.Duration // of the last put that found the store busy
 	lastFailure    string        // of the last put that failed for another reason
 	// backOffBytes is taken from the bytes that the fill keeps in flight. A put that finds the
@@ -38,7 +38,8 @@ func newProducer(s *Session) producer {
 	w := &s.plan.Workload
 	// However large the puts are, each worker of the store must have one to do and one waiting.
 	leastBytes := 2 * w.Producers * w.BatchSize * int(w.BodySizes.Mean())
-	return producer{Session: s, body: make([]byte, w.BodySizes.Max()), maxInFlightBytes: max(putWindowBytes, leastBytes)}
+	windowBytes := max(putWindowBytes, leastBytes)
+	return producer{Session: s, body: make([]byte, w.BodySizes.Max()), maxInFlightBytes: windowBytes}
 }
 
 // begin schedules the puts of a step.
@@ -67,9 +68,9 @@ func (p *producer) sendDuePuts(now time.Duration) (next time.Duration) {
 	return p.dueCursor.nextDue()
 }
 
-// sendFillPuts sends the next puts of the initial filling of the log. It is called repeatedly until the log
-// reaches the position goal. It returns the time of the next call if it pauses for a busy store.
-// Otherwise it returns never, and the caller waits for the store to answer.
+// sendFillPuts sends the next puts of the initial filling of the log. It is called repeatedly until
+// the log reaches the position goal. It returns the time of the next call if it pauses for a busy
+// store. Otherwise it returns never, and the caller waits for the store to answer.
 func (p *producer) sendFillPuts(now time.Duration, goal int64) (next time.Duration) {
 	w := &p.plan.Workload
 	// The window limits the bytes in flight. Each "busy" reply shrinks it by raising backOffBytes,
@@ -117,7 +118,8 @@ func (p *producer) sendPut(due time.Duration, flags target.Flags) {
 	}
 	r.bytes = target.HeaderBytes + len(p.payload)
 	p.inFlightBytes += r.bytes
-	p.send(&target.Frame{Op: target.OpPut, Flags: flags, Count: uint16(p.plan.Workload.BatchSize), Payload: p.payload}, r)
+	put := target.Frame{Op: target.OpPut, Flags: flags, Count: uint16(p.plan.Workload.BatchSize), Payload: p.payload}
+	p.send(&put, r)
 }
 
 // handleReply handles the reply to a put. It records the latency, and then either counts the
@@ -150,7 +152,8 @@ func (p *producer) handleReply(r *request, reply *target.Frame, now time.Duratio
 	if err := p.recordBatch(r, reply); err != nil {
 		return fmt.Errorf("the reply to a put: %w", err)
 	}
-	return p.awaitDispatch(r.queue, waitingPut{endOffset: reply.Offset + count, returnedNs: reply.TimeNs, answeredAt: now})
+	put := waitingPut{endOffset: reply.Offset + count, returnedNs: reply.TimeNs, answeredAt: now}
+	return p.awaitDispatch(r.queue, put)
 }
 
 // recordLatency records the response time and the service time of a put. It also records the
@@ -209,7 +212,7 @@ func (p *producer) recordBatch(r *request, reply *target.Frame) error {
 }
 
 // awaitDispatch tracks an acknowledged put until its messages are readable, to measure its dispatch
-// latency. It does not block: the put stays in its queue's waiting list until the store sends the
+// latency. It does not block: the put stays in queue.awaitingDispatch until the store sends the
 // event OpArrived. If the store has no such events, the messages count as readable at once.
 func (p *producer) awaitDispatch(queue int, put waitingPut) error {
 	sendsEvents := !p.isBroker && p.run.Store.Supports(result.Dispatch)

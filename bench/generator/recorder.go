@@ -52,7 +52,7 @@ type recorder struct {
 	slowLimits [len(metrics)]time.Duration
 
 	stepIndex                     int
-	firstStepStart                time.Duration // start of the first step
+	firstStepStart                time.Duration
 	intervalStart, intervalLength time.Duration // of the current interval; the length is 0 before the first step
 }
 
@@ -87,9 +87,9 @@ func (r *recorder) recordDeletion(now time.Duration) {
 	}
 }
 
-// beginStep starts a step whose intervals have the given length. The objective sets the limits
+// beginStep starts a step. The objective sets the limits
 // above which a latency counts as slow. The first step also sets the origin of all recorded times.
-func (r *recorder) beginStep(step int, now, length time.Duration, objective result.Objective) {
+func (r *recorder) beginStep(stepIndex int, now, intervalLength time.Duration, objective result.Objective) {
 	clear(r.slowCounts[:])
 	r.slowLimits[appendResponse] = objective.PutP99
 	r.slowLimits[dispatch] = objective.EndToEndP99
@@ -97,8 +97,8 @@ func (r *recorder) beginStep(step int, now, length time.Duration, objective resu
 	if !r.started() {
 		r.firstStepStart = now
 	}
-	r.stepIndex = step
-	r.intervalStart, r.intervalLength = now, length
+	r.stepIndex = stepIndex
+	r.intervalStart, r.intervalLength = now, intervalLength
 	for m := range r.stepValues {
 		r.stepValues[m].Reset()
 		r.stepValues[m].Add(&r.intervalValues[m]) // values recorded between two steps count toward the new one

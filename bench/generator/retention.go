@@ -21,7 +21,7 @@ type retention struct {
 	pendingDeletions map[int64]time.Duration // by position, the due time of each file that is not yet destroyed
 	lastDestroyedAt  time.Duration
 
-	slowReaders []reader
+	slowReaders []slowReader
 	recordsHeld int
 }
 
@@ -44,8 +44,8 @@ func (r *retention) sendDueDelete(now time.Duration) (next time.Duration) {
 		return never
 	}
 	r.expireFiles(now)
-	nothingDue := r.logStart >= r.expiredBelow
-	if r.awaitsReply || nothingDue {
+	nothingExpired := r.logStart >= r.expiredBelow
+	if r.awaitsReply || nothingExpired {
 		return never
 	}
 	previousDeleteSucceeded := r.logStart >= r.deleteSentBelow
@@ -102,7 +102,8 @@ func (r *retention) wasDeletingSince(t time.Duration) bool {
 	return r.deleting() || r.lastDestroyedAt > t
 }
 
-// resetAfterKill resets the pending deletions and the simulated slow readers after the store was killed.
+// resetAfterKill resets the pending deletions and the simulated slow readers after the store was
+// killed.
 func (r *retention) resetAfterKill() {
 	// Assume that the last requested deletion succeeded. If it did not, the next deletion has
 	// two files to delete, and the request is repeated until both are deleted.
@@ -113,10 +114,10 @@ func (r *retention) resetAfterKill() {
 	clear(r.slowReaders)
 }
 
-// A reader repeatedly holds the first record of the oldest file that is not being deleted.
-type reader struct {
+// A slowReader repeatedly holds the first record of the oldest file that is not being deleted.
+type slowReader struct {
 	state  readerState
-	holdID uint32        // of its hold
+	holdID uint32
 	due    time.Duration // of its next hold or release
 }
 
@@ -128,20 +129,19 @@ const (
 	holding
 )
 
-// startSlowReaders creates the simulated slow readers, which hinder deletion by holding a record of the
-// oldest file. Their start times are spread evenly over the duration of one hold.
+// startSlowReaders creates the simulated slow readers, which hinder deletion by holding a record of
+// the oldest file. Their start times are spread evenly over the duration of one hold.
 func (r *retention) startSlowReaders() {
 	p := r.plan.Pressure
 	now := r.now()
 	for i := range p.HeldReaders {
 		delay := p.HoldFor * time.Duration(i) / time.Duration(p.HeldReaders)
-		r.slowReaders = append(r.slowReaders, reader{due: now + delay})
+		r.slowReaders = append(r.slowReaders, slowReader{due: now + delay})
 	}
 }
 
-// driveSlowReaders drives the simulated slow readers, which hinder deletion. Each reader asks the store
-// to hold the oldest retained record, releases it when its time is up, and at once asks again.
-// driveSlowReaders returns the time at which the next reader is due.
+// driveSlowReaders sends the holds and releases that are due, and returns the next due time. Each
+// reader holds the oldest retained record, releases it when its time is up, and at once asks again.
 func (r *retention) driveSlowReaders(now time.Duration) (next time.Duration) {
 	next = never
 	for i := range r.slowReaders {
@@ -162,7 +162,7 @@ func (r *retention) driveSlowReaders(now time.Duration) (next time.Duration) {
 	return next
 }
 
-func (r *retention) release(reader *reader) {
+func (r *retention) release(reader *slowReader) {
 	r.sendWithID(&target.Frame{Op: target.OpRelease, ID: reader.holdID}, request{})
 	reader.state = resting
 }

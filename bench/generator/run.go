@@ -20,7 +20,8 @@ type Plan struct {
 	Program    target.Program
 	Dir        string // for the store; it must be empty, and the caller removes it
 	StderrPath string // file for the store's standard error, or "" to discard it
-	// EmulatedDiskUsage returns the usage of the emulated disk that holds Dir. It is nil for a real disk.
+	// EmulatedDiskUsage returns the usage of the emulated disk that holds Dir. It is nil for a real
+	// disk.
 	EmulatedDiskUsage func() result.DiskUsage
 
 	MemoryLimit int64 // for the store and its page cache, in bytes; 0 for none
@@ -28,8 +29,8 @@ type Plan struct {
 	Objective   result.Objective
 	// Steps is the load. The warm-up has the rates of the first step.
 	Steps []result.Load
-	// MinHoldTime, if not 0, makes Run search for the highest rate after the steps, with holds of at least
-	// this duration.
+	// MinHoldTime, if not 0, makes Run search for the highest rate after the steps, with holds of
+	// at least this duration.
 	MinHoldTime time.Duration
 
 	// Interval is the length of the intervals of the latency log. The default is a sixth of each
@@ -115,9 +116,9 @@ func (s *Session) pastCapacity() bool {
 	return appendsOverloaded || dispatchOverloaded || failedTwice
 }
 
-// MissesObjective reports whether a store clearly misses the objective under the load of the plan's first
-// step. The store gets up to three short tries, so that a single stall does not decide. It misses
-// the objective if it fails all three, hangs, or is killed for memory.
+// MissesObjective reports whether a store clearly misses the objective under the load of the plan's
+// first step. The store gets up to three short tries, so that a single stall does not decide. It
+// misses the objective if it fails all three, hangs, or is killed for memory.
 func MissesObjective(ctx context.Context, plan Plan) (missed bool, run *result.Run) {
 	const tries = 3
 	load := plan.Steps[0]

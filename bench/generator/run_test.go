@@ -26,7 +26,8 @@ var lenient = result.Objective{PutP99: time.Minute, EndToEndP99: time.Minute}
 func tinyPlan(t testing.TB, store targettest.Store, change func(*workload.Spec), rates ...float64) Plan {
 	t.Helper()
 	spec := workload.Spec{
-		Topics: 2, QueuesPerTopic: 2, Tags: 4, LookupRate: 200, LogSize: 256 << 10, FileSize: 64 << 10, CatchUpRate: 500 << 10,
+		Topics: 2, QueuesPerTopic: 2, Tags: 4, LookupRate: 200,
+		LogSize: 256 << 10, FileSize: 64 << 10, CatchUpRate: 500 << 10,
 		Groups: []workload.Group{
 			{Name: "tailing"},
 			{Name: "filtered", Tags: 1},
@@ -93,7 +94,8 @@ func TestRun_RecordsEveryOperationThatIsDue(t *testing.T) {
 				if !allPuts || count(result.Lookup) != 40 {
 					t.Errorf("step %d: want %d puts and 40 lookups, got %+v", i, puts, step.Latency)
 				}
-				if plan.Workload.DelayedShare == 0 && (count(result.Dispatch) != puts || count(result.EndToEnd) <= 800) {
+				noDelays := plan.Workload.DelayedShare == 0
+				if noDelays && (count(result.Dispatch) != puts || count(result.EndToEnd) <= 800) {
 					t.Errorf("step %d: want %d dispatched puts, and 800 messages for one tailing group and some for the other; got %+v",
 						i, puts, step.Latency)
 				}
@@ -147,7 +149,8 @@ func TestRun_EndsWithTheStatusOfAFault(t *testing.T) {
 			if run.Status != want || run.Error == "" {
 				t.Errorf("got status %s (%s), want %s", run.Status, run.Error, want)
 			}
-			if (want == result.Hung || want == result.OutOfMemory) && (len(run.Steps) != 1 || run.Steps[0].MetObjective) {
+			wantFailedStep := want == result.Hung || want == result.OutOfMemory
+			if wantFailedStep && (len(run.Steps) != 1 || run.Steps[0].MetObjective) {
 				t.Errorf("want one failed step, got %+v", run.Steps)
 			}
 			t.Log(run.Error)
@@ -205,7 +208,8 @@ func TestRun_FailsTheObjectiveWithASlowDispatcher(t *testing.T) {
 	plan := tinyPlan(t, targettest.Store{DispatchPerSecond: 500}, nil, 2000)
 	plan.Objective.EndToEndP99 = result.DefaultObjective.EndToEndP99
 	step := mustRun(t, plan).Steps[0]
-	if !slices.Contains(step.MissedCriteria, result.EndToEndLatency) || slices.Contains(step.MissedCriteria, result.PutLatency) {
+	if !slices.Contains(step.MissedCriteria, result.EndToEndLatency) ||
+		slices.Contains(step.MissedCriteria, result.PutLatency) {
 		t.Errorf("missed %q, want the end-to-end latency and not the put latency", step.MissedCriteria)
 	}
 }

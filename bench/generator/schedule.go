@@ -11,7 +11,7 @@ type schedule struct {
 	start            time.Duration
 	perSecond        float64
 	burstInterval    time.Duration // if not 0, due times are rounded down to a multiple of it after start
-	nextOp, totalOps int64         // number of the next operation, and of all operations
+	nextOp, totalOps int64
 }
 
 // newSchedule returns a schedule of perSecond operations a second, which begins at start and lasts

@@ -14,8 +14,8 @@ import (
 const LeastHold = 20 * time.Second
 
 // SearchTime returns the time budget of a run's search for the highest rate. The search tests each
-// rate in a long step that lasts for at least hold. The budget is 7.5 times that duration.
-func SearchTime(hold time.Duration) time.Duration { return hold * 15 / 2 }
+// rate in a long step that lasts for at least minHoldTime. The budget is 7.5 times that duration.
+func SearchTime(minHoldTime time.Duration) time.Duration { return minHoldTime * 15 / 2 }
 
 // holdTime returns how long a store must sustain a rate, in messages per second, to pass. The page
 // cache can hide an overload for a while, so this is the time to write three times the memory
@@ -27,9 +27,9 @@ func (p *Plan) holdTime(rate float64) time.Duration {
 	return max(time.Duration(seconds*float64(time.Second)), p.MinHoldTime)
 }
 
-// searchHighestRate looks for the highest sustainable rate after the plan's steps. It performs holds, which
-// are long steps at one rate, and lets the store clear its backlog before each. It ends when the
-// rate is found or there is no time for another whole hold.
+// searchHighestRate looks for the highest sustainable rate after the plan's steps. It performs
+// holds, which are long steps at one rate, and lets the store clear its backlog before each. It
+// ends when the rate is found or there is no time for another whole hold.
 func (s *Session) searchHighestRate(ctx context.Context) error {
 	s.searchDeadline = never // no deadline until the first hold starts
 	load := s.plan.Steps[0]

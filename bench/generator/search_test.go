@@ -18,7 +18,8 @@ func TestSearch_EndsJustBelowTheCapacity(t *testing.T) {
 			try := func(rate, limit float64, hold bool) bool {
 				got := min(rate, limit)
 				steps = append(steps, result.Step{
-					Load: result.Load{Offered: rate}, IsHold: hold, Achieved: got, Dispatched: got, MetObjective: rate <= limit,
+					Load: result.Load{Offered: rate}, IsHold: hold,
+					Achieved: got, Dispatched: got, MetObjective: rate <= limit,
 				})
 				return rate <= limit
 			}

@@ -119,11 +119,11 @@ func newSession(plan Plan) *Session {
 func openAndFill(ctx context.Context, plan Plan) (s *Session, err error) {
 	s = newSession(plan)
 	if plan.StderrPath != "" {
-		log, err := os.Create(plan.StderrPath)
+		stderr, err := os.Create(plan.StderrPath)
 		if err != nil {
 			return s, err
 		}
-		s.storeStderr = log
+		s.storeStderr = stderr
 	}
 	if plan.MemoryLimit > 0 {
 		s.cgroup, err = machine.NewCgroup(plan.MemoryLimit)

@@ -80,8 +80,8 @@ func (s *Session) forgetStore() {
 	s.retention.resetAfterKill()
 }
 
-// offerLoad sends the operations that are due during a step, and measures what the store has achieved
-// by its end.
+// offerLoad sends the operations that are due during a step, and measures what the store has
+// achieved by its end.
 func (s *Session) offerLoad(ctx context.Context, step *result.Step) error {
 	before := s.readTotals()
 	start := s.now()
@@ -173,9 +173,9 @@ const (
 	afterStep
 )
 
-// sendDueRequests sends all requests that are due, and returns the next due time. Puts, lookups, deletions and
-// reads of new messages continue after a step, to complete its work. Everything else happens only
-// during the step.
+// sendDueRequests sends all requests that are due, and returns the next due time. Puts, lookups,
+// deletions and reads of new messages continue after a step, to complete its work. Everything else
+// happens only during the step.
 func (s *Session) sendDueRequests(now time.Duration, when phase) time.Duration {
 	next := min(s.producer.sendDuePuts(now), s.lookups.sendDueQueries(now), s.retention.sendDueDelete(now))
 	for _, g := range s.groups {
@@ -189,8 +189,8 @@ func (s *Session) sendDueRequests(now time.Duration, when phase) time.Duration {
 	return next
 }
 
-// drainStep completes the operations of a step that has ended. Operations that are still unsent after
-// another step duration (at least a second) are dropped and counted as unfinished.
+// drainStep completes the operations of a step that has ended. Operations that are still unsent
+// after another step duration (at least a second) are dropped and counted as unfinished.
 func (s *Session) drainStep(ctx context.Context, step *result.Step) error {
 	sendDeadline := s.now() + max(step.Duration, time.Second)
 	return s.loop(ctx, func(now time.Duration) (next time.Duration, done bool) {
@@ -216,9 +216,9 @@ func (s *Session) abandonUnsent(now time.Duration) (n int64) {
 	return n
 }
 
-// abandonUnfinished gives up on the unfinished operations after the store has failed. So that they still
-// appear in the statistics, it records the time that each has waited as its latency. It returns the
-// number of unfinished puts and lookups, whether sent or not.
+// abandonUnfinished gives up on the unfinished operations after the store has failed. So that they
+// still appear in the statistics, it records the time that each has waited as its latency. It
+// returns the number of unfinished puts and lookups, whether sent or not.
 func (s *Session) abandonUnfinished(now time.Duration) int64 {
 	n := s.abandonUnsent(now)
 	metricOf := map[target.Op]metric{target.OpPut: appendResponse, target.OpQuery: lookupResponse}
@@ -256,8 +256,9 @@ func (s *Session) finishDeletions(ctx context.Context) error {
 	})
 }
 
-// drainAndCheckCounts waits for the deletions and the delayed messages that are outstanding, and checks that
-// every queue has as many messages as were acknowledged. The deletions count toward the last step.
+// drainAndCheckCounts waits for the deletions and the delayed messages that are outstanding, and
+// checks that every queue has as many messages as were acknowledged. The deletions count toward the
+// last step.
 func (s *Session) drainAndCheckCounts(ctx context.Context) error {
 	deadline := s.now() + s.plan.Timeout
 	err := s.loop(ctx, func(now time.Duration) (next time.Duration, done bool) {
@@ -281,7 +282,8 @@ func (s *Session) drainAndCheckCounts(ctx context.Context) error {
 // acknowledged messages. It may also have the uncertain ones, whose put failed or got no reply.
 func (s *Session) checkCounts() error {
 	for i := range s.ledger.queues {
-		if q := &s.ledger.queues[i]; q.visibleEnd < q.ackedMessages || q.visibleEnd > q.ackedMessages+q.uncertainMessages {
+		q := &s.ledger.queues[i]
+		if q.visibleEnd < q.ackedMessages || q.visibleEnd > q.ackedMessages+q.uncertainMessages {
 			return fmt.Errorf("%w: queue %s has %d messages, but %d were acknowledged",
 				errWrongResult, s.queueName(i), q.visibleEnd, q.ackedMessages)
 		}

@@ -15,8 +15,8 @@ const (
 
 // A Snapshot says how a run is doing. It may be kept and read by any goroutine, but not modified.
 type Snapshot struct {
-	// TimeLeft is the time until the run ends if it performs all steps and holds, or 0 if that is not
-	// known.
+	// TimeLeft is the time until the run ends if it performs all steps and holds, or 0 if that is
+	// not known.
 	TimeLeft time.Duration
 	// FilledShare is the share of the log that is written, up to 1. It is 0 outside the fill.
 	FilledShare float64
@@ -31,7 +31,7 @@ type Snapshot struct {
 
 // watch holds what a session needs for its snapshots.
 type watch struct {
-	lastSnapshotAt time.Duration // of the previous snapshot
+	lastSnapshotAt time.Duration
 	ackedMessages  int64         // at that time
 	fillBegan      time.Duration // 0 before the fill
 	stepEnds       time.Duration // of the latest step or the warm-up; 0 before that
@@ -81,7 +81,8 @@ func (s *Session) fillSnapshot(elapsed time.Duration) Snapshot {
 		return Snapshot{FilledShare: filled}
 	}
 	fillLeft := time.Duration(float64(elapsed) * (1 - filled) / filled)
-	return Snapshot{FilledShare: filled, TimeLeft: fillLeft + s.plan.warmUpTime(s.plan.Steps[0]) + s.plan.durationFromStep(0)}
+	afterFill := s.plan.warmUpTime(s.plan.Steps[0]) + s.plan.durationFromStep(0)
+	return Snapshot{FilledShare: filled, TimeLeft: fillLeft + afterFill}
 }
 
 // durationFromStep returns the planned duration of p.Steps[step:] and of the search that follows.
@@ -133,7 +134,8 @@ func (s *Session) longestWaits(now time.Duration) map[result.Metric]time.Duratio
 }
 
 // startStream starts recording in the background. From now on, the measurements of each finished
-// interval go to Plan.Record. If the plan has none, they are collected in s.keptPeriods for the result.
+// interval go to Plan.Record. If the plan has none, they are collected in s.keptPeriods for the
+// result.
 func (s *Session) startStream() {
 	record := s.plan.Record
 	if record == nil {

@@ -229,8 +229,8 @@ func (c *Cgroup) AnonBytes() (int64, error) {
 	return int64(host.ValueOf(strings.Fields(string(text)), c.anonStatKey)), nil
 }
 
-// OOMKilled reports whether the kernel has killed a process of the cgroup for lack of memory. Call it
-// before Remove.
+// OOMKilled reports whether the kernel has killed a process of the cgroup for lack of memory. Call
+// it before Remove.
 func (c *Cgroup) OOMKilled() bool {
 	return host.ValueOf(host.ReadWords(c.path(c.eventsFile)), "oom_kill") > 0
 }

@@ -16,10 +16,10 @@ type Meter struct {
 	emulatedUsage func() result.DiskUsage
 }
 
-// NewMeter returns a meter for a store in dir. If dir is on an emulated disk, emulated returns the
-// disk's usage so far; otherwise it is nil.
-func NewMeter(dir string, emulated func() result.DiskUsage) *Meter {
-	return &Meter{device: host.VolumeOf(dir).Device, quota: host.CPUQuota(), emulatedUsage: emulated}
+// NewMeter returns a meter for a store in dir. If dir is on an emulated disk, emulatedUsage returns
+// the disk's usage so far; otherwise it is nil.
+func NewMeter(dir string, emulatedUsage func() result.DiskUsage) *Meter {
+	return &Meter{device: host.VolumeOf(dir).Device, quota: host.CPUQuota(), emulatedUsage: emulatedUsage}
 }
 
 // Counters is one reading of a Meter.

@@ -100,8 +100,9 @@ func (p *Pressure) parseItem(name, argument string, earlierNames []string) error
 	case slices.Contains(earlierNames, name):
 		return fmt.Errorf("pressure %s is listed twice", name)
 	}
-	if err := PressureKinds[i].parse(p, argument); err != nil {
-		return fmt.Errorf("pressure %s: got %q, want %w, as in %s=%s", name, argument, err, name, PressureKinds[i].Example)
+	kind := PressureKinds[i]
+	if err := kind.parse(p, argument); err != nil {
+		return fmt.Errorf("pressure %s: got %q, want %w, as in %s=%s", name, argument, err, name, kind.Example)
 	}
 	return nil
 }

@@ -45,9 +45,10 @@ func details(t *compare.Table) []detail {
 			Grid: overheadGrid(t),
 		},
 		{
-			Title:       "Runs",
-			Explanation: "A block runs every configuration once. Ratios compare the runs of the same block. " + tooFewNote,
-			Grid:        runGrid(t),
+			Title: "Runs",
+			Explanation: "A block runs every configuration once. " +
+				"Ratios compare the runs of the same block. " + tooFewNote,
+			Grid: runGrid(t),
 		},
 	}
 }

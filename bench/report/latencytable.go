@@ -55,8 +55,8 @@ func statisticName(s compare.Statistic) string {
 	return strings.TrimSpace(fmt.Sprintf("%s p%v", metricName(s.Metric), s.Percentile))
 }
 
-// formatLatency formats the latency of a cell, or says why it has none. A latency that rests on too few
-// values gets the tooFewMark.
+// formatLatency formats the latency of a cell, or says why it has none. A latency that rests on too
+// few values gets the tooFewMark.
 func formatLatency(s compare.Statistic, cell compare.Cell) string {
 	switch {
 	case cell.Unsupported:
@@ -132,8 +132,8 @@ func formatLongestAppend(s compare.Side) string {
 // atOnceText stands for a dispatch latency of 0.
 const atOnceText = "at once"
 
-// addLatencyRow appends a row to a latencyGrid: the name of the statistic, and the value of each side.
-// Every value except the baseline's is followed by its verdict.
+// addLatencyRow appends a row to a latencyGrid: the name of the statistic, and the value of each
+// side. Every value except the baseline's is followed by its verdict.
 func (g *grid) addLatencyRow(c *compare.Comparison, row compare.LatencyRow, withIntervals bool) {
 	name := nameCell(row.Statistic)
 	name.Text = rowName(c, row.Statistic)

@@ -18,7 +18,7 @@ type Live struct {
 // Lines returns the text of the live view. The first line has the achieved rate. Each further line
 // describes one operation: its p99 and maximum in the recent intervals, and how long it has been
 // waiting for an answer. An operation with no values and no noticeable wait is omitted.
-func (l *Live) Lines(achieved float64, recent []result.Interval, waiting map[result.Metric]time.Duration) []string {
+func (l *Live) Lines(achieved float64, recent []result.Interval, oldestWait map[result.Metric]time.Duration) []string {
 	const noticeableWait = 200 * time.Millisecond
 	lines := []string{"achieved " + formatRate(achieved)}
 	for _, m := range compare.Operations {
@@ -32,8 +32,8 @@ func (l *Live) Lines(achieved float64, recent []result.Interval, waiting map[res
 		if s := result.Summarize(&l.sum); s.Count > 0 {
 			text = fmt.Sprintf(" p99 %8s   max %8s  ", formatDuration(s.P99), formatDuration(s.Max))
 		}
-		if waiting[m] >= noticeableWait {
-			text += " waiting for " + formatDuration(waiting[m])
+		if oldestWait[m] >= noticeableWait {
+			text += " waiting for " + formatDuration(oldestWait[m])
 		}
 		if text != "" {
 			lines = append(lines, fmt.Sprintf("%-8s%s", metricName(m), text))

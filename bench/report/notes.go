@@ -127,9 +127,9 @@ func tooFewValuesNote(c *compare.Comparison, row compare.LatencyRow) string {
 		chart.Count(lowestCount), chart.Count(neededCount), moreValuesAdvice(c, row.Statistic, lowestCount))
 }
 
-// moreValuesAdvice tells the user how to collect enough values for a percentile that has only count of
-// them. If count is positive, a longer run is enough. If it is 0, the operation never happened, and
-// the advice says how to trigger it.
+// moreValuesAdvice tells the user how to collect enough values for a percentile that has only count
+// of them. If count is positive, a longer run is enough. If it is 0, the operation never happened,
+// and the advice says how to trigger it.
 func moreValuesAdvice(c *compare.Comparison, s compare.Statistic, count int64) string {
 	const generalAdvice = "longer or more runs would provide them"
 	const margin = 1.1 // aims at 10 % more values than needed

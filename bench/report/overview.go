@@ -162,8 +162,8 @@ func verdictCell(row compare.LatencyRow, withInterval bool) cell {
 	return latencyScale.ratioCell(compared.Ratio, cmp.Or(compared.Verdict, compare.NoVerdict), withInterval)
 }
 
-// longestAppendsCell shows the longest append of the compared configuration and that of the baseline,
-// such as "2.10 ms vs 340 ms".
+// longestAppendsCell shows the longest append of the compared configuration and that of the
+// baseline, such as "2.10 ms vs 340 ms".
 func longestAppendsCell(c *compare.Comparison) cell {
 	baseline, compared := c.Sides[0], c.Sides[1]
 	return cell{Text: formatLongestAppend(compared) + " vs " + formatLongestAppend(baseline)}

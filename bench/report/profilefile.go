@@ -59,8 +59,8 @@ func readProfile(path string) (*pprof.Profile, error) {
 	return p, nil
 }
 
-// mergeStallsProfiles merges the profiles of all configurations in dir, and adds the label "config".
-// name, such as "A", stands for dir in the comments of the merged profile.
+// mergeStallsProfiles merges the profiles of all configurations in dir, and adds the label
+// "config". name, such as "A", stands for dir in the comments of the merged profile.
 func mergeStallsProfiles(name, dir string) (*pprof.Profile, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {

@@ -57,8 +57,8 @@ func highestRatesGrid(t *compare.Table, withIntervals bool) *grid {
 	return g
 }
 
-// stepOutcomesGrid says in which steps each configuration met the objective, and lists the two criteria that
-// it missed most often.
+// stepOutcomesGrid says in which steps each configuration met the objective, and lists the two
+// criteria that it missed most often.
 func stepOutcomesGrid(t *compare.Table) *grid {
 	names := []string{"achieved", leftAligned + "met", leftAligned + "missed"}
 	return perStepGrid(t, names, func(s compare.Step) []string {

@@ -177,7 +177,8 @@ func TestReport_GivesEachStatisticOneValue(t *testing.T) {
 	}
 	c := tables[0].Comparisons[0]
 	for i, row := range tables[0].Rows {
-		l, highest, median := c.Distributions[0].Sides[i], formatHighestRate(row.HighestRate), formatDuration(c.Rows[0].Cells[i].Value)
+		l := c.Distributions[0].Sides[i]
+		highest, median := formatHighestRate(row.HighestRate), formatDuration(c.Rows[0].Cells[i].Value)
 		hasHighest := strings.Contains(text, highest) && strings.Contains(page, highest)
 		hasMedian := strings.Contains(text, median) && strings.Contains(page, median)
 		if !hasHighest || !hasMedian || !strings.Contains(svg, highest) {

@@ -17,7 +17,8 @@ import (
 
 // completeBlocks returns the number of blocks that have been run on every disk.
 func completeBlocks(tables []*compare.Table) int {
-	return slices.MinFunc(tables, func(a, b *compare.Table) int { return a.CompleteBlocks - b.CompleteBlocks }).CompleteBlocks
+	byBlocks := func(a, b *compare.Table) int { return a.CompleteBlocks - b.CompleteBlocks }
+	return slices.MinFunc(tables, byBlocks).CompleteBlocks
 }
 
 // describeMethod says how much was measured, and where.

@@ -215,8 +215,8 @@ func (t Traced) startOffset(s explain.Stall) time.Duration {
 	return max(stallStart.Sub(t.Run.Started), 0)
 }
 
-// explainedShares says how well each trace explains the slow calls. A value such as "append 93 %" means
-// that a specific cause was found for 93 % of the time of the slow appends.
+// explainedShares says how well each trace explains the slow calls. A value such as "append 93 %"
+// means that a specific cause was found for 93 % of the time of the slow appends.
 func explainedShares(traced []Traced) (all []fact) {
 	for _, t := range traced {
 		var shares []string
@@ -278,9 +278,9 @@ func traceConditions(traced []Traced) (sentences []string) {
 	return sentences
 }
 
-// describeLengthAndLoad describes how long and under which load a trace was recorded, such as "10.0 s at 5,000
-// appends/s". A process that was traced outside of a run has no known load, and gets its start time
-// instead.
+// describeLengthAndLoad says how long and under which load a trace was recorded, such as "10.0 s at
+// 5,000 appends/s". A process that was traced outside of a run has no known load, and gets its
+// start time instead.
 func (t Traced) describeLengthAndLoad() string {
 	length := chart.Elapsed(t.Explanation.Duration)
 	switch {

@@ -72,9 +72,9 @@ func StallsHTML(w io.Writer, title string, traced []Traced) error {
 	return pageTemplate.Execute(w, page{Name: title, Stalls: p})
 }
 
-// lossOfFullBar returns the loss that a full-length bar stands for in a group's chart. Normally that is
-// the highest loss in all groups. Each operation of the store is instead scaled to its own highest
-// loss, because many concurrent lookups would dwarf the appends.
+// lossOfFullBar returns the loss that a full-length bar stands for in a group's chart. Normally
+// that is the highest loss in all groups. Each operation of the store is instead scaled to its own
+// highest loss, because many concurrent lookups would dwarf the appends.
 func lossOfFullBar(group causeGroup, all []causeGroup) (highestMsPerSecond float64) {
 	sameScale := all
 	if slices.Contains(storeOperations, group.operation) {

@@ -48,7 +48,8 @@ func (l loss) plus(other loss) loss {
 	return loss{l.total + other.total, max(l.longest, other.longest), l.msPerSecond + other.msPerSecond}
 }
 
-// perSecondText formats the loss per second. It is always in milliseconds, so that a column is easy to scan.
+// perSecondText formats the loss per second. It is always in milliseconds, so that a column is easy
+// to scan.
 func (l loss) perSecondText() string {
 	switch {
 	case l.total == 0:

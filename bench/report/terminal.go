@@ -13,7 +13,7 @@ import (
 type Terminal struct {
 	Columns       int  // must be positive; only a single word, such as a path, can exceed it
 	Color         bool // highlight the verdicts with ANSI escape sequences
-	ShowIntervals bool // show the confidence intervals
+	ShowIntervals bool // the confidence intervals of the ratios
 }
 
 // TerminalOf returns the layout that suits w. A file or pipe gets no color, and the width in
@@ -35,7 +35,8 @@ func TerminalOf(w io.Writer) Terminal {
 	return out
 }
 
-// wrapSentences wraps sentences to the terminal's width. Each starts a new line; empty ones are skipped.
+// wrapSentences wraps sentences to the terminal's width. Each starts a new line; empty ones are
+// skipped.
 func (out Terminal) wrapSentences(sentences ...string) (lines []string) {
 	for _, s := range sentences {
 		if s != "" {
@@ -45,8 +46,8 @@ func (out Terminal) wrapSentences(sentences ...string) (lines []string) {
 	return lines
 }
 
-// definitionLines returns a list of terms, with their meanings aligned in a second column. If the names
-// would take more than a third of the width, each term is written as "name: meaning" instead.
+// definitionLines returns a list of terms, with their meanings aligned in a second column. If the
+// names would take more than a third of the width, each term is written as "name: meaning" instead.
 func (out Terminal) definitionLines(terms []fact) (lines []string) {
 	nameWidth := 0
 	for _, f := range terms {
@@ -64,8 +65,8 @@ func (out Terminal) definitionLines(terms []fact) (lines []string) {
 	return lines
 }
 
-// tableLines returns the lines of a grid. Columns for which there is no room continue in further tables.
-// If even those would be too wide, each row becomes a list.
+// tableLines returns the lines of a grid. Columns for which there is no room continue in further
+// tables. If even those would be too wide, each row becomes a list.
 func (out Terminal) tableLines(g *grid) []string {
 	var sections [][]string
 	for _, part := range g.split(out.Columns) {

@@ -129,7 +129,8 @@ func provisionalRates(tables []*compare.Table) *grid {
 	for _, t := range tables {
 		for _, row := range t.Rows {
 			if len(row.Runs) > 0 {
-				g.addRow(withDiskName(row.Config, t), formatHighestRate(row.HighestRate), string(row.Bottleneck.Resource))
+				name := withDiskName(row.Config, t)
+				g.addRow(name, formatHighestRate(row.HighestRate), string(row.Bottleneck.Resource))
 			}
 		}
 	}
@@ -158,8 +159,8 @@ func (a *answer) addSteps(t *compare.Table, row compare.Row) {
 	}
 	a.addProse(title)
 	a.addTable(g)
-	hasFewMark := func(c cell) bool { return strings.HasSuffix(c.Text, tooFewMark) }
-	if slices.ContainsFunc(slices.Concat(g.Rows...), hasFewMark) {
+	hasTooFewMark := func(c cell) bool { return strings.HasSuffix(c.Text, tooFewMark) }
+	if slices.ContainsFunc(slices.Concat(g.Rows...), hasTooFewMark) {
 		a.addProse(tooFewNote)
 	}
 }

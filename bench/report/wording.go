@@ -128,16 +128,16 @@ func criteriaList(criteria []result.Criterion) string {
 	return strings.Join(names, ", ")
 }
 
-// describeBottlenecks explains why each configuration could not sustain a higher rate. A sentence gives
-// the two criteria of the objective that were missed most often, and the evidence for the
+// describeBottlenecks explains why each configuration could not sustain a higher rate. A sentence
+// gives the two criteria of the objective that were missed most often, and the evidence for the
 // bottleneck, such as "CPUs 97 % busy".
 func describeBottlenecks(t *compare.Table) (sentences []string) {
 	for _, row := range t.Rows {
-		if limit := row.Bottleneck; limit.Evidence != "" { // empty if no limit was reached
-			topCriteria := limit.MissedCriteria[:min(len(limit.MissedCriteria), 2)]
+		if bottleneck := row.Bottleneck; bottleneck.Evidence != "" { // empty if no limit was reached
+			topCriteria := bottleneck.MissedCriteria[:min(len(bottleneck.MissedCriteria), 2)]
 			missed := describeMissed(t.Study.Objective, topCriteria)
 			sentences = append(sentences, fmt.Sprintf("%s missed the objective%s: %s",
-				row.Config, missed, limit.Evidence))
+				row.Config, missed, bottleneck.Evidence))
 		}
 	}
 	return sentences

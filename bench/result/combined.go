@@ -89,8 +89,8 @@ func (s *intervalSum) endsBefore(next Interval) bool {
 	return next.Step != s.Step || tooLong
 }
 
-// add merges an interval into the sum, and keeps track of the time of the maximum. If s.lineCount is 0,
-// the interval starts a new sum.
+// add merges an interval into the sum, and keeps track of the time of the maximum. If s.lineCount
+// is 0, the interval starts a new sum.
 func (s *intervalSum) add(in Interval) {
 	if s.lineCount == 0 {
 		s.Step, s.Start = in.Step, in.Start
@@ -106,7 +106,7 @@ func (s *intervalSum) add(in Interval) {
 
 // cutCombined splits a comment "#Combined: LINES PEAK_NS REST" into its three parts. Any other line
 // is returned whole as rest, with a lineCount of 0.
-func cutCombined(line []byte) (lineCount int, peak time.Duration, rest []byte) {
+func cutCombined(line []byte) (lineCount int, maxAt time.Duration, rest []byte) {
 	rest, found := bytes.CutPrefix(line, []byte(combinedPrefix))
 	if !found {
 		return 0, 0, line
@@ -174,9 +174,9 @@ func (c *condenser) add(line []byte) {
 	c.lines = append(c.lines, line)
 }
 
-// replaceWithSum replaces the last count lines of a tag with sum, the line that combines their histograms.
-// The first line becomes sum, and the others become empty. It does nothing if the tag has fewer
-// than count replaceable lines.
+// replaceWithSum replaces the last count lines of a tag with sum, the line that combines their
+// histograms. The first line becomes sum, and the others become empty. It does nothing if the tag
+// has fewer than count unsummed lines.
 func (c *condenser) replaceWithSum(tag string, count int, sum []byte) {
 	indexes := c.unsummedLines[tag]
 	if count > len(indexes) {

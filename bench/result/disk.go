@@ -23,8 +23,8 @@ func (d Disk) String() string { return cmp.Or(d.Name, RealDisk) }
 // Key distinguishes d from the other disks of its study.
 func (d Disk) Key() string { return cmp.Or(d.Condition.Name, d.Name) }
 
-// LabelSuffix returns the words that say where a configuration ran, such as " on gp3". It is empty for
-// the real disk.
+// LabelSuffix returns the words that say where a configuration ran, such as " on gp3". It is empty
+// for the real disk.
 func (d Disk) LabelSuffix() string {
 	switch {
 	case d.Condition.Name != "":
@@ -49,8 +49,8 @@ func (d Disk) RunsConfig(config string) bool {
 	return d.Condition.Name == "" || slices.Contains(d.Condition.Configs, config)
 }
 
-// ForDisk returns a copy of the study with the settings that apply to the runs on d. A disk may have a
-// condition, which overrides some settings and selects a subset of the configurations.
+// ForDisk returns a copy of the study with the settings that apply to the runs on d. A disk may
+// have a condition, which overrides some settings and selects a subset of the configurations.
 func (s Study) ForDisk(d Disk) Study {
 	if d.Condition.Name == "" {
 		return s

@@ -195,7 +195,7 @@ func decodeLog(text []byte) (intervals []Interval, err error) {
 	lineNumber := 0
 	for raw := range bytes.Lines(text) {
 		lineNumber++
-		_, peak, line := cutCombined(bytes.TrimSpace(raw))
+		_, maxAt, line := cutCombined(bytes.TrimSpace(raw))
 		if !isInterval(line) {
 			continue
 		}
@@ -203,7 +203,7 @@ func decodeLog(text []byte) (intervals []Interval, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", lineNumber, err)
 		}
-		interval.MergedMaxAt = peak // 0 unless the line is a sum
+		interval.MergedMaxAt = maxAt // 0 unless the line is a sum
 		intervals = append(intervals, interval)
 	}
 	return intervals, nil

@@ -127,8 +127,9 @@ func (r *Run) addMissingSteps(stepTotals map[int]Step) error {
 	return nil
 }
 
-// addUnansweredWaits records, for each metric, how long the oldest unanswered operation had waited when the
-// run ended. Otherwise a run that was stopped because its store froze would not show the freeze.
+// addUnansweredWaits records, for each metric, how long the oldest unanswered operation had waited
+// when the run ended. Otherwise a run that was stopped because its store froze would not show the
+// freeze.
 func (r *Run) addUnansweredWaits(lastPeriod Period) {
 	for _, m := range Metrics {
 		if waited := lastPeriod.OldestWait[m]; waited > 0 {

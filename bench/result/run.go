@@ -52,8 +52,8 @@ func (r *Run) Valid() bool {
 	return usableStatus && len(r.Steps) > 0
 }
 
-// MergedDist returns a new distribution with all values of a metric in one step, given by its index in
-// Steps, or in all steps if step is -1.
+// MergedDist returns a new distribution with all values of a metric in one step, given by its index
+// in Steps, or in all steps if step is -1.
 func (r *Run) MergedDist(step int, m Metric) *hist.Dist {
 	sum := new(hist.Dist)
 	for _, interval := range r.Intervals {

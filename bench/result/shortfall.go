@@ -53,9 +53,9 @@ func (u Unknown) Or(other Unknown) Unknown {
 
 // Shortfalls explains each kind of counter that is unknown.
 func (u Unknown) Shortfalls() (all []Shortfall) {
-	add := func(unknown bool, what, reason, remedy string) {
+	add := func(unknown bool, feature, reason, remedy string) {
 		if unknown {
-			all = append(all, Shortfall{Feature: what, Reason: reason, Remedy: remedy})
+			all = append(all, Shortfall{Feature: feature, Reason: reason, Remedy: remedy})
 		}
 	}
 	add(u.CPU, "CPU counters", "/proc/stat has no times for these CPUs", "run outside this sandbox")
@@ -64,8 +64,8 @@ func (u Unknown) Shortfalls() (all []Shortfall) {
 	return all
 }
 
-// MarshalWithNulls encodes the struct v as JSON. For each kind of counter that u marks as unknown, it sets
-// the keys in the matching list to null.
+// MarshalWithNulls encodes the struct v as JSON. For each kind of counter that u marks as unknown,
+// it sets the keys in the matching list to null.
 func (u Unknown) MarshalWithNulls(v any, cpuKeys, diskKeys, stallKeys []string) ([]byte, error) {
 	text, err := json.Marshal(v)
 	if err != nil {

@@ -55,8 +55,8 @@ type Backlog struct {
 	Undeleted    int64 `json:"undeleted,omitempty"` // files that are due
 }
 
-// BracketHighestRate returns the steps just below and just above a run's highest sustainable rate. The run
-// searches for that rate with long steps, called holds. Either result may be nil.
+// BracketHighestRate returns the steps just below and just above a run's highest sustainable rate.
+// The run searches for that rate with long steps, called holds. Either result may be nil.
 //
 //   - held is the hold with the highest rate that met the objective.
 //   - failed is the step with the next higher rate that missed it.

@@ -37,8 +37,8 @@ type Study struct {
 	// TryRate, if not 0, is the append rate at which the pilot began. The one step of each disk has
 	// that rate, unless a configuration clearly missed the objective there.
 	TryRate float64 `json:"try_rate,omitempty"`
-	// HoldDuration, if not 0, is the least duration of the holds with which each run searches for its
-	// highest rate. Without holds, a study has no highest rate.
+	// HoldDuration, if not 0, is the least duration of the holds with which each run searches for
+	// its highest rate. Without holds, a study has no highest rate.
 	HoldDuration time.Duration `json:"hold_ns,omitempty"`
 	// ExtraMetrics lists metrics whose p99 is compared in addition to the usual five latencies.
 	ExtraMetrics []Metric `json:"latencies,omitempty"`
@@ -104,7 +104,8 @@ type Config struct {
 	Target  string            `json:"target,omitempty"`
 	Set     map[string]string `json:"set,omitempty"`
 
-	// RequiredFeatures lists the techniques that define the configuration. Without them it gets no verdict.
+	// RequiredFeatures lists the techniques that define the configuration. Without them it gets no
+	// verdict.
 	RequiredFeatures []string   `json:"needs,omitempty"`
 	Technique        *Technique `json:"technique,omitempty"`
 }

@@ -10,10 +10,11 @@ import (
 // A Technique is the one difference between the configuration that declares it and another one.
 type Technique struct {
 	Name string `json:"name" yaml:"name"`
-	// TargetMetric is the latency that the technique is meant to lower. In a study with conditions, it is
-	// meant for the last one in which its configuration runs.
+	// TargetMetric is the latency that the technique is meant to lower. In a study with conditions,
+	// it is meant for the last one in which its configuration runs.
 	TargetMetric Metric `json:"helps" yaml:"helps"`
-	// RequiredFeature is the name under which a store reports that the technique is not in effect, if it can.
+	// RequiredFeature is the name under which a store reports that the technique is not in effect,
+	// if it can.
 	RequiredFeature string `json:"needs,omitempty" yaml:"needs"`
 	// Exactly one of these names the other configuration, which is without the technique (AddedTo)
 	// or has it (RemovedFrom).

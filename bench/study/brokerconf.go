@@ -39,15 +39,15 @@ func confSettings(c Config, w workload.Spec) (settings map[string]string, notes 
 	settings = file.ChangedSettings(brokerconf.V5)
 
 	// Leave out the settings that the lab chooses itself, unless c.Set asks for them.
-	var replacedKeys []string
+	var overriddenKeys []string
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
 		if rocketmq.LabOverrides(key) {
-			replacedKeys = append(replacedKeys, key)
+			overriddenKeys = append(overriddenKeys, key)
 			delete(settings, key)
 		}
 	}
-	if len(replacedKeys) > 0 {
-		note("the lab has its own values for %s", strings.Join(replacedKeys, ", "))
+	if len(overriddenKeys) > 0 {
+		note("the lab has its own values for %s", strings.Join(overriddenKeys, ", "))
 	}
 	maps.Copy(settings, c.Set)
 

@@ -124,8 +124,8 @@ func (s *Spec) configNamed(word string) Config {
 	return Config{Name: word, Base: word} // an unknown base fails later, in Program
 }
 
-// WithSettings returns a copy of c with additional settings of the form key=value. Each setting is also
-// appended to the copy's name, so that results distinguish the copy from c.
+// WithSettings returns a copy of c with additional settings of the form key=value. Each setting is
+// also appended to the copy's name, so that results distinguish the copy from c.
 func (c Config) WithSettings(settings []string) (Config, error) {
 	set := map[string]string{}
 	maps.Copy(set, c.Set)

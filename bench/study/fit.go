@@ -21,8 +21,8 @@ const (
 )
 
 // enableFitting implements the study file's option fitDisks: it lowers the load of s to what the
-// emulated disks can sustain. It saves the original workload in s.unfittedWorkload, so that SetDisks can
-// start from it whenever the disks change.
+// emulated disks can sustain. It saves the original workload in s.unfittedWorkload, so that
+// SetDisks can start from it whenever the disks change.
 func (s *Spec) enableFitting() error {
 	w, err := s.Workload.Resolve()
 	if err != nil {

@@ -4,7 +4,7 @@ import "time"
 
 // A forecast estimates the time that a study still needs.
 type forecast struct {
-	totalRuns   int       // runs, including the profiled ones; 0 during the pilot
+	totalRuns   int       // including the profiled ones; 0 during the pilot
 	pendingRuns int       // those that have not ended
 	runStart    time.Time // of the current run
 
@@ -25,9 +25,8 @@ func (f *forecast) endRun(now time.Time, completed bool) {
 }
 
 // estimate returns the fraction of the study that is done, and the time left (0 if unknown). It
-// assumes that all runs take equally long. runEnds is the expected end of the current run, or zero
-// if that is unknown.
-func (f *forecast) estimate(now, runEnds time.Time) (share float64, left time.Duration) {
+// assumes that all runs take equally long. expectedRunEnd is zero if it is unknown.
+func (f *forecast) estimate(now, expectedRunEnd time.Time) (share float64, left time.Duration) {
 	if f.totalRuns == 0 { // the measured runs have not begun
 		return 0, 0
 	}
@@ -36,8 +35,8 @@ func (f *forecast) estimate(now, runEnds time.Time) (share float64, left time.Du
 	switch {
 	case f.completedRuns > 0:
 		perRun = f.completedTime / time.Duration(f.completedRuns)
-	case !runEnds.IsZero():
-		perRun = runEnds.Sub(f.runStart)
+	case !expectedRunEnd.IsZero():
+		perRun = expectedRunEnd.Sub(f.runStart)
 	default: // the duration of a run is unknown, so only count the runs
 		return 1 - float64(f.pendingRuns)/float64(f.totalRuns), 0
 	}

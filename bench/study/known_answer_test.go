@@ -118,7 +118,8 @@ func TestStudy_FindsKnownAnswersForEachLatency(t *testing.T) {
 	stores[3].LookupDelay *= factor
 	stores[4].DestroyDelay *= factor
 	w := tiny(600 * time.Millisecond)
-	w.Rate, w.Producers, w.LookupRate, w.LogSize, w.FileSize = workload.Rates{{PerSecond: 1000}}, 128, 100, 1<<20, 128<<10
+	w.Rate, w.Producers, w.LookupRate = workload.Rates{{PerSecond: 1000}}, 128, 100
+	w.LogSize, w.FileSize = 1<<20, 128<<10
 
 	for _, row := range analyzed(t, Spec{Workload: w}, stores...).Comparisons[0].Rows {
 		for i, slow := range compare.Operations {

@@ -43,8 +43,8 @@ func (r *runner) chooseRates(ctx context.Context, setup setup) ([]float64, error
 	return shareLadder(path, func() ([]float64, error) { return r.runPilot(ctx, setup) })
 }
 
-// findSustainableRate looks for one append rate that all stores can sustain, and returns it as a list of
-// one. It starts at setup.tryRate, and halves the rate whenever a store clearly misses the
+// findSustainableRate looks for one append rate that all stores can sustain, and returns it as a
+// list of one. It starts at setup.tryRate, and halves the rate whenever a store clearly misses the
 // objective in a trial run. After two halvings, it accepts the rate untested.
 //
 // Other failures of a store do not lower the rate; the measured runs will record them.
@@ -63,7 +63,8 @@ func (r *runner) findSustainableRate(ctx context.Context, setup setup) ([]float6
 			if !missed {
 				break
 			}
-			r.tellUser("%s missed the objective at %.0f appends/s, so the load is halved", s.name+setup.LabelSuffix(), rate)
+			label := s.name + setup.LabelSuffix()
+			r.tellUser("%s missed the objective at %.0f appends/s, so the load is halved", label, rate)
 			rate /= 2
 		}
 	}

@@ -76,7 +76,7 @@ func (s Spec) planRates(p *result.Study, w workload.Spec, o Options) {
 	if w.NeedsLadder() { // the workload gives no rates
 		p.TryRate = s.TryRate
 		if s.TryRate == 0 {
-			// Hold is how long a store must sustain a rate. Setting it enables the search.
+			// HoldDuration is how long a store must sustain a rate. Setting it enables the search.
 			p.HoldDuration = cmp.Or(o.Hold, generator.LeastHold)
 		}
 	}
@@ -188,7 +188,8 @@ func planIdentity(p result.Study) string {
 	// Definition is raw JSON. Marshal compacts it, so its indentation does not affect the key.
 	// Marshal cannot fail for a plan that was decoded or validated.
 	text, _ := json.Marshal([]any{
-		p.Name, p.Seed, p.Blocks, p.Configs, disks, p.Workload.Definition, p.Pressure, p.Objective, p.TryRate, p.HoldDuration,
+		p.Name, p.Seed, p.Blocks, p.Configs, disks, p.Workload.Definition,
+		p.Pressure, p.Objective, p.TryRate, p.HoldDuration,
 	})
 	return string(text)
 }

@@ -71,7 +71,8 @@ func (o Options) findResumable(plan result.Study) string {
 	return ""
 }
 
-// checkSameMachine returns an error if a difference would make new runs incomparable with earlier ones.
+// checkSameMachine returns an error if a difference would make new runs incomparable with earlier
+// ones.
 func checkSameMachine(then, now host.Facts) error {
 	var changes []string
 	for _, d := range then.Diff(now) {

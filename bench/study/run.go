@@ -36,8 +36,8 @@ type Options struct {
 
 	// CheckPlan can refuse a new or resumed study before its first run.
 	CheckPlan func(result.Study) error
-	// ConfirmLoad is told what the study will do to a running broker, before it connects. An error ends
-	// the study. Without the function, no such broker is loaded.
+	// ConfirmLoad is told what the study will do to a running broker, before it connects. An error
+	// ends the study. Without the function, no such broker is loaded.
 	ConfirmLoad func(description string) error
 	OnProgress  func(Progress)    // must not block, except when the Stage changes
 	Note        func(line string) // something that the user should know
@@ -48,7 +48,7 @@ type Options struct {
 
 // Progress says how far a study is.
 type Progress struct {
-	DoneRuns, TotalRuns int           // runs of this shard
+	DoneRuns, TotalRuns int           // of this shard
 	Stage               string        // such as "pilot" or "block 2 of 6"
 	Activity            string        // such as "tuned: filling the log"
 	LastRunDuration     time.Duration // 0 during the first run

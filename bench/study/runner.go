@@ -327,7 +327,8 @@ func (r *runner) execute(ctx context.Context, s store, setup setup, block int, d
 	return run, err
 }
 
-// reportNewFailure reports a failed run, unless an earlier run of its configuration ended the same way.
+// reportNewFailure reports a failed run, unless an earlier run of its configuration ended the same
+// way.
 func (r *runner) reportNewFailure(run *result.Run, earlier []*result.Run) {
 	if run.Status == result.OK || run.Status == result.Interrupted || run.Status == result.Unavailable {
 		return

@@ -28,12 +28,12 @@ func ParseShard(text string) (Shard, error) {
 	}
 	first, second, _ := strings.Cut(text, "/")
 	number, numberErr := strconv.Atoi(first)
-	of, ofErr := strconv.Atoi(second)
-	parsed := numberErr == nil && ofErr == nil
-	if !parsed || number < 1 || number > of {
+	count, countErr := strconv.Atoi(second)
+	parsed := numberErr == nil && countErr == nil
+	if !parsed || number < 1 || number > count {
 		return Shard{}, fmt.Errorf("got %q, want I/N for part I of N, such as 2/3", text)
 	}
-	return Shard{number, of}, nil
+	return Shard{number, count}, nil
 }
 
 // String returns the text that ParseShard accepts.

@@ -174,7 +174,8 @@ conditions: [{name: a, workload: {topics: 3}}, {name: b, disk: gp3, tryRate: 2k,
 		t.Fatal(err)
 	}
 	a := r.setups[0]
-	if a.workload.Topics != 3 || a.workload.StepLoads(nil)[0].Offered != 5000 || a.pressure.CPUHogs != 1 || a.Model != nil {
+	offered := a.workload.StepLoads(nil)[0].Offered
+	if a.workload.Topics != 3 || offered != 5000 || a.pressure.CPUHogs != 1 || a.Model != nil {
 		t.Errorf("the first condition is %#v", a)
 	}
 	b := r.setups[1]

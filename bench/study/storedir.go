@@ -56,7 +56,8 @@ func newStoreDir(root string) (*storeDir, error) {
 	return d, nil
 }
 
-// CheckWritable returns an error if a store cannot be created under root. It creates root if necessary.
+// CheckWritable returns an error if a store cannot be created under root. It creates root if
+// necessary.
 func CheckWritable(root string) error {
 	d, err := newStoreDir(root)
 	if err != nil {

@@ -39,7 +39,9 @@ func TestRemoveStaleStores_RemovesOnlyStoresOfDeadRuns(t *testing.T) {
 		t.Fatalf("removed %v, %v; want %v", removed, err, want)
 	}
 	for _, path := range []string{
-		live.filesPath(), filepath.Join(victim, storeFilesName, "data"), filepath.Join(root, "store-foreign/files/data"),
+		live.filesPath(),
+		filepath.Join(victim, storeFilesName, "data"),
+		filepath.Join(root, "store-foreign/files/data"),
 		filepath.Join(root, "unrelated/data"), filepath.Join(root, "store-linked/precious"),
 	} {
 		if _, err := os.Stat(path); err != nil {

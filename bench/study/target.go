@@ -36,8 +36,8 @@ func (c Config) checkTarget() error {
 }
 
 // confirmBrokerLoad asks the user for permission to send load to each broker of the plan that is
-// already running. It fails without asking if r.ConfirmLoad is nil, or if the plan needs control over
-// the broker's machine, as an emulated disk does.
+// already running. It fails without asking if r.ConfirmLoad is nil, or if the plan needs control
+// over the broker's machine, as an emulated disk does.
 func (r *runner) confirmBrokerLoad() error {
 	// Only the real disk without a condition has an empty key.
 	hasDisksOrConditions := slices.ContainsFunc(r.plan.Disks, func(d result.Disk) bool { return d.Key() != "" })

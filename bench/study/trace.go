@@ -62,8 +62,8 @@ func TraceResult(ctx context.Context, path string, step time.Duration, o Options
 	if err != nil {
 		return Traces{}, InputError{err}
 	}
-	hasTarget := slices.ContainsFunc(plan.Configs, func(c result.Config) bool { return c.Target != "" })
-	if err := checkTraceable(hasTarget); err != nil {
+	hasRunningBroker := slices.ContainsFunc(plan.Configs, func(c result.Config) bool { return c.Target != "" })
+	if err := checkTraceable(hasRunningBroker); err != nil {
 		return Traces{}, err
 	}
 	o.Dir = cmp.Or(o.Dir, o.Out)
@@ -75,8 +75,8 @@ func TraceResult(ctx context.Context, path string, step time.Duration, o Options
 }
 
 // checkTraceable returns an error if a study has a running broker, or this user cannot trace.
-func checkTraceable(hasTarget bool) error {
-	if hasTarget {
+func checkTraceable(hasRunningBroker bool) error {
+	if hasRunningBroker {
 		return InputError{errors.New("cannot trace a running broker through its address; " +
 			"on the broker's machine, run: loadgen explain --pid PID")}
 	}

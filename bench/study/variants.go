@@ -42,7 +42,7 @@ func alternatives(setting string) ([]string, error) {
 	const commaPlaceholder = "\x00" // cannot occur in an argument of a program
 	key, list, found := strings.Cut(setting, "=")
 	if !found {
-		return []string{setting}, nil // Config.With reports the missing "="
+		return []string{setting}, nil // WithSettings reports the missing "="
 	}
 	// Hide the commas that are not separators, and restore them after splitting.
 	list = strings.ReplaceAll(list, `\,`, commaPlaceholder)

@@ -19,15 +19,21 @@ type Link struct {
 
 	toStore, fromStore *os.File // may be the same socket
 	writeFd, readFd    int
-	writtenBytes       int    // bytes at the start of Unsent that have been written
-	partialFrame       []byte // the start of a frame that is incomplete
-	readable           bool   // according to the last Wait
+	writtenBytes       int // at the start of Unsent
+	partialFrame       []byte
+	readable           bool // according to the last Wait
 }
 
-// NewLink returns a link that writes to the store's input, in, and reads the store's output, out.
-// They may be the same file. The link owns the files, and NewLink closes them if it fails.
-func NewLink(in, out *os.File) (*Link, error) {
-	l := &Link{toStore: in, fromStore: out, writeFd: int(in.Fd()), readFd: int(out.Fd()), partialFrame: make([]byte, 0, pipeBytes)}
+// NewLink returns a link that owns the two files, which may be the same. If it fails, it closes
+// them.
+func NewLink(toStore, fromStore *os.File) (*Link, error) {
+	l := &Link{
+		toStore:      toStore,
+		fromStore:    fromStore,
+		writeFd:      int(toStore.Fd()),
+		readFd:       int(fromStore.Fd()),
+		partialFrame: make([]byte, 0, pipeBytes),
+	}
 	if err := errors.Join(unix.SetNonblock(l.writeFd, true), unix.SetNonblock(l.readFd, true)); err != nil {
 		l.Close()
 		return nil, err
@@ -59,8 +65,8 @@ func Wait(timeout time.Duration, links ...*Link) error {
 	return nil
 }
 
-// writeUnsent writes as much of l.Unsent as possible without blocking. If the store has closed its input,
-// the requests are dropped; the generator later finds that the store has exited or hangs.
+// writeUnsent writes as much of l.Unsent as possible without blocking. If the store has closed its
+// input, the requests are dropped; the generator later finds that the store has exited or hangs.
 func (l *Link) writeUnsent() {
 	if len(l.Unsent) == 0 {
 		return

@@ -206,7 +206,7 @@ func CutRecord(payload []byte) (r Record, rest []byte, err error) {
 // Setup is the payload of the request OpOpen, encoded as JSON.
 type Setup struct {
 	Dir string `json:"dir"`
-	// Queue number q is queue q % QueuesPerTopic of the topic "topic-<q / QueuesPerTopic>".
+	// Queue number q is queue q % Queues of the topic "topic-<q / Queues>".
 	Topics int `json:"topics"`
 	Queues int `json:"queues"`
 	// Sync makes a put wait until its messages are on disk.

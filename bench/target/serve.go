@@ -218,8 +218,8 @@ func (e *Events) Destroyed(position int64, work time.Duration) {
 // elapsedNs returns the nanoseconds since e was created.
 func (e *Events) elapsedNs() int64 { return int64(time.Since(e.origin)) }
 
-// handleAndReply handles one request, sends the reply and returns the error of handle. It reuses the memory
-// of the reply's payload.
+// handleAndReply handles one request, sends the reply and returns the error of handle. It reuses
+// the memory of the reply's payload.
 func (e *Events) handleAndReply(request, reply *Frame, handle func(request, reply *Frame) error) error {
 	*reply = Frame{Op: request.Op, Queue: request.Queue, ID: request.ID, Payload: reply.Payload[:0]}
 	start := e.elapsedNs()

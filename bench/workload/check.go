@@ -112,14 +112,14 @@ func formatSize(bytes float64) string { return human.Size(int64(min(bytes, 1<<62
 
 // These estimates of what a store needs hold for RocketMQ's default file sizes.
 const (
-	queueAndIndexBytes = 40      // of one message in its queue and in the index
+	queueAndIndexBytes = 40      // per message
 	entriesPerFile     = 300_000 // of a consume queue
 	indexFileBytes     = 420 << 20
 	queueDiskBytes     = 16 << 10 // directories and first block of a queue
 	queueMemoryBytes   = 16 << 10 // open file, mapping and last page of a queue
 	overheadFiles      = 512      // descriptors or mappings of everything but the queues and the log
-	// maxOpenQueues is the number of queues that a store is assumed to keep open at most. A store that
-	// opens them all reports its own error if it cannot.
+	// maxOpenQueues is the number of queues that a store is assumed to keep open at most. A store
+	// that opens them all reports its own error if it cannot.
 	maxOpenQueues = 256
 )
 
@@ -131,9 +131,9 @@ func (s Spec) DiskBytes() float64 {
 	return logAndEntryBytes + extraFileBytes + indexFileBytes + queueBytes
 }
 
-// CheckFits returns an error if the machine that facts describes has too little disk space or memory for
-// s, or allows too few open files or mappings. Unknown limits are ignored. s must have been
-// resolved.
+// CheckFits returns an error if the machine that facts describes has too little disk space or
+// memory for s, or allows too few open files or mappings. Unknown limits are ignored. s must have
+// been resolved.
 func (s Spec) CheckFits(facts host.Facts) error {
 	var unmetNeeds []string
 	require := func(amount float64, limit uint64, format string, args ...any) {
@@ -150,7 +150,8 @@ func (s Spec) CheckFits(facts host.Facts) error {
 	require(memoryBytes, facts.AvailableBytes, "%s of memory, but only %s are available",
 		formatSize(memoryBytes), human.Size(facts.AvailableBytes))
 	openFiles := min(queues, maxOpenQueues) + overheadFiles // a full file needs no descriptor
-	require(openFiles, facts.MaxOpenFiles, "%.0f open files, but the limit is %d (ulimit -n)", openFiles, facts.MaxOpenFiles)
+	require(openFiles, facts.MaxOpenFiles, "%.0f open files, but the limit is %d (ulimit -n)",
+		openFiles, facts.MaxOpenFiles)
 	logFiles := float64(s.LogSize) / float64(s.FileSize)
 	fullQueueFiles := messages / entriesPerFile
 	mappings := openFiles + logFiles + fullQueueFiles

@@ -30,9 +30,9 @@ func (d *Definition) Resolve(dir string) (Spec, error) {
 	return s.Resolve()
 }
 
-// mergeWithBase loads the base workload of d, and overrides it with the fields that d sets. Defaults are
-// not filled in, because they depend on the final fields. A relative path to the base starts at
-// dir. openPaths lists the files that are already being loaded, to detect a cycle.
+// mergeWithBase loads the base workload of d, and overrides it with the fields that d sets.
+// Defaults are not filled in, because they depend on the final fields. A relative path to the base
+// starts at dir. openPaths lists the files that are already being loaded, to detect a cycle.
 func (d *Definition) mergeWithBase(dir string, openPaths []string) (Spec, error) {
 	if d.ownFields.Base == "" {
 		return d.ownFields.Spec, nil

@@ -28,12 +28,13 @@ func Draw(seed uint64) (Spec, error) {
 	bodyBytes := 64 * int(math.Round(math.Exp2(1+9*rng.Float64()))) // 2 to 1,024 times 64 B
 	skew := rng.IntN(2)
 	laggingTopics := topics >> rng.IntN(5) // divided by 1 to 16
+	oneSize := sizeRange{low: bodyBytes, high: bodyBytes, weight: 1}
 	s := Spec{
 		Name:           fmt.Sprintf("drawn-%d", seed),
 		Topics:         topics,
 		QueuesPerTopic: queuesPerTopic,
 		Skew:           float64(skew),
-		BodySizes:      Sizes{ranges: []sizeRange{{low: bodyBytes, high: bodyBytes, weight: 1}}, totalWeight: 1, maxBytes: bodyBytes},
+		BodySizes:      Sizes{ranges: []sizeRange{oneSize}, totalWeight: 1, maxBytes: bodyBytes},
 		Groups:         []Group{{Name: "tailing"}, {Name: "lagging", Topics: laggingTopics, Lag: Lag{Oldest: true}}},
 		LookupRate:     20,
 		Memory:         memory,
@@ -48,8 +49,8 @@ func Draw(seed uint64) (Spec, error) {
 		const bytesInFlight, mostProducers = 2 << 20, 2048
 		s.Producers = min(max(bytesInFlight/bodyBytes, SyncProducers), mostProducers)
 	}
-	// The lagging group should advance through the log at 10 MB/s. CatchUpRate counts only the message
-	// bodies of its own topics, so scale that speed down accordingly.
+	// The lagging group should advance through the log at 10 MB/s. CatchUpRate counts only the
+	// message bodies of its own topics, so scale that speed down accordingly.
 	const logBytesPerSecond = 10e6
 	bodyBytesPerSecond := logBytesPerSecond * s.LaggingShares()[0] * s.BodySizes.Mean() / s.RecordBytes()
 	s.CatchUpRate = Bytes(math.Round(bodyBytesPerSecond/1e3) * 1e3) // in whole kB

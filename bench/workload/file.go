@@ -40,9 +40,9 @@ func Load(nameOrPath string) (Spec, error) {
 	return s, nil
 }
 
-// loadUnresolved reads a built-in workload or a workload file, without filling in defaults. A relative
-// path starts at dir. To detect a cycle of base workloads, openPaths lists the files that are
-// already being loaded.
+// loadUnresolved reads a built-in workload or a workload file, without filling in defaults. A
+// relative path starts at dir. To detect a cycle of base workloads, openPaths lists the files that
+// are already being loaded.
 func loadUnresolved(nameOrPath, dir string, openPaths []string) (Spec, error) {
 	var builtinNames []string
 	for _, b := range Builtin {

@@ -46,7 +46,7 @@ func TestBuiltin_ExceedTheirMemoryAndFitAnOrdinaryMachine(t *testing.T) {
 	}
 }
 
-func TestLoads_FollowTheFileAndSurviveJSON(t *testing.T) {
+func TestStepLoads_FollowTheFileAndSurviveJSON(t *testing.T) {
 	load := func(seconds, offered, catchUp float64) result.Load {
 		return result.Load{Duration: time.Duration(seconds * 1e9), Offered: offered, CatchUpOffered: catchUp}
 	}
@@ -149,7 +149,7 @@ func TestDecodeYAML_RejectsExponentialAliases(t *testing.T) {
 	}
 }
 
-func TestFits_SaysWhatIsShort(t *testing.T) {
+func TestCheckFits_ReportsMissingResources(t *testing.T) {
 	few := ordinary
 	few.MaxOpenFiles = 600
 	for _, c := range []struct {

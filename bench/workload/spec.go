@@ -37,11 +37,11 @@ type Spec struct {
 	Tags int `yaml:"tags" json:"tags,omitempty"`
 	// BatchSize is the number of messages per put. They go to the same queue. Default: 1.
 	BatchSize int `yaml:"batch" json:"batch" check:"positive"`
-	// DelayedShare is the fraction of messages that are sent with the first delay level (1 s). They have
-	// no end-to-end latency, but their delivery is verified. Batches cannot be delayed.
+	// DelayedShare is the fraction of messages that are sent with the first delay level (1 s). They
+	// have no end-to-end latency, but their delivery is verified. Batches cannot be delayed.
 	DelayedShare float64 `yaml:"delayed" json:"delayed,omitempty"`
 
-	// Rate lists the append rates of the steps, each of which lasts for Duration and has the rate
+	// Rate lists the append rates of the steps, each of which lasts for Duration and uses
 	// CatchUpRate. By default, a pilot run fits a ladder of rates to the machine.
 	Rate     Rates    `yaml:"rate" json:"rate,omitempty"`
 	Duration Duration `yaml:"duration" json:"duration" check:"positive"` // default: 1.5s
@@ -53,8 +53,8 @@ type Spec struct {
 	CatchUpRate Bytes `yaml:"catchUp" json:"catchUp,omitempty" check:"rate,positive"`
 	// Steps lists the steps one by one. Rate then has at most one entry.
 	Steps []Step `yaml:"steps" json:"steps,omitempty"`
-	// ArrivalInterval is the interval at which puts reach the broker: all puts that are due within one
-	// interval arrive together at its start. Default: 1ms.
+	// ArrivalInterval is the interval at which puts reach the broker: all puts that are due within
+	// one interval arrive together at its start. Default: 1ms.
 	ArrivalInterval Duration `yaml:"arrivals" json:"arrivals" check:"positive"`
 	// Producers is the number of threads that put messages. Default: 1, or 64 if Sync is set. A
 	// whole broker uses its own send threads instead.
@@ -67,8 +67,8 @@ type Spec struct {
 	// message that is chosen uniformly from the retained log. Every message has a unique key.
 	LookupRate float64 `yaml:"lookups" json:"lookups,omitempty" check:"rate"`
 
-	// LogSize is the size of the commit log. It is written before the run, and retention then keeps the
-	// log at this size. Default: four files.
+	// LogSize is the size of the commit log. It is written before the run, and retention then keeps
+	// the log at this size. Default: four files.
 	LogSize Bytes `yaml:"log" json:"log" check:"positive"`
 	// FileSize is the size of a commit log file. Default: 256 MiB.
 	FileSize Bytes `yaml:"file" json:"file" check:"positive"`
@@ -173,7 +173,8 @@ func (s Spec) hasLaggingGroup() bool {
 
 // Summary describes s in one line, without its name and its steps. s must have been resolved.
 func (s Spec) Summary() string {
-	parts := []string{human.Size(int64(s.BodySizes.Mean())) + " messages", human.Count(s.Topics*s.QueuesPerTopic, "queue")}
+	queues := s.Topics * s.QueuesPerTopic
+	parts := []string{human.Size(int64(s.BodySizes.Mean())) + " messages", human.Count(queues, "queue")}
 	if s.BodySizes.Min() < s.BodySizes.Max() {
 		parts[0] += " on average"
 	}
@@ -209,7 +210,8 @@ const recordOverhead = 91 + 8 + 42
 // RecordBytes returns the approximate mean size of a commit log record.
 func (s Spec) RecordBytes() float64 { return s.BodySizes.Mean() + recordOverhead }
 
-// DiskBytesPerMessage returns the approximate mean size of a record with its queue entry and index item.
+// DiskBytesPerMessage returns the approximate mean size of a record with its queue entry and index
+// item.
 func (s Spec) DiskBytesPerMessage() float64 { return s.RecordBytes() + queueAndIndexBytes }
 
 // LaggingShares returns the share of all messages that each lagging group reads, from 0 to 1.

@@ -18,8 +18,8 @@ type Step struct {
 // which is a list of rising rates, to [Spec.StepLoads].
 func (s Spec) NeedsLadder() bool { return len(s.Rate) == 0 && len(s.Steps) == 0 }
 
-// StepLoads returns the load of each step of a run. The steps come from s.Steps, or else from s.Rate,
-// or else from ladder, which is in messages per second. s must have been resolved.
+// StepLoads returns the load of each step of a run. The steps come from s.Steps, or else from
+// s.Rate, or else from ladder, which is in messages per second. s must have been resolved.
 func (s Spec) StepLoads(ladder []float64) []result.Load {
 	var loads []result.Load
 	switch {

@@ -139,9 +139,10 @@ func (a anchors) resolve(source ast.Node) (*node, error) {
 	return n, nil
 }
 
-// countDescendants sets n.descendants to the number of values nested in n, with aliases expanded. It rejects a
-// "YAML bomb", in which nested aliases make a small file expand exponentially. maxFileBytes serves
-// as the limit, because a file without aliases cannot have more values than bytes.
+// countDescendants sets n.descendants to the number of values nested in n, with aliases expanded.
+// It rejects a "YAML bomb", in which nested aliases make a small file expand exponentially.
+// maxFileBytes serves as the limit, because a file without aliases cannot have more values than
+// bytes.
 func (n *node) countDescendants() error {
 	for _, item := range n.items {
 		n.descendants += 1 + item.descendants

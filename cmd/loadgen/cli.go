@@ -127,7 +127,8 @@ func (c console) printWrapped(write func(io.Writer) error) error {
 	return err
 }
 
-// loadgenCommand returns the loadgen command line with the given arguments, for showing to the user.
+// loadgenCommand returns the loadgen command line with the given arguments, for showing to the
+// user.
 func loadgenCommand(words ...string) []string { return append([]string{"loadgen"}, words...) }
 
 // writeJSON writes v as indented JSON.

@@ -46,8 +46,9 @@ func (c *workloadCommand) Run(ctx context.Context, con console) error {
 	if err := os.WriteFile(c.Output, text, 0o666); err != nil {
 		return err
 	}
+	nextCommand := loadgenCommand("run", "--config", "broker.conf", "--workload", c.Output, "--rate", "max")
 	_, err = fmt.Fprintf(con.stdout, "Wrote %s. Check the message rate and the lines marked NOT MEASURED in that file.\nThen find the highest rate of your broker:\n  %s\n",
-		c.Output, report.Quote(loadgenCommand("run", "--config", "broker.conf", "--workload", c.Output, "--rate", "max")))
+		c.Output, report.Quote(nextCommand))
 	return err
 }
 

@@ -31,7 +31,8 @@ type planFlags struct {
 	Lookups     *workload.Frequency `placeholder:"RATE" help:"Lookups per second, such as 0 or 2k. Default: the workload's."`
 }
 
-// overrideSpec changes the fields of s for which a flag is given. The error names every invalid flag.
+// overrideSpec changes the fields of s for which a flag is given. The error names every invalid
+// flag.
 func (f *planFlags) overrideSpec(s *study.Spec) error {
 	var errs []error
 	check := func(flag string, err error) {

@@ -100,8 +100,8 @@ func (m measurement) checkPlan(plan result.Study) error {
 	return m.failIfWorse.CheckPlan(plan)
 }
 
-// checkRegression implements --fail-if-worse. It returns an error if r shows a regression beyond the
-// allowed percentage, or if a verdict is missing. Without the flag, it does nothing.
+// checkRegression implements --fail-if-worse. It returns an error if r shows a regression beyond
+// the allowed percentage, or if a verdict is missing. Without the flag, it does nothing.
 func (m measurement) checkRegression(r *result.Result) error {
 	if m.failIfWorse == nil {
 		return nil
@@ -138,12 +138,12 @@ func (m measurement) confirm(ctx context.Context, description string) error {
 	}
 }
 
-// provisionalTablePrinter returns a callback that gives the user early results. The study calls it after
-// each run. It passes at most two provisional tables to note:
+// provisionalTablePrinter returns a callback that gives the user early results. The study calls it
+// after each run. It passes at most two provisional tables to printNote:
 //
 //   - one when the first block ends;
 //   - one before that, if the user would otherwise see none within firstTableWithin.
-func provisionalTablePrinter(out report.Terminal, note func(string)) func(*result.Result, study.Progress) {
+func provisionalTablePrinter(out report.Terminal, printNote func(string)) func(*result.Result, study.Progress) {
 	began := time.Now()
 	var tableShown, blockDone bool // kept between calls
 	return func(r *result.Result, progress study.Progress) {
@@ -166,7 +166,7 @@ func provisionalTablePrinter(out report.Terminal, note func(string)) func(*resul
 		if err := out.Provisional(&text, tables); err != nil {
 			return // the study can continue without this table
 		}
-		note(strings.TrimRight(text.String(), "\n"))
+		printNote(strings.TrimRight(text.String(), "\n"))
 		tableShown = true
 	}
 }

@@ -39,7 +39,7 @@ type progress struct {
 
 // A position says how far the work is.
 type position struct {
-	workDone int64         // in units of the total
+	workDone int64         // out of progress.totalWork
 	timeLeft time.Duration // 0 if not known
 	activity string
 	// details, if not nil, returns further lines. Only the goroutine that displays them calls it.
@@ -53,20 +53,20 @@ func (pos *position) lines() []string {
 	return append([]string{pos.activity}, pos.details()...)
 }
 
-// newProgress starts a progress display on w. The caller must close it. total is the amount of
-// work, in any unit, or 0 if the work has no end. A quiet display writes nothing.
+// newProgress starts a progress display on w. The caller must close it. totalWork may have any
+// unit, and is 0 if the work has no end. A quiet display writes nothing.
 //
 // The display is a bar if w is a terminal and there is a total. Otherwise it prints a status line
 // whenever nothing has been written for maxSilence, or never if maxSilence is 0.
-func newProgress(w io.Writer, quiet bool, total int64, maxSilence time.Duration) *progress {
-	p := &progress{maxSilence: maxSilence, totalWork: total, began: time.Now(), stop: make(chan struct{})}
+func newProgress(w io.Writer, quiet bool, totalWork int64, maxSilence time.Duration) *progress {
+	p := &progress{maxSilence: maxSilence, totalWork: totalWork, began: time.Now(), stop: make(chan struct{})}
 	p.position.Store(new(position))
 	switch {
 	case quiet: // p.w stays nil, so nothing is written
 		return p
-	case isTerminal(w) && total > 0:
+	case isTerminal(w) && totalWork > 0:
 		p.w = w
-		p.startBar(total)
+		p.startBar(totalWork)
 		p.repeat(200*time.Millisecond, p.moveBar)
 	default:
 		p.w = w
@@ -88,9 +88,9 @@ func isTerminal(w io.Writer) bool {
 
 // startBar draws a bar with the elapsed time on its left, the estimate on its right, and the status
 // lines below it.
-func (p *progress) startBar(total int64) {
+func (p *progress) startBar(totalWork int64) {
 	p.barContainer = mpb.New(mpb.WithOutput(p.w), mpb.WithWidth(24))
-	p.bar = p.barContainer.New(total, mpb.BarStyle(),
+	p.bar = p.barContainer.New(totalWork, mpb.BarStyle(),
 		mpb.BarRemoveOnComplete(),
 		mpb.PrependDecorators(decor.Elapsed(decor.ET_STYLE_MMSS), decor.Name(" ")),
 		mpb.AppendDecorators(decor.Any(func(decor.Statistics) string { return p.formatEstimate(p.position.Load()) })),
@@ -184,8 +184,8 @@ func (p *progress) writeLine(text string) {
 // setPosition sets the position to display. It never blocks, even if the terminal does.
 func (p *progress) setPosition(pos position) { p.position.Store(&pos) }
 
-// setWorkDone sets the amount of work done and the text to display. It estimates the remaining time
-// by assuming a constant pace.
+// setWorkDone sets the amount of work done and the current activity. It estimates the remaining
+// time by assuming a constant pace.
 func (p *progress) setWorkDone(done int64, format string, args ...any) {
 	pos := position{workDone: done, activity: fmt.Sprintf(format, args...)}
 	if done > 0 {
@@ -202,8 +202,8 @@ func (p *progress) announceStep(name string) {
 	}
 }
 
-// printNote prints a message that the progress bar does not overwrite. With --quiet, p.w is nil and it
-// prints nothing. Write errors are ignored, because there is nowhere else to report them.
+// printNote prints a message that the progress bar does not overwrite. With --quiet, p.w is nil and
+// it prints nothing. Write errors are ignored, because there is nowhere else to report them.
 func (p *progress) printNote(format string, args ...any) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

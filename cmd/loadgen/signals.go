@@ -13,9 +13,9 @@ import (
 // pipe.
 var errPipeClosed = errors.New("the output pipe was closed by its reader")
 
-// handleSignals returns the program's context and output streams. The context is canceled by SIGINT,
-// SIGTERM or SIGHUP, or by a write to a closed pipe. In each case the program shuts down cleanly
-// and keeps the results so far.
+// handleSignals returns the program's context and output streams. The context is canceled by
+// SIGINT, SIGTERM or SIGHUP, or by a write to a closed pipe. In each case the program shuts down
+// cleanly and keeps the results so far.
 func handleSignals() (ctx context.Context, stdout, stderr io.Writer) {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	context.AfterFunc(ctx, stop) // restore the default, so that a second Ctrl-C kills the process

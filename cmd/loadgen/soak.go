@@ -58,7 +58,7 @@ func (c *soakCommand) Run(ctx context.Context, con console) error {
 	}
 	display.setWorkDone(0, "filling the log in %s", options.Plan.Dir)
 	options.Progress = func(done time.Duration, life int, step result.Step) {
-		if !step.MetObjective { // it missed the objective
+		if !step.MetObjective {
 			display.printNote("after %v, in life %d, a step missed %q", done, life, step.MissedCriteria)
 		}
 		p99 := step.Latency[result.Append].P99.Round(time.Microsecond)

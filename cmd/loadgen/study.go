@@ -38,7 +38,9 @@ func (c *studyCommand) Run(ctx context.Context, con console, parsed *kong.Contex
 			return usageError(fmt.Errorf("cannot change the plan of %s when resuming it; give only --dir, --format, --quiet and --yes, or start a new study",
 				c.Study))
 		}
-		return m.runAndReport(ctx, func(o study.Options) (*result.Result, error) { return study.Resume(ctx, c.Study, o) })
+		return m.runAndReport(ctx, func(o study.Options) (*result.Result, error) {
+			return study.Resume(ctx, c.Study, o)
+		})
 	}
 	spec, err := study.Load(c.Study)
 	if err != nil {

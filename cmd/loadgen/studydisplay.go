@@ -29,7 +29,7 @@ func (d *studyDisplay) open() {
 	d.progress = newProgress(d.console.stderr, d.quiet, studyBarTotal, d.console.statusEvery)
 }
 
-// update updates the display, and announces the stage if it has changed.
+// update shows the current progress, and announces the stage if it has changed.
 func (d *studyDisplay) update(current study.Progress) {
 	d.progress.setPosition(positionOf(current, &d.live))
 	if current.Stage != d.stage {

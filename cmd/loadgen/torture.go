@@ -70,8 +70,8 @@ func (c *tortureCommand) Run(ctx context.Context, con console) error {
 	return c.reportOutcome(con, outcome, err)
 }
 
-// reportOutcome prints the summary, even if runErr ended the test early. After an error or a violation,
-// it returns an error that says how to resume the test or to repeat the failed round.
+// reportOutcome prints the summary, even if runErr ended the test early. After an error or a
+// violation, it returns an error that says how to resume the test or to repeat the failed round.
 func (c *tortureCommand) reportOutcome(con console, outcome *torture.Summary, runErr error) error {
 	var printErr error
 	if c.Format == "json" {

@@ -30,7 +30,8 @@ func TestTorture_ReportsSuccessAndResumes(t *testing.T) {
 	if err := json.Unmarshal([]byte(stdout), &r); err != nil || code != exitOK {
 		t.Fatalf("exit code is %d, %v; stdout:\n%s\nstderr:\n%s", code, err, stdout, stderr)
 	}
-	if r.Schema != torture.Schema || r.FirstRound != 3 || r.Rounds != 1 || len(r.Violations) != 0 || r.Checks.Audits != 2 {
+	ranOnlyRound3 := r.FirstRound == 3 && r.Rounds == 1
+	if r.Schema != torture.Schema || !ranOnlyRound3 || len(r.Violations) != 0 || r.Checks.Audits != 2 {
 		t.Errorf("got %+v", r)
 	}
 	if stderr != "" {

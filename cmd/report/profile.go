@@ -26,8 +26,8 @@ func (c *profileCommand) Run(stdout io.Writer) error {
 	f := &profileFlags{FlagSet: flag.NewFlagSet("report profile", flag.ContinueOnError), args: c.Args}
 	f.SetOutput(stdout)
 	err := driver.PProf(&driver.Options{Flagset: f, Fetch: f})
-	// pprof calls f.Parse, which cannot return an error and leaves it in f.parseErr. That error comes
-	// first, because it is the cause of pprof's.
+	// pprof calls f.Parse, which cannot return an error and leaves it in f.parseErr. That error
+	// comes first, because it is the cause of pprof's.
 	switch {
 	case errors.Is(f.parseErr, flag.ErrHelp):
 		return nil

@@ -119,8 +119,8 @@ func faultLine(part Part, file string, position int64, format string, args ...an
 // A lineFunc receives one line of output.
 type lineFunc = func(fmt.Stringer) error
 
-// withLimit wraps an output function so that it returns errLimitReached once d.Limit lines have been
-// written. A limit of zero or less is never reached.
+// withLimit wraps an output function so that it returns errLimitReached once d.Limit lines have
+// been written. A limit of zero or less is never reached.
 func (d Dump) withLimit(line lineFunc) lineFunc {
 	shown := 0
 	return func(s fmt.Stringer) error {
@@ -191,9 +191,10 @@ func (r *Report) drainFaults(line lineFunc) error {
 // lookBackBytes is how far before a log offset the search for a record starts.
 const lookBackBytes = 8 << 20
 
-// startNear sets l.startPosition to a record shortly before logOffset, so that the scan need not read the
-// whole first file. It picks the first record within lookBackBytes before logOffset. If there is none,
-// the scan starts at the beginning of the file. logOffset must not lie past the first file.
+// startNear sets l.startPosition to a record shortly before logOffset, so that the scan need not
+// read the whole first file. It picks the first record within lookBackBytes before logOffset. If
+// there is none, the scan starts at the beginning of the file. logOffset must not lie past the
+// first file.
 func (l *logWalk) startNear(logOffset int64) error {
 	if len(l.files) == 0 || logOffset-l.files[0].base <= lookBackBytes {
 		return nil

@@ -205,8 +205,8 @@ func (w *indexWalk) peek() (item index.Item, ok bool, err error) {
 	return item, false, nil
 }
 
-// maxLogOffset returns the highest log offset that the current item may point to. That is the offset
-// in the next item or, for the last item of a file, the end offset in the header.
+// maxLogOffset returns the highest log offset that the current item may point to. That is the
+// offset in the next item or, for the last item of a file, the end offset in the header.
 func (w *indexWalk) maxLogOffset() int64 {
 	f := &w.files[0]
 	if w.itemNumber >= f.itemCount() {
@@ -294,7 +294,8 @@ func (w *indexWalk) matchItems(rec *message.Record) error {
 		case item.Hash == w.tagsHash:
 			w.report.Index.Tags++
 		default:
-			w.addFault(Rebuildable, "hash %d does not match any key of the record at offset %d", item.Hash, item.Physical)
+			w.addFault(Rebuildable,
+				"hash %d does not match any key of the record at offset %d", item.Hash, item.Physical)
 		}
 		w.consume(item)
 	}

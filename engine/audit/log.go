@@ -40,7 +40,7 @@ type logWalk struct {
 	lookupBuffer  window // for reads away from the scan position
 	report        *Report
 	startPosition int64 // position in the first file at which the scan begins; must start a record
-	stopOffset    int64 // log offset at which the scan stops
+	stopOffset    int64 // a log offset
 	// hasExternalFiles states that RocketMQ keeps some files of the log in other directories.
 	hasExternalFiles bool
 	// visit is called for each record that can be decoded and has the correct offset and size. The
@@ -91,7 +91,7 @@ func newLogWalk(r *Report, root string) (*logWalk, error) {
 	return l, nil
 }
 
-// scan scans the log and calls visit for each record. Corruption is added to the report. It returns
+// scan reads the log and calls visit for each record. Corruption is added to the report. It returns
 // an error only if a read fails, ctx is canceled, or visit fails.
 // Ranges that the store skips are passed over, and the scan stops at l.stopOffset.
 func (l *logWalk) scan(ctx context.Context) error {
@@ -302,7 +302,8 @@ func (l *logWalk) checkQueueOffset(rec *message.Record) {
 	nextInQueue := l.nextQueueOffsets.GetOrAddBytes(rec.Topic, rec.QueueID)
 	if rec.QueueOffset < *nextInQueue {
 		f := l.files[l.files.indexOf(logOffset)]
-		fault := Fault{Part: CommitLog, File: f.name, Position: logOffset - f.base, Severity: Fatal, logOffset: logOffset}
+		position := logOffset - f.base
+		fault := Fault{Part: CommitLog, File: f.name, Position: position, Severity: Fatal, logOffset: logOffset}
 		l.report.add(fault,
 			"the record at log offset %d has offset %d in queue %s/%d, but the previous record of that queue has offset %d",
 			logOffset, rec.QueueOffset, rec.Topic, rec.QueueID, *nextInQueue-1)

@@ -7,8 +7,8 @@ import (
 	"commitlab/engine/message"
 )
 
-// shutdownHistory returns the information about the last shutdown that engine.Open would use to find the
-// end of the commit log.
+// shutdownHistory returns the information about the last shutdown that engine.Open would use to
+// find the end of the commit log.
 func (s *State) shutdownHistory() commitlog.History {
 	const unknownOffset = -1
 	h := commitlog.History{Dir: "commitlog", CleanShutdown: !s.Abort, DurableOffset: unknownOffset}
@@ -49,12 +49,12 @@ func (l *logWalk) addToRun(f numberedFile, position int64, rec *message.Record) 
 	run := l.runEndingAt(f, position)
 	const trackLightQueues = true
 	run.Add(rec, trackLightQueues)
-	run.ReachesFileEnd = endPosition == f.size // the file is full
+	run.ReachesFileEnd = endPosition == f.size
 }
 
-// markFileFull marks f as full, after the scan has found end-of-file padding at a byte position. The mark
-// is set on the run of valid records before the padding. Like engine.Open, it ignores padding
-// that directly follows corruption.
+// markFileFull marks f as full, after the scan has found end-of-file padding at a byte position.
+// The mark is set on the run of valid records before the padding. Like engine.Open, it ignores
+// padding that directly follows corruption.
 func (l *logWalk) markFileFull(f numberedFile, position int64) {
 	run := l.runEndingAt(f, position)
 	followsCorruption := position != 0 && run.RecordCount == 0
@@ -72,7 +72,8 @@ func (l *logWalk) findEnd(queues *queueTable) recovery.End {
 	var scans []commitlog.FileScan
 	for _, file := range l.files {
 		if file.size > 0 {
-			scan := commitlog.FileScan{Path: file.name, Base: file.base, End: file.end(), ValidRuns: l.runsByFile[file.base]}
+			runs := l.runsByFile[file.base]
+			scan := commitlog.FileScan{Path: file.name, Base: file.base, End: file.end(), ValidRuns: runs}
 			scans = append(scans, scan)
 		}
 	}

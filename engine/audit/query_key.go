@@ -30,7 +30,7 @@ func (q Query) ByKey(ctx context.Context, path, key string, line func(fmt.String
 			return err
 		}
 	}
-	unclean, err := storedir.Layout(dir).AbortMarker().Present()
+	openOrCrashed, err := storedir.Layout(dir).AbortMarker().Present()
 	if err != nil {
 		return err
 	}
@@ -39,7 +39,7 @@ func (q Query) ByKey(ctx context.Context, path, key string, line func(fmt.String
 		key:           key,
 		hash:          message.KeyHash(q.Topic, key),
 		log:           log,
-		openOrCrashed: unclean,
+		openOrCrashed: openOrCrashed,
 		seenOffsets:   make(map[int64]bool),
 		showRecord:    Dump{Limit: q.Limit}.withLimit(line),
 		showFault:     line,

@@ -26,7 +26,7 @@ func (q Query) ByOffset(ctx context.Context, path string, id int32, offset int64
 func (q Query) ByTime(ctx context.Context, path string, id int32, ms int64, line func(fmt.Stringer) error) error {
 	dir, unpin := pin(path)
 	defer unpin()
-	jumps, err := storedir.Layout(dir).LoadClockJumps()
+	clockJumps, err := storedir.Layout(dir).LoadClockJumps()
 	if err != nil {
 		return fmt.Errorf("audit: %w", err)
 	}
@@ -34,7 +34,7 @@ func (q Query) ByTime(ctx context.Context, path string, id int32, ms int64, line
 		unreadable := rec.Size == 0 // its time is unknown, so it could be the first match
 		return unreadable || rec.StoreTimestamp >= ms
 	}
-	return q.list(ctx, dir, id, queueStart{reached: reached, clockJumps: jumps}, line)
+	return q.list(ctx, dir, id, queueStart{reached: reached, clockJumps: clockJumps}, line)
 }
 
 // A queueStart describes the message at which the listing of a queue begins.
@@ -49,7 +49,8 @@ type queueStart struct {
 // and corrupt records can make the result too low, but not too high.
 //
 // A binary search by time needs ascending store times, but the clock was set back at the log
-// offsets in s.clockJumps. search therefore splits the queue there, and searches the sections in turn.
+// offsets in s.clockJumps. search therefore splits the queue there, and searches the sections in
+// turn.
 func (s queueStart) search(log *logWalk, q *queue) (int64, error) {
 	beginInQueue, _, err := q.boundsFrom(log.report.CommitLog.Min)
 	if err != nil {

@@ -11,23 +11,23 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// queueReadBytes is the read size for consume queue files, in bytes. It is small because every queue
-// has its own buffer.
+// queueReadBytes is small because every queue has its own buffer.
 const queueReadBytes = 4 << 10
 
 // A queue describes one consume queue on disk.
 type queue struct {
-	topic                       string
-	id                          int32
-	dir                         string // path relative to the store directory
-	allFiles                    chain  // all files in the directory
-	files                       chain  // same as allFiles, or nil if a file is misaligned
-	firstOffset, filesEndOffset int64  // range of queue offsets that the files cover
-	buffer                      window
-	matchedBitmaps              [][]uint64      // for each file, a bitmap of the entries matched with a record
-	nextOffset                  int64           // offset after the last entry; advanced by queueWalk
-	logRange                    commitlog.Range // log range that the entries refer to; set by queueWalk
-	durableBelow                int64           // engine.Open does not verify entries below this offset
+	topic          string
+	id             int32
+	dir            string // path relative to the store directory
+	allFiles       chain  // all files in the directory
+	files          chain  // same as allFiles, or nil if a file is misaligned
+	firstOffset    int64  // first queue offset that the files cover
+	filesEndOffset int64  // queue offset after the last one that they cover
+	buffer         window
+	matchedBitmaps [][]uint64      // for each file, the entries matched with a record
+	nextOffset     int64           // offset after the last entry; advanced by queueWalk
+	logRange       commitlog.Range // log range that the entries refer to; set by queueWalk
+	durableBelow   int64           // engine.Open does not verify entries below this offset
 
 	extFiles    chain // extension files; listed on first use
 	extBuffer   window
@@ -139,8 +139,8 @@ func (q *queue) search(from, to int64, matches func(int64, consumequeue.Entry) (
 	return from + int64(n), failure
 }
 
-// findEntry returns the queue offset of the entry that points to logOffset. It tries likelyQueueOffset
-// first, and then does a binary search. A nil queue has no entries.
+// findEntry returns the queue offset of the entry that points to logOffset. It tries
+// likelyQueueOffset first, and then does a binary search. A nil queue has no entries.
 func (q *queue) findEntry(logOffset, likelyQueueOffset int64) (queueOffset int64, found bool, err error) {
 	if q == nil {
 		return 0, false, nil

@@ -166,8 +166,8 @@ func (t *queueTable) checkRecord(rec *message.Record) error {
 	return nil
 }
 
-// addEntryFault reports a fault in the entry at a queue offset. The formatted text is appended to "the
-// entry at queue offset N".
+// addEntryFault reports a fault in the entry at a queue offset. The formatted text is appended to
+// "the entry at queue offset N".
 func (t *queueTable) addEntryFault(q *queue, offset int64, severity Severity, format string, args ...any) {
 	name, position := q.faultLocation(offset)
 	t.report.addFault(severity, ConsumeQueue, name, position,
@@ -179,8 +179,8 @@ func (t *queueTable) addEntryFault(q *queue, offset int64, severity Severity, fo
 // topics.
 func (t *queueTable) checkPosition(rec *message.Record, pos message.QueuePosition) error {
 	topic := string(pos.Topic)
-	deletedBelow := t.report.State.DeletedTopics[topic].QueueDeletedBefore(pos.QueueID)
-	if rec.PhysicalOffset < deletedBelow {
+	deletedBefore := t.report.State.DeletedTopics[topic].BeforeIn(pos.QueueID)
+	if rec.PhysicalOffset < deletedBefore {
 		return nil
 	}
 	// engine.Open repairs only the entries that the checkpoint does not record as durable.
@@ -211,8 +211,8 @@ func (t *queueTable) checkPosition(rec *message.Record, pos message.QueuePositio
 	return nil
 }
 
-// matchEntry marks the entry at a queue offset as belonging to rec, and checks that it matches rec. It
-// is a fault if a different record has already claimed the entry.
+// matchEntry marks the entry at a queue offset as belonging to rec, and checks that it matches rec.
+// It is a fault if a different record has already matched the entry.
 //
 // severity applies if the entry is wrong or empty. The caller passes Rebuildable for a durable
 // entry, which engine.Open trusts without checking, and Recoverable otherwise.
@@ -222,7 +222,7 @@ func (t *queueTable) matchEntry(q *queue, offset int64, rec *message.Record, sev
 		return err
 	}
 	if q.isMatched(offset) {
-		// A record that lists the same queue twice claims its entry twice, which is harmless.
+		// A record that lists the same queue twice matches its entry twice, which is harmless.
 		if got.PhysicalOffset != rec.PhysicalOffset {
 			t.addEntryFault(q, offset, Rebuildable,
 				"is claimed by two records; the second is at log offset %d", rec.PhysicalOffset)

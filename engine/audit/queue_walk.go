@@ -57,8 +57,8 @@ func (w *queueWalk) mayBeTorn(offset int64) bool {
 }
 
 // visit counts a non-empty entry, and checks it unless the scan of the log has already matched it
-// with a record. It also extends the queue's end and log range to include the entry. It must be
-// called in queue order, because the checks depend on the kinds of entries seen so far.
+// with a record. It also extends the queue's nextOffset and logRange to include the entry. It must
+// be called in queue order, because the checks depend on the kinds of entries seen so far.
 func (w *queueWalk) visit(offset int64, e consumequeue.Entry) error {
 	q := w.queue
 	w.report.Queues.Entries++
@@ -139,7 +139,7 @@ func (w *queueWalk) reportWrongTarget(offset int64, e consumequeue.Entry) error 
 	}
 	// engine.Open rebuilds a queue that starts with deleted records, and truncates a queue when
 	// it truncates the log.
-	rebuiltByOpen := q.logRange.From < w.report.State.DeletedTopics[q.topic].QueueDeletedBefore(q.id)
+	rebuiltByOpen := q.logRange.From < w.report.State.DeletedTopics[q.topic].BeforeIn(q.id)
 	truncatedByOpen := w.mayBeTorn(offset) && e.PhysicalOffset >= w.log.firstFaultOffset
 	w.addFault(offset, e, queueOrIndexSeverity(rebuiltByOpen || truncatedByOpen), "points at %s", description)
 	return nil
@@ -152,8 +152,8 @@ func (w *queueWalk) addFault(offset int64, e consumequeue.Entry, s Severity, for
 		"the entry at queue offset %d, %s, %s", offset, entryText(e), fmt.Sprintf(format, args...))
 }
 
-// describeOffset says what the log contains at an offset, for reporting a queue entry or index item that
-// matches no record.
+// describeOffset says what the log contains at an offset, for reporting a queue entry or index item
+// that matches no record.
 func (l *logWalk) describeOffset(offset int64) (string, error) {
 	rec, foundInstead, err := l.recordAt(offset)
 	if foundInstead != "" || err != nil {

@@ -153,8 +153,8 @@ func (l *logWalk) timeAndEnd(q *queue, offset int64) (storeMs, end int64, err er
 	return rec.StoreTimestamp, e.End(), err
 }
 
-// boundsFrom returns the queue offset of the first message whose record is at or after the log offset
-// logMin, and the queue offset after the last message.
+// boundsFrom returns the queue offset of the first message whose record is at or after the log
+// offset logMin, and the queue offset after the last message.
 func (q *queue) boundsFrom(logMin int64) (first, next int64, err error) {
 	first, err = q.search(q.firstOffset, q.filesEndOffset, func(_ int64, e consumequeue.Entry) (bool, error) {
 		unexpired := !e.IsPrefill() && e.PhysicalOffset >= logMin

@@ -307,7 +307,7 @@ func (s *State) isConfirmed(rec *message.Record) bool {
 
 // deletedWithTopic reports whether the record's topic was deleted after the record was written.
 func (s *State) deletedWithTopic(rec *message.Record) bool {
-	return rec.PhysicalOffset < s.DeletedTopics[string(rec.Topic)].QueueDeletedBefore(rec.QueueID)
+	return rec.PhysicalOffset < s.DeletedTopics[string(rec.Topic)].BeforeIn(rec.QueueID)
 }
 
 // needsEntry reports whether a record must have an entry in the consume queue files.

@@ -70,8 +70,8 @@ func ReserveLock(path string) (*DirLock, error) {
 	return l, nil
 }
 
-// lockIfExists locks the lock file and its directory. If the file does not exist, it only checks that
-// nobody holds the lock. The caller must call Release even after an error.
+// lockIfExists locks the lock file and its directory. If the file does not exist, it only checks
+// that nobody holds the lock. The caller must call Release even after an error.
 func (l *DirLock) lockIfExists() error {
 	f, err := open(l.path, os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -77,9 +77,9 @@ func (m *ModTimes) AdvanceMarker() error {
 	return m.advancePast(m.markerPath, max(m.floorUnix, latestUnix-1))
 }
 
-// advancePast sets the modification time of a file to max(its current time, floorUnix) plus one second.
-// It ignores a floor that is more than maxLeadSeconds after the file's time, so that an old file
-// keeps its age. A missing file is not an error.
+// advancePast sets the modification time of a file to max(its current time, floorUnix) plus one
+// second. It ignores a floor that is more than maxLeadSeconds after the file's time, so that an old
+// file keeps its age. A missing file is not an error.
 func (m *ModTimes) advancePast(path string, floorUnix int64) error {
 	err := withOSPath(path, func(osPath string) error {
 		info, err := os.Stat(osPath)

@@ -181,8 +181,8 @@ func OpenDescriptor(path string, flags int, mode uint32) (fd int, err error) {
 	return fd, openErr
 }
 
-// withOSPathValue runs call on a path that may lie in a pinned directory; see [Pin]. It translates the
-// path for the operating system. For example, if "/data" is pinned with descriptor 7, then
+// withOSPathValue runs call on a path that may lie in a pinned directory; see [Pin]. It translates
+// the path for the operating system. For example, if "/data" is pinned with descriptor 7, then
 // "/data/index" becomes "/proc/self/fd/7/index". A path in a *fs.PathError from call is translated
 // back.
 func withOSPathValue[T any](path string, call func(osPath string) (T, error)) (result T, err error) {

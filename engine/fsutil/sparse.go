@@ -21,10 +21,11 @@ func NextHole(f *os.File, off, size int64) (int64, error) {
 	return seekDataOrHole(f, off, size, seekHole, size) // without SEEK_HOLE, assume that there is no hole
 }
 
-// seekDataOrHole returns the offset of the next data or hole in f, depending on whether lseek is seekData or
-// seekHole. If the file system does not support the query, it returns fallback.
-// If there is no such offset before size, the length of the file, it returns size.
-func seekDataOrHole(f *os.File, off, size int64, lseek func(fd int, off int64) (int64, error), fallback int64) (int64, error) {
+// seekDataOrHole returns the offset that lseek, which is seekData or seekHole, finds in f. It
+// returns size, the length of the file, if there is none, and fallback if lseek is unsupported.
+func seekDataOrHole(
+	f *os.File, off, size int64, lseek func(fd int, off int64) (int64, error), fallback int64,
+) (int64, error) {
 	if off >= size {
 		return size, nil
 	}

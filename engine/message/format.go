@@ -97,7 +97,8 @@ func hostBytes(sysFlag, bit int32) int {
 	return hostBytes4
 }
 
-// bytesBeforeBody returns the number of bytes that precede the body in a record with the given sys flag.
+// bytesBeforeBody returns the number of bytes that precede the body in a record with the given sys
+// flag.
 func bytesBeforeBody(sysFlag int32) int {
 	hosts := hostBytes(sysFlag, FlagBornHostV6) + hostBytes(sysFlag, FlagStoreHostV6)
 	return offBornHost + hosts + timestampBytes + afterHostsBytes

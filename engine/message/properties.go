@@ -34,7 +34,7 @@ const (
 	PropertyDeliverMs      = timerPrefix + "DELIVER_MS" // epoch ms
 	PropertyDelaySec       = timerPrefix + "DELAY_SEC"
 	PropertyDelayMs        = timerPrefix + "DELAY_MS"
-	propertyTimerProcessed = timerPrefix + "OUT_MS" // the timer has already processed the message
+	propertyTimerProcessed = timerPrefix + "OUT_MS"
 )
 
 const (
@@ -231,8 +231,9 @@ func (p Properties) copyWithout(dst []byte, name string) (n int) {
 // specialProperties has a flag for each property that affects how a message is stored.
 type specialProperties struct{ isInnerBatch, listsLightQueues, hasRecordCRC, hasDelay, wantsExactTime, noWait bool }
 
-// findSpecial finds the properties that affect how a message is stored, such as a delay level. It runs
-// for every message, so it makes a single pass and compares a name only if its first byte matches.
+// findSpecial finds the properties that affect how a message is stored, such as a delay level. It
+// runs for every message, so it makes a single pass and compares a name only if its first byte
+// matches.
 func (p Properties) findSpecial() (found specialProperties) {
 	for rest := []byte(p); len(rest) > 0; {
 		// rest starts at the name of a property.
@@ -266,8 +267,8 @@ func (p Properties) findSpecial() (found specialProperties) {
 	return found
 }
 
-// wantsExactTime reports whether the message requests an exact delivery time and has not yet been processed
-// by RocketMQ's timer.
+// wantsExactTime reports whether the message requests an exact delivery time and has not yet been
+// processed by RocketMQ's timer.
 func (p Properties) wantsExactTime() bool {
 	requested := p.has(PropertyDeliverMs) || p.has(PropertyDelaySec) || p.has(PropertyDelayMs)
 	return requested && !p.has(propertyTimerProcessed)

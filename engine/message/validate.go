@@ -45,8 +45,8 @@ func checkTopic(topic string) error {
 	return checkTopicName(topic, maxBytes)
 }
 
-// checkTopicName checks that a topic is a valid directory name and does not exceed the given length in
-// bytes.
+// checkTopicName checks that a topic is a valid directory name and does not exceed the given length
+// in bytes.
 func checkTopicName(topic string, maxBytes int) error {
 	if len(topic) > maxBytes {
 		return fmt.Errorf("%w: the topic has %d bytes, but the limit is %d", ErrIllegal, len(topic), maxBytes)

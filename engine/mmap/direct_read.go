@@ -65,7 +65,8 @@ func preadv(fd int, read Read) (n int, err error) {
 // the total number of bytes read. It submits the reads together, and repeats any incomplete one
 // with a blocking call.
 func (r *region) readDirect(path string, reads []Read) (total int, err error) {
-	// withFileRange keeps the region mapped during the reads. It validates only the first read's range.
+	// withFileRange keeps the region mapped during the reads. It validates only the first read's
+	// range.
 	first := reads[0]
 	err = r.withFileRange("read directly", first.Off, int64(r.bytesWithinMapping(first)), func([]byte) error {
 		fd, err := openDirect(path)

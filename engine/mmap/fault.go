@@ -80,7 +80,7 @@ func faultOf(panicValue any) *FaultError {
 	for key := range liveRegions.Range { // a linear search is enough, because faults are rare
 		r := key.(*region)
 		mappedBytes := uintptr(roundUpToPage(int64(len(r.mem))))
-		offset := addr - r.startAddress() // an address below start wraps around to a large number
+		offset := addr - r.startAddress() // a lower address wraps around to a large number
 		if offset < mappedBytes {
 			return &FaultError{Addr: addr, File: r.name, Offset: int64(offset)}
 		}

@@ -94,7 +94,7 @@ const maxDelayLevel = 18
 // store assigns, such as offsets and the store time, are copied from the record that was actually
 // found. A delayed message is expected in the schedule topic, in the queue for its delay level.
 func expectedRecord(m *Message, got recordLine) recordLine {
-	encoded := m.engineMessage()
+	sent := m.engineMessage()
 	want := got
 	want.Topic = m.Topic
 	want.QueueID = m.QueueID
@@ -105,13 +105,13 @@ func expectedRecord(m *Message, got recordLine) recordLine {
 	want.StoreHost = m.StoreHost
 	want.ReconsumeTimes = m.ReconsumeTimes
 	want.PreparedOffset = m.PreparedOffset
-	want.BodyBytes = len(encoded.Body)
-	want.BodyCRC = crc32.ChecksumIEEE(encoded.Body) & 0x7fffffff // stored without the sign bit
-	want.Properties = propertyMap(encoded.Properties)
-	if encoded.BornHost.Addr().Is6() {
+	want.BodyBytes = len(sent.Body)
+	want.BodyCRC = crc32.ChecksumIEEE(sent.Body) & 0x7fffffff // stored without the sign bit
+	want.Properties = propertyMap(sent.Properties)
+	if sent.BornHost.Addr().Is6() {
 		want.SysFlag |= message.FlagBornHostV6
 	}
-	if encoded.StoreHost.Addr().Is6() {
+	if sent.StoreHost.Addr().Is6() {
 		want.SysFlag |= message.FlagStoreHostV6
 	}
 	// A message can list additional "light" queues (LMQ). The store assigns its offsets in them.

@@ -125,8 +125,8 @@ func (r *record) comparableBytes(dropProperties bool) []byte {
 }
 
 // compareRecords checks that two stores wrote the same record for a message, and counts the
-// accepted differences in c. It must be called in log order, because it uses the count of earlier
-// size differences, c.SizeDifferences.
+// accepted differences in c. It must be called in log order, because it uses c.SizeDifferences
+// of the earlier records.
 func (c *comparison) compareRecords(x, y *record) error {
 	// A store re-encodes the properties of messages for light queues (LMQ) and of delayed messages.
 	// Their bytes may then differ, as long as they decode to the same values.

@@ -27,9 +27,9 @@ type DumpComparison struct {
 // CompareDumps compares two store dumps line by line and fails at the first difference. Lines are
 // compared as text, because the Go and Java programs write fields in the same order.
 //
-// One difference is accepted for RocketMQ 4, and counted in the result's MissingDeliveryTimes field. When that
-// release rebuilds the queue entries of delayed messages after a crash, it omits their delivery
-// time.
+// One difference is accepted for RocketMQ 4, and counted in the result's MissingDeliveryTimes
+// field. When that release rebuilds the queue entries of delayed messages after a crash, it omits
+// their delivery time.
 func CompareDumps(a, b io.Reader, r Release) (c DumpComparison, err error) {
 	left, right := newScanner(a), newScanner(b)
 	for {

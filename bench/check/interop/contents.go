@@ -36,8 +36,8 @@ func readContents(dir string) (*contents, error) {
 	return c, c.readQueues(enginetest.Layout(dir).ConsumeQueueDir())
 }
 
-// concatFiles concatenates the files of a commit log or consume queue directory and returns the bytes
-// and the offset of the first file. Each file must be named by its offset, without gaps.
+// concatFiles concatenates the files of a commit log or consume queue directory and returns the
+// bytes and the offset of the first file. Each file must be named by its offset, without gaps.
 func concatFiles(dir string) (data []byte, base int64, err error) {
 	entries, err := os.ReadDir(dir) // in offset order, because all names have the same length
 	if err != nil {

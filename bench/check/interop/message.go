@@ -19,7 +19,7 @@ type Message struct {
 	ReconsumeTimes    int32       `json:"reconsumeTimes"`
 	PreparedOffset    int64       `json:"preparedOffset"`
 	Properties        [][2]string `json:"properties"` // name-value pairs, in stored order
-	OmitLastSeparator bool        `json:"openEnded"`  // omit the separator after the last property
+	OmitLastSeparator bool        `json:"openEnded"`
 	BodyBytes         int         `json:"bodyBytes"`
 	BodySeed          int64       `json:"bodySeed"`
 }

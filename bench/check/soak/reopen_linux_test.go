@@ -36,7 +36,8 @@ func TestReopen_AfterAKillUnderFullLoad(t *testing.T) {
 
 func measureReopen(t *testing.T, config string, queues int) {
 	ctx := t.Context()
-	load, loadErr := workload.Spec{Topics: queues / 8, QueuesPerTopic: 8, LogSize: 1 << 30, Groups: []workload.Group{{}}}.Resolve()
+	unresolved := workload.Spec{Topics: queues / 8, QueuesPerTopic: 8, LogSize: 1 << 30, Groups: []workload.Group{{}}}
+	load, loadErr := unresolved.Resolve()
 	program, programErr := study.Program(ctx, os.Args[0], result.Config{Base: config})
 	model, err := disk.Parse("gp3")
 	must(t, errors.Join(loadErr, programErr, err))

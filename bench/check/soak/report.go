@@ -187,7 +187,8 @@ func (l life) latencyRow() string {
 		}
 	}
 	return fmt.Sprintf("%s\t%d of %d\t%s\t%s\t%s\t%s\t%s", chart.Count(puts), stepsMet, len(l.steps),
-		formatDuration(putP99), formatDuration(putMax), formatDuration(endToEndP99), formatDuration(l.reopenTime), chart.Count(l.messagesReadBack))
+		formatDuration(putP99), formatDuration(putMax), formatDuration(endToEndP99),
+		formatDuration(l.reopenTime), chart.Count(l.messagesReadBack))
 }
 
 // writeConditions writes the workload, the machine, the commit and the start time of the run.
@@ -205,8 +206,9 @@ func (r *Report) writeConditions(w io.Writer) {
 	}
 	fmt.Fprintf(w, "soak\t%s on %s, %d lives of %v that each end with SIGKILL\n",
 		load.Name, o.Config, o.Lives(), o.KillEvery)
+	queues := load.Topics * load.QueuesPerTopic
 	fmt.Fprintf(w, "load\t%s messages/s on %d queues, log %s, %s\n",
-		chart.Count(int64(o.Plan.Steps[0].Offered)), load.Topics*load.QueuesPerTopic, human.Size(int64(load.LogSize)), limit)
+		chart.Count(int64(o.Plan.Steps[0].Offered)), queues, human.Size(int64(load.LogSize)), limit)
 	fmt.Fprintf(w, "machine\t%d CPUs (%s), %s %s, %s, %s\n",
 		machine.CPUs, machine.CPUModel, machine.OS, machine.Kernel, machine.Dir.FileSystem, machine.GoVersion)
 	fmt.Fprintf(w, "commit\t%s\nstarted\t%s\n", commit, r.began.UTC().Format(time.RFC3339))

@@ -139,8 +139,8 @@ func growth(r resource, lives []life) (within, across int64) {
 	return within, across
 }
 
-// minLifeForLeakCheck returns how long a process must run under load before a leak of resource r can
-// be distinguished from a temporary increase in its use.
+// minLifeForLeakCheck returns how long a process must run under load before a leak of resource r
+// can be distinguished from a temporary increase in its use.
 //
 // The leak check divides the running time into quarters and compares their minimum use, so a
 // quarter must be longer than any temporary increase. There are two such increases:

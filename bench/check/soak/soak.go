@@ -36,7 +36,8 @@ type Options struct {
 // Lives returns the number of processes that will run the load and be killed.
 func (o Options) Lives() int { return int((o.Duration + o.KillEvery - 1) / o.KillEvery) }
 
-// usualStepDuration is the duration of a step, unless a life is too short for one step in each quarter.
+// usualStepDuration is the duration of a step, unless a life is too short for one step in each
+// quarter.
 const usualStepDuration = 5 * time.Second
 
 // stepPlan divides the time between two kills into steps of equal duration. It returns the load of

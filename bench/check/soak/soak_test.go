@@ -195,7 +195,7 @@ func TestVerdicts_DistinguishLeaksFromASawtooth(t *testing.T) {
 	}
 }
 
-func TestVerdicts_SayWhenLivesAreTooShortForFloors(t *testing.T) {
+func TestVerdicts_SayWhenLivesAreTooShortForTheLeakCheck(t *testing.T) {
 	r := healthyHour(t, func(*sample, int, int) {})
 	for killEvery, want := range map[time.Duration][]string{
 		time.Minute:     {"memory", "descriptors", "mappings"},
@@ -221,7 +221,7 @@ func TestVerdicts_FailOnOneMissedStepAndOnFaults(t *testing.T) {
 	}
 }
 
-func TestReadMappings_CountsMappedFilesAndTheHeapButNotTheCache(t *testing.T) {
+func TestParseSmaps_CountsMappedFilesAndTheHeapButNotTheCache(t *testing.T) {
 	count, bytes, err := parseSmaps(`c000000000-c004000000 rw-p 00000000 00:00 0
 Anonymous:         60000 kB
 VmFlags: rd wr mr mw me ac

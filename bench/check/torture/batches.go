@@ -41,38 +41,38 @@ func compareBatches(v *violations, batches [][]put, powerFailed bool, byID map[r
 // batchTimeout is how long a child waits for a batch in which to die. It is then killed anyway.
 const batchTimeout = 200 * time.Millisecond
 
-// A batchCutter kills the process while a batch is being written. That takes microseconds, so a kill
-// at a random time would almost never hit it. It is safe for concurrent use.
+// A batchKiller kills the process while a batch is being written. That takes microseconds, so a
+// kill at a random time would almost never hit it. It is safe for concurrent use.
 //
 // The kill point is a page boundary within the batch. A write call ends there, as it can in a real
 // kill. An append through the mapping faults there, and the process dies at the next write call,
 // before the store can clean up.
-type batchCutter struct {
+type batchKiller struct {
 	mmap.Mapper
-	usesBuffers bool        // the store appends to transient buffers
-	kill        func()      // does not return
-	killDue     atomic.Bool // the kill is due
+	usesBuffers bool   // the store appends to transient buffers
+	kill        func() // does not return
+	killDue     atomic.Bool
 
 	mu    sync.Mutex
 	files map[int64]*cuttableFile // the mapped commit log files by log offset; guarded by mu
 }
 
 // Map implements mmap.Mapper. It wraps and remembers the mappings of commit log files.
-func (c *batchCutter) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error) {
+func (c *batchKiller) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error) {
 	region, err := c.Mapper.Map(f, length, p)
 	if err != nil {
 		return region, err
 	}
 	// The name of a commit log file is the log offset at which it starts.
-	base, nameErr := strconv.ParseInt(filepath.Base(f.Name()), 10, 64)
+	logOffset, nameErr := strconv.ParseInt(filepath.Base(f.Name()), 10, 64)
 	isLog := nameErr == nil && filepath.Base(filepath.Dir(f.Name())) == "commitlog"
 	if !isLog {
 		return region, nil
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.files[base] = &cuttableFile{Region: region, killer: c, logOffset: base}
-	return c.files[base], nil
+	c.files[logOffset] = &cuttableFile{Region: region, killer: c, logOffset: logOffset}
+	return c.files[logOffset], nil
 }
 
 // setKillPoint arranges for the process to die partway through a batch that is about to be appended
@@ -81,7 +81,7 @@ func (c *batchCutter) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, e
 // actual kill.
 //
 // If the batch is unsuitable, setKillPoint does nothing, so that a later batch can be tried.
-func (c *batchCutter) setKillPoint(batch []message.Message, logOffset, fileBytes int64) error {
+func (c *batchKiller) setKillPoint(batch []message.Message, logOffset, fileBytes int64) error {
 	firstRecordBytes, batchBytes, err := encodedSizes(batch)
 	if err != nil {
 		return err
@@ -123,10 +123,10 @@ func encodedSizes(batch []message.Message) (first, total int64, err error) {
 	return first, total, nil
 }
 
-// A cuttableFile is the mapping of a commit log file in which a batchCutter can set a kill point.
+// A cuttableFile is the mapping of a commit log file in which a batchKiller can set a kill point.
 type cuttableFile struct {
 	mmap.Region
-	killer    *batchCutter
+	killer    *batchKiller
 	logOffset int64
 	killPoint atomic.Int64 // position in the file, or 0 for none
 }

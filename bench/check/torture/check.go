@@ -30,8 +30,8 @@ type Checks struct {
 	Audits  int64 `json:"audits"`
 }
 
-// errLogLimitTooSmall means that retention deleted records before they could be checked. It indicates a
-// bad Options.MaxLogBytes, not a defect in the store.
+// errLogLimitTooSmall means that retention deleted records before they could be checked. It
+// indicates a bad Options.MaxLogBytes, not a defect in the store.
 var errLogLimitTooSmall = errors.New("the commit log size limit is smaller than the data written in one round")
 
 // checkLogStart checks that retention has not deleted too much of the commit log, and remembers the
@@ -159,8 +159,8 @@ func (c *checker) readLogFrom(from int64) (records []storedRecord, next int64, e
 	return records, log.CommittedOffset, nil
 }
 
-// readAndVerify reads the record at a log offset and adds a violation if it differs from the message that
-// was put. It returns an error only if the store cannot read the record.
+// readAndVerify reads the record at a log offset and adds a violation if it differs from the
+// message that was put. It returns an error only if the store cannot read the record.
 func (c *checker) readAndVerify(offset int64) (storedRecord, error) {
 	view, err := c.store.At(offset)
 	if err != nil {
@@ -199,12 +199,12 @@ func (c *checker) recheckRecord(i int) {
 // records of c.ledger.Records[firstNewRecord:], with and without a tag filter. It also reads a
 // random sample of the older records in each queue.
 func (c *checker) checkQueues(firstNewRecord int, rng *rand.Rand) {
-	firstLiveRecord := c.ledger.firstRetainedIndex()
+	firstRetainedRecord := c.ledger.firstRetainedIndex()
 	for queue, ledgerIndexes := range c.ledger.indexesByQueue {
 		// The message at queue offset n is c.ledger.Records[ledgerIndexes[n]]. Find the queue
 		// offsets of the first unexpired message and of the first new one.
-		minOffset, _ := slices.BinarySearch(ledgerIndexes, firstLiveRecord)
-		firstNewOffset, _ := slices.BinarySearch(ledgerIndexes, max(firstNewRecord, firstLiveRecord))
+		minOffset, _ := slices.BinarySearch(ledgerIndexes, firstRetainedRecord)
+		firstNewOffset, _ := slices.BinarySearch(ledgerIndexes, max(firstNewRecord, firstRetainedRecord))
 		c.checkEntries(queue, ledgerIndexes, minOffset, firstNewOffset, len(ledgerIndexes))
 		if firstNewOffset > minOffset {
 			sampleBegin := minOffset + rng.IntN(firstNewOffset-minOffset)

@@ -32,8 +32,8 @@ type childSpec struct {
 	Expiry       bool    `json:"expiry,omitempty"`
 	Image        image   `json:"image"` // includes the path of the store
 	CloneDir     string  `json:"clone"` // directory for the files that survive a power failure
-	// RecordSyncs makes the child process keep a separate copy of the data that it syncs. That copy is
-	// needed if a later process simulates a power failure.
+	// RecordSyncs makes the child process keep a separate copy of the data that it syncs. That copy
+	// is needed if a later process simulates a power failure.
 	RecordSyncs bool  `json:"record,omitempty"`
 	Fault       Fault `json:"fault,omitempty"`
 	// Command, if set, makes the child run a maintenance command. The child then ignores the other
@@ -95,11 +95,11 @@ type child struct {
 	simulatedDisk *mmaptest.Heap   // nil if the page cache survives the session
 	noSpaceErrors atomic.Int64     // disk calls that failed with ENOSPC
 	firstLogFile  *firstFile       // nil unless the round is large
-	batchKiller   *batchCutter
+	batchKiller   *batchKiller
 
 	putHitShortage atomic.Bool // a put has failed for lack of a resource
 	ackCount       atomic.Int64
-	crashDue       chan struct{} // closed after Session.Acks acknowledged puts, to trigger the crash
+	crashDue       chan struct{} // closed after Session.AcksBeforeCrash acknowledged puts
 	extraAcksDone  chan struct{} // closed after Session.ExtraAcks further acknowledged puts
 	shortageOver   chan struct{} // closed when the store has recovered from Session.Shortage, if any
 	stopWriting    atomic.Bool   // tells the writers not to start another put
@@ -133,7 +133,7 @@ func (c *child) setUpDisk() error {
 		c.firstLogFile = &firstFile{Disk: disk, reporter: c.reporter}
 		disk = c.firstLogFile
 	}
-	c.batchKiller = &batchCutter{
+	c.batchKiller = &batchKiller{
 		Mapper:      c.faults,
 		usesBuffers: c.options.SyncPath == engine.SyncPwrite,
 		kill:        c.killInBatch,
@@ -143,9 +143,9 @@ func (c *child) setUpDisk() error {
 	return nil
 }
 
-// setFaultRule installs the fault injection rule for the store's disk calls. If the test is checking its
-// own ability to detect data loss (faultSkipSyncs), syncs on a simulated disk are also made to do
-// nothing.
+// setFaultRule installs the fault injection rule for the store's disk calls. If the test is
+// checking its own ability to detect data loss (faultSkipSyncs), syncs on a simulated disk are also
+// made to do nothing.
 func (c *child) setFaultRule(r mmaptest.Rule) {
 	c.faults.SetRule(func(op mmaptest.Op, path string) error {
 		if err := r(op, path); err != nil {
@@ -310,7 +310,8 @@ func (c *child) failPower() {
 	os.Exit(0)
 }
 
-// watermarkPollInterval is how often a child polls the committed and flushed offsets of the commit log.
+// watermarkPollInterval is how often a child polls the committed and flushed offsets of the commit
+// log.
 const watermarkPollInterval = time.Millisecond
 
 // reportWatermarks reports each change of the commit log's committed and flushed offsets to the

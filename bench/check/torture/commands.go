@@ -37,8 +37,8 @@ type commandSpec struct {
 	// directories.
 	KillAtCall int64 `json:"call,omitempty"`
 	KillInSwap bool  `json:"inSwap,omitempty"`
-	// KillAfter, if positive, is a delay after which the process is killed, instead of at a chosen disk
-	// call. This can interrupt the command between two disk calls.
+	// KillAfter, if positive, is a delay after which the process is killed, instead of at a chosen
+	// disk call. This can interrupt the command between two disk calls.
 	KillAfter time.Duration `json:"after,omitempty"`
 }
 
@@ -118,8 +118,8 @@ func (r *run) runCommandRound(ctx context.Context, v *violations, round Round) e
 		phase = killPhase(layout, oldInodes)
 	}
 	r.summary.Kills[command.Name+": "+phase]++
-	// To test the check itself, faultAbandonSwap deletes the directories that a killed repair had rebuilt
-	// and was about to swap in.
+	// To test the check itself, faultAbandonSwap deletes the directories that a killed repair had
+	// rebuilt and was about to swap in.
 	if r.Fault == faultAbandonSwap && layout.StagingCommitted() {
 		if err := os.RemoveAll(string(layout.Staging())); err != nil {
 			return err

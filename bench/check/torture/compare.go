@@ -13,15 +13,14 @@ type violations []string
 
 func (v *violations) failf(format string, args ...any) { *v = append(*v, fmt.Sprintf(format, args...)) }
 
-// failed reports whether any check has failed.
 func (v violations) failed() bool { return len(v) > 0 }
 
 // maxListed limits the number of failures reported for one check of the store, because one defect
 // can cause thousands.
 const maxListed = 20
 
-// truncated returns the descriptions of the failed checks. If there are more than maxListed, the rest
-// are replaced by a count.
+// truncated returns the descriptions of the failed checks. If there are more than maxListed, the
+// rest are replaced by a count.
 func (v violations) truncated() []string {
 	if more := len(v) - maxListed; more > 0 {
 		return append(slices.Clone(v[:maxListed]), fmt.Sprintf("and %d more", more))
@@ -29,10 +28,10 @@ func (v violations) truncated() []string {
 	return v
 }
 
-// compareWithPuts checks the store's new records, given in log order, against the puts that the child
-// processes reported. l holds the records that earlier checks verified. Each new record must have
-// been put, be stored only once, and have the next offset of its queue. Each message that had to
-// survive must be present.
+// compareWithPuts checks the store's new records, given in log order, against the puts that the
+// child processes reported. l holds the records that earlier checks verified. Each new record must
+// have been put, be stored only once, and have the next offset of its queue. Each message that had
+// to survive must be present.
 //
 // Failures are added to v. losses[i] is the number of acknowledged messages that sessions[i] lost.
 func compareWithPuts(v *violations, l *ledger, records []storedRecord, sessions []*history) (losses []int) {

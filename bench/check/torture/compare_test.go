@@ -52,7 +52,7 @@ func goodRound() (l *ledger, records []storedRecord, h *history) {
 }
 
 // Each case changes one thing in a correct round and expects either a specific violation or none.
-func TestCompare_ReportsEachKindOfViolation(t *testing.T) {
+func TestCompareWithPuts_ReportsEachKindOfViolation(t *testing.T) {
 	// next returns a record that follows the last one in the round.
 	next := func(id messageID) storedRecord {
 		return storedRecord{
@@ -156,7 +156,7 @@ func TestCompare_ReportsEachKindOfViolation(t *testing.T) {
 }
 
 // Messages that a later session recovered must survive that session's crash too.
-func TestCompare_RequiresRecoveredMessagesToSurvive(t *testing.T) {
+func TestCompareWithPuts_RequiresRecoveredMessagesToSurvive(t *testing.T) {
 	for recovered, want := range map[int64]int{-1: 0, 150: 0, 260: 2} {
 		l, records, h := goodRound()
 		h.Session = Session{Ending: endPowerFailure}
@@ -169,7 +169,7 @@ func TestCompare_RequiresRecoveredMessagesToSurvive(t *testing.T) {
 	}
 }
 
-func TestCompare_MeasuresLoss(t *testing.T) {
+func TestCompareWithPuts_MeasuresLoss(t *testing.T) {
 	l, records, h := goodRound()
 	h.Session, h.flushedEnd = Session{Ending: endPowerFailure}, 120
 	lost := compareWithPuts(new(violations), l, records[:1], []*history{h})[0]
@@ -219,7 +219,9 @@ func TestReporter_WritesEachEventAtomically(t *testing.T) {
 			{ID: messageID{1, 2}, Offset: 3, QueueOffset: 4, Size: 1 << 40},
 			{ID: messageID{5, 6}},
 		}},
-		{Kind: watermarkMoved, Committed: 7, Flushed: 8}, {Kind: violationFound, Text: "line\nline"}, {Kind: killAnnounced},
+		{Kind: watermarkMoved, Committed: 7, Flushed: 8},
+		{Kind: violationFound, Text: "line\nline"},
+		{Kind: killAnnounced},
 	} {
 		w := &countingWriter{}
 		newReporter(w).report(e)
@@ -242,7 +244,7 @@ func (w *countingWriter) Write(p []byte) (int, error) {
 	return w.Buffer.Write(p)
 }
 
-func TestCompare_AcceptsAPartOfABatchOnlyAfterAPowerFailure(t *testing.T) {
+func TestCompareWithPuts_AcceptsAPartOfABatchOnlyAfterAPowerFailure(t *testing.T) {
 	stored, missing := put{ID: messageID{worker, 3}}, put{ID: messageID{worker, 5}}
 	for name, c := range map[string]struct {
 		batch  []put

@@ -28,7 +28,7 @@ func (id messageID) String() string {
 // Every generated message has a unique key, a tag, and one or two keys shared with other messages.
 const (
 	topicCount     = 4
-	queuesPerTopic = 3 // per topic
+	queuesPerTopic = 3
 	tagCount       = 5
 	sharedKeyCount = 3000
 	// Topics from this index on have long names, which need the version 2 record format. They are
@@ -162,7 +162,7 @@ func (c *content) idOf(body []byte) (id messageID, ok bool) {
 
 // traits are the optional features of a generated message.
 type traits struct {
-	delayLevel     int  // delay level, or 0 if not delayed
+	delayLevel     int  // 0 if not delayed
 	noWait         bool // the put does not wait for a sync
 	longProperties bool // the properties span whole disk sectors
 }
@@ -230,8 +230,8 @@ type storedRecord struct {
 
 func (r storedRecord) end() int64 { return r.Offset + r.Size }
 
-// verifyRecord finds the generated message that a commit log record holds. It returns an error if the
-// record's queue, body or properties differ from that message.
+// verifyRecord finds the generated message that a commit log record holds. It returns an error if
+// the record's queue, body or properties differ from that message.
 func (c *content) verifyRecord(rec *message.Record) (storedRecord, error) {
 	r := storedRecord{
 		Kind:        kindPlain,

@@ -26,8 +26,8 @@ var corruptions = []Corruption{blockZeroed, bodyChanged}
 
 const (
 	blockBytes = 4096
-	// filesVerifiedByOpen is the number of commit log files that Open verifies after a clean shutdown.
-	// Corruption in those would make Open fail, and would never reach a reader.
+	// filesVerifiedByOpen is the number of commit log files that Open verifies after a clean
+	// shutdown. Corruption in those would make Open fail, and would never reach a reader.
 	filesVerifiedByOpen = 3
 )
 
@@ -98,13 +98,13 @@ func (c Corruption) patch(fileData []byte, target int64) (position int64, data [
 // oldRecords returns the unexpired records, except those in the newest few log files. Open verifies
 // those files, so it would detect corruption there before any reader could.
 func (l *ledger) oldRecords(fileBytes int64) []storedRecord {
-	live := l.Records[l.firstRetainedIndex():]
+	retained := l.Records[l.firstRetainedIndex():]
 	firstVerifiedFile := l.logEnd()/fileBytes - filesVerifiedByOpen
 	n := 0
-	for n < len(live) && live[n].Offset/fileBytes < firstVerifiedFile {
+	for n < len(retained) && retained[n].Offset/fileBytes < firstVerifiedFile {
 		n++
 	}
-	return live[:n]
+	return retained[:n]
 }
 
 // betweenIndexFiles reports whether the log offsets [from, to) overlap a gap between index files. A
@@ -146,7 +146,8 @@ func (c *checker) checkNearCorruption(want storedRecord, overlaps bool) {
 		c.failf("%v at log offset %d: Get returned a changed body", want.ID, want.Offset)
 	case !overlaps:
 		if record, err := c.readAndVerify(want.Offset); err != nil || record != want {
-			c.failf("%v at log offset %d is intact, but At returned %+v and error %v", want.ID, want.Offset, record, err)
+			c.failf("%v at log offset %d is intact, but At returned %+v and error %v",
+				want.ID, want.Offset, record, err)
 		}
 	}
 }

@@ -15,8 +15,8 @@ type directory string
 func (d directory) storePath() string { return filepath.Join(string(d), "store") }
 func (d directory) clonePath() string { return filepath.Join(string(d), "clone") }
 
-// syncedImage returns the copy of the store's synced data, which determines what survives a simulated
-// power failure.
+// syncedImage returns the copy of the store's synced data, which determines what survives a
+// simulated power failure.
 func (d directory) syncedImage() image {
 	return image{StoreDir: d.storePath(), SyncedDir: filepath.Join(string(d), "image")}
 }
@@ -37,7 +37,7 @@ func (d directory) violationPath(round int) string {
 // or round.
 var ErrDirectory = errors.New("cannot start the crash test in this directory")
 
-// prepare prepares the working directory for the given round of the crash test, where 0 means the
+// prepare sets up the working directory for the given round of the crash test, where 0 means the
 // next round. It returns the round number and the records verified so far. An earlier test in the
 // directory can be continued, or its last round repeated. An empty directory can start at any
 // round. If the error is ErrDirectory, nothing was changed.
@@ -124,7 +124,11 @@ func (d directory) saveSnapshot(round int, l *ledger) error {
 // replaceWithClone replaces the store with the files that survived a simulated power failure. All
 // of those files are durable, so it also deletes the separate copy of synced data.
 func (d directory) replaceWithClone() error {
-	return errors.Join(os.RemoveAll(d.storePath()), os.RemoveAll(d.syncedImage().SyncedDir), os.Rename(d.clonePath(), d.storePath()))
+	return errors.Join(
+		os.RemoveAll(d.storePath()),
+		os.RemoveAll(d.syncedImage().SyncedDir),
+		os.Rename(d.clonePath(), d.storePath()),
+	)
 }
 
 // keepFailedStore moves a store that failed its check to the directory violation-ROUND. It is not

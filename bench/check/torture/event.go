@@ -12,8 +12,8 @@ import (
 type eventKind string
 
 const (
-	putStarted       eventKind = "sending"   // the put is about to start; after a crash it may or may not be stored
-	putAcked         eventKind = "acked"     // the put was acknowledged
+	putStarted       eventKind = "sending" // the put is about to start; after a crash it may or may not be stored
+	putAcked         eventKind = "acked"
 	putUncertain     eventKind = "uncertain" // the put failed, but the message may have been stored
 	putRejected      eventKind = "rejected"  // the put failed without storing anything
 	putTooLarge      eventKind = "tooLarge"  // the put was rejected because a body exceeds maxBodyBytes
@@ -75,17 +75,19 @@ func (r *reporter) reportViolation(format string, args ...any) {
 	r.report(event{Kind: violationFound, Text: fmt.Sprintf(format, args...)})
 }
 
-// reportCoveredIf tells the parent process that the test has covered a condition, if occurred is true.
+// reportCoveredIf tells the parent process that the test has covered a condition, if occurred is
+// true.
 func (r *reporter) reportCoveredIf(condition string, occurred bool) {
 	if occurred {
 		r.reportCovered(condition)
 	}
 }
 
-// reportCovered tells the parent process that the test has covered a condition, such as "shortage of space".
-// Each condition is sent only once, so the summary counts the processes in which it occurred.
+// reportCovered tells the parent process that the test has covered a condition, such as "shortage
+// of space". Each condition is sent only once, so the summary counts the processes in which it
+// occurred.
 func (r *reporter) reportCovered(condition string) {
-	if _, alreadyNoted := r.covered.LoadOrStore(condition, true); !alreadyNoted {
+	if _, alreadyReported := r.covered.LoadOrStore(condition, true); !alreadyReported {
 		r.report(event{Kind: conditionCovered, Text: condition})
 	}
 }

@@ -20,14 +20,14 @@ const (
 // Compared with planRound, the sessions put more messages with shorter pauses. There is no file
 // loss, shortage or corruption, because a queue cannot be rebuilt from records that are already
 // deleted.
-func planExpiryRound(seed uint64, number, acks int) Round {
-	r := planRound(seed, number, acks)
+func planExpiryRound(seed uint64, number, maxAcks int) Round {
+	r := planRound(seed, number, maxAcks)
 	for i := range r.Sessions {
 		s := &r.Sessions[i]
 		s.FileLoss = ""
 		s.Shortage = Shortage{}
 		s.Overrides.MaxBodyBytes = largeBodyLimit // no message is rejected for its size
-		s.AcksBeforeCrash = s.AcksBeforeCrash + acks/2
+		s.AcksBeforeCrash += maxAcks / 2
 		s.PauseUs = min(s.PauseUs, 400)
 	}
 	r.Corruption = ""

@@ -32,7 +32,7 @@ type fixture struct {
 	dir, command      string
 	messages          []fixtureMessage
 	unexpiredLogStart int64           // log offset of the first unexpired commit log file
-	deliveryTimes     map[int64]int64 // delivery times of the delayed messages, by log offset
+	deliveryTimes     map[int64]int64 // of the delayed messages, by log offset
 }
 
 type fixtureMessage struct {
@@ -90,8 +90,8 @@ func writeFixture(dir, command string, rng *rand.Rand) (*fixture, error) {
 }
 
 // backdate makes all messages so far expire, by overwriting their store times in the log files. It
-// sets f.unexpiredLogStart to the start of the last log file. That file must not be deleted, because recent
-// messages will be appended to it.
+// sets f.unexpiredLogStart to the start of the last log file. That file must not be deleted,
+// because recent messages will be appended to it.
 func (f *fixture) backdate() error {
 	for _, m := range f.messages {
 		expiredMs := time.Now().Add(-2 * fixtureRetention).UnixMilli()
@@ -127,8 +127,8 @@ func (f *fixture) corrupt(indexSlots int) error {
 	)
 }
 
-// openAndPut opens the store and appends messages to two queues of each topic. Messages for the schedule
-// topic are put as delayed messages.
+// openAndPut opens the store and appends messages to two queues of each topic. Messages for the
+// schedule topic are put as delayed messages.
 func (f *fixture) openAndPut(o engine.Options, rng *rand.Rand, topics ...string) error {
 	s, err := engine.Open(f.dir, o)
 	if err != nil {
@@ -258,13 +258,13 @@ func (f *fixture) checkDeletions(v *violations, logMin int64, topicDeleted bool)
 
 // checkDeliveryTimes checks that every delayed message is still due at its original time.
 func (f *fixture) checkDeliveryTimes(v *violations) error {
-	delivery, err := audit.DeliveryTimes(f.dir)
+	times, err := audit.DeliveryTimes(f.dir)
 	if err != nil {
 		return err
 	}
 	for offset, want := range f.deliveryTimes {
-		if delivery[offset] != want {
-			v.failf("the delayed message at log offset %d has delivery time %d, want %d", offset, delivery[offset], want)
+		if times[offset] != want {
+			v.failf("the delayed message at log offset %d has delivery time %d, want %d", offset, times[offset], want)
 		}
 	}
 	return nil

@@ -9,13 +9,13 @@ type history struct {
 
 	putStates                map[messageID]eventKind // latest event for each message
 	acks                     []put
-	batches                  [][]put  // every batch that was sent
-	coveredConditions        []string // conditions that the child process has tested
-	syncedPutEnd             int64    // end offset of the last acknowledged put that waited for a sync
-	committedEnd, flushedEnd int64    // last reported committed and flushed log offsets
-	recoveredEnd             int64    // end of the commit log after recovery, or notRecovered
+	batches                  [][]put // every batch that was sent
+	coveredConditions        []string
+	syncedPutEnd             int64 // end offset of the last acknowledged put that waited for a sync
+	committedEnd, flushedEnd int64 // log offsets, as last reported
+	recoveredEnd             int64 // end of the commit log after recovery, or notRecovered
 
-	finishedCleanly, savedCrashClone, announcedKill bool // whether these events were reported
+	finishedCleanly, savedCrashClone, announcedKill bool
 }
 
 // notRecovered is the recoveredEnd of a process in which Open never finished.
@@ -104,8 +104,9 @@ func (h *history) requiredEndAfter(later []*history) int64 {
 	return required
 }
 
-// exposedToPowerFailure reports whether a power failure may have destroyed data that this child process left
-// in the page cache. That data is at risk until one of the later processes has recovered the store.
+// exposedToPowerFailure reports whether a power failure may have destroyed data that this child
+// process left in the page cache. That data is at risk until one of the later processes has
+// recovered the store.
 func (h *history) exposedToPowerFailure(later []*history) bool {
 	if !h.Session.keepsPageCache() {
 		return true

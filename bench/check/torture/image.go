@@ -18,9 +18,9 @@ import (
 // Directories themselves are treated as durable.
 type image struct {
 	StoreDir string `json:"store"`
-	// SyncedDir is the directory that holds the copy of the synced data. It has one file per store file,
-	// named by inode number, and an empty marker file for each synced directory entry. If SyncedDir does
-	// not exist, the whole store counts as durable.
+	// SyncedDir is the directory that holds the copy of the synced data. It has one file per store
+	// file, named by inode number, and an empty marker file for each synced directory entry. If
+	// SyncedDir does not exist, the whole store counts as durable.
 	SyncedDir string `json:"dir"`
 }
 
@@ -34,8 +34,8 @@ func (i image) syncedCopyPath(f *os.File) (string, error) {
 	return filepath.Join(i.SyncedDir, "content", strconv.FormatUint(inode, 10)), nil
 }
 
-// nameMarkerPath returns the path of the empty file which records that the directory entry for path is
-// durable.
+// nameMarkerPath returns the path of the empty file which records that the directory entry for path
+// is durable.
 func (i image) nameMarkerPath(path string) string {
 	relative, err := filepath.Rel(i.StoreDir, path)
 	if err != nil {
@@ -65,8 +65,9 @@ func writeFile(path string, content []byte) error {
 	return errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, content, 0o644))
 }
 
-// loadInto registers the store's files with the simulated disk. It tells the disk which data and which
-// file names (directory entries) earlier processes have synced. A power failure may lose the rest.
+// loadInto registers the store's files with the simulated disk. It tells the disk which data and
+// which file names (directory entries) earlier processes have synced. A power failure may lose the
+// rest.
 func (i image) loadInto(disk *mmaptest.Heap) error {
 	loadIfNameDurable := func(path string, f *os.File) error {
 		if i.hasDurableName(path) {

@@ -19,10 +19,11 @@ const (
 	largeFileBytes = 72 << 20
 	// largeScale is the factor by which bodies are longer in large rounds. They average 60 KiB.
 	largeScale = 32
-	// maxLargeRoundAcks is the most puts before a crash is triggered. They reach into the second log file.
+	// maxLargeRoundAcks is the most puts before a crash is triggered. They reach into the second
+	// log file.
 	maxLargeRoundAcks = 1400
-	// longPause is a pause after which the store no longer takes the writers to be fast. The average
-	// rate decays within half a second, and the store looks at it at least once per second.
+	// longPause is a pause after which the store no longer takes the writers to be fast. The
+	// average rate decays within half a second, and the store looks at it at least once per second.
 	longPause = 1500 * time.Millisecond
 )
 
@@ -92,7 +93,7 @@ func isFirstLogFile(f *os.File) bool {
 }
 
 // Fallocate implements enginetest.Disk. For the first log file, it also records the allocated size,
-// and notes a failed or extended allocation for the summary.
+// and reports a failed or extended allocation for the summary.
 func (d *firstFile) Fallocate(f *os.File, size int64) error {
 	if !isFirstLogFile(f) {
 		return d.Disk.Fallocate(f, size)
@@ -128,6 +129,7 @@ func (d *firstFile) checkAllocated(r engine.PutResult) {
 	end := r.PhysicalOffset + int64(r.Size)
 	inFirstFile := end <= largeFileBytes
 	if inFirstFile && end > d.allocatedBytes {
-		d.reportViolation("a record ends at log offset %d, but only %d bytes of its file are allocated", end, d.allocatedBytes)
+		d.reportViolation("a record ends at log offset %d, but only %d bytes of its file are allocated",
+			end, d.allocatedBytes)
 	}
 }

@@ -15,8 +15,8 @@ import (
 // sessionTimeout is the time after which a child process is considered hung.
 const sessionTimeout = 2 * time.Minute
 
-// stackDumpTimeout is how long a hung child process gets to print its goroutine stacks after SIGQUIT.
-// maxStderrBytes is the number of bytes reported from the end of that output.
+// stackDumpTimeout is how long a hung child process gets to print its goroutine stacks after
+// SIGQUIT. maxStderrBytes is the number of bytes reported from the end of that output.
 const (
 	stackDumpTimeout = 5 * time.Second
 	maxStderrBytes   = 16 << 10
@@ -69,7 +69,8 @@ func runChild(
 	case timedOut:
 		v.failf("the child process did not end within %v: %s", sessionTimeout, stderrTail)
 	case !h.endedAsPlanned(cmd.ProcessState.Sys().(syscall.WaitStatus)):
-		v.failf("child process %d of the round ended unexpectedly (%v); stderr: %s", h.SessionIndex+1, waitErr, stderrTail)
+		v.failf("child process %d of the round ended unexpectedly (%v); stderr: %s",
+			h.SessionIndex+1, waitErr, stderrTail)
 	}
 	return nil
 }

@@ -45,7 +45,7 @@ func (c *child) startReader(s *engine.Store) {
 	}()
 }
 
-// readOldest reads the oldest messages of each queue and the oldest log file, and notes for the
+// readOldest reads the oldest messages of each queue and the oldest log file, and reports for the
 // summary which read paths the store used.
 func (r *reader) readOldest() {
 	before := r.store.Snapshot().CommitLog
@@ -72,7 +72,8 @@ func (r *reader) releaseIfDeleted(logStart int64) {
 	}
 	r.verify(&r.heldRecord.StoredMessage)
 	if v, err := r.store.At(r.heldRecord.PhysicalOffset); err == nil {
-		r.reportViolation("the record at log offset %d can be read although the log starts at %d", v.PhysicalOffset, logStart)
+		r.reportViolation("the record at log offset %d can be read although the log starts at %d",
+			v.PhysicalOffset, logStart)
 	}
 	r.reportCoveredIf(deletedCached, r.blockCached)
 	r.heldRecord.Release()

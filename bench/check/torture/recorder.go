@@ -115,8 +115,8 @@ func (r *recorder) Remove(path string) error {
 	return errors.Join(os.RemoveAll(r.image.nameMarkerPath(path)), os.RemoveAll(copyPath))
 }
 
-// writeSyncedCopy updates one file in the copy of the store's durable data. It writes p at offset off and
-// sets the file's size.
+// writeSyncedCopy updates one file in the copy of the store's durable data. It writes p at offset
+// off and sets the file's size.
 func (r *recorder) writeSyncedCopy(path string, p []byte, off, size int64) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()

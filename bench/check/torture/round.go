@@ -30,28 +30,29 @@ type Session struct {
 	Writers int    `json:"writers"`
 	// PauseUs is the time in microseconds that a writer sleeps after each put.
 	PauseUs int `json:"pauseUs,omitempty"`
-	// LongPauseAtAcks, if positive, is the number of acknowledged puts after which each writer pauses once.
+	// LongPauseAtAcks, if positive, is the number of acknowledged puts after which each writer
+	// pauses once.
 	LongPauseAtAcks int `json:"restAfter,omitempty"`
-	// AcksBeforeCrash is the number of acknowledged puts after which the crash is triggered. Two flags change
-	// that moment. CrashInOpen triggers the crash while the store is opening, before any put. CrashInClose
-	// triggers it while the store is closing, after the puts.
+	// AcksBeforeCrash is the number of acknowledged puts after which the crash is triggered. Two
+	// flags change that moment. CrashInOpen triggers the crash while the store is opening, before
+	// any put. CrashInClose triggers it while the store is closing, after the puts.
 	AcksBeforeCrash int  `json:"acks"`
 	CrashInOpen     bool `json:"inOpen,omitempty"`
 	CrashInClose    bool `json:"inClose,omitempty"`
 	// KillDelayUs is the time in microseconds between the crash trigger and the kill signal.
 	KillDelayUs int `json:"delayUs,omitempty"`
-	// FailAtCall is the number of the disk call at which power fails, or of the first commit log sync
-	// that fails. The count starts at 1 when the crash is triggered.
+	// FailAtCall is the number of the disk call at which power fails, or of the first commit log
+	// sync that fails. The count starts at 1 when the crash is triggered.
 	FailAtCall int `json:"calls,omitempty"`
 	// NoSpaceCalls is the number of disk calls that fail with ENOSPC to simulate a full disk. The
 	// process is killed once the number of further acknowledged puts reaches ExtraAcks.
 	NoSpaceCalls int `json:"noSpaceCalls,omitempty"`
 	ExtraAcks    int `json:"moreAcks,omitempty"`
-	// KillAfterSyncFail selects what follows a failed sync: a kill if true, which preserves the page cache,
-	// or a power failure if false.
+	// KillAfterSyncFail selects what follows a failed sync: a kill if true, which preserves the
+	// page cache, or a power failure if false.
 	KillAfterSyncFail bool `json:"keepCache,omitempty"`
-	// LoseAllUnsynced makes a power failure discard all unsynced data. Otherwise Seed selects a random
-	// part of the unsynced data that survives.
+	// LoseAllUnsynced makes a power failure discard all unsynced data. Otherwise Seed selects a
+	// random part of the unsynced data that survives.
 	LoseAllUnsynced bool   `json:"syncedOnly,omitempty"`
 	Seed            uint64 `json:"seed,omitempty"`
 
@@ -69,8 +70,8 @@ const (
 	fileLossStream     = 2
 )
 
-// keepsPageCache reports whether the page cache survives the planned end of the child process. It does
-// unless a power failure is simulated.
+// keepsPageCache reports whether the page cache survives the planned end of the child process. It
+// does unless a power failure is simulated.
 func (s Session) keepsPageCache() bool {
 	if s.Ending == endSyncFail {
 		return s.KillAfterSyncFail
@@ -99,10 +100,10 @@ type Round struct {
 }
 
 // planRound returns the plan for one round of the crash test. The plan depends only on the
-// arguments. Round numbers start at 1. The parameter "acks" is the maximum number of puts that a
+// arguments. Round numbers start at 1. maxAcks is the maximum number of puts that a
 // child process makes before its crash is triggered.
-func planRound(seed uint64, number, acks int) Round {
-	return planWith(seed, number, optionSets, func(rng *rand.Rand, _ int) int { return logUniform(rng, acks) })
+func planRound(seed uint64, number, maxAcks int) Round {
+	return planWith(seed, number, optionSets, func(rng *rand.Rand, _ int) int { return logUniform(rng, maxAcks) })
 }
 
 // planWith returns the plan for the round with the given number: one to three child processes
@@ -187,8 +188,8 @@ func planSession(rng *rand.Rand, ending Ending, writers, acks int, levelSets []s
 	return s
 }
 
-// planPauseUs chooses how many microseconds each writer sleeps after a put: none, a long pause or a
-// short one. acks is the number of puts that the writers make together.
+// planPauseUs chooses how many microseconds each writer sleeps after a put, possibly 0.
+// acks is the number of puts that the writers make together.
 func planPauseUs(rng *rand.Rand, writers, acks int) int {
 	const maxLongPauseUs, maxShortPauseUs = 50_000, 400
 	switch rng.IntN(6) {

@@ -36,7 +36,8 @@ func TestPlanRound_CoversAllCombinations(t *testing.T) {
 			more++
 		}
 		for _, l := range r.Sessions {
-			if l.AcksBeforeCrash < 1 || l.AcksBeforeCrash > 400 || l.Writers < 1 || l.Writers > maxWriters || l.FailAtCall < 1 {
+			acksOutOfRange := l.AcksBeforeCrash < 1 || l.AcksBeforeCrash > 400
+			if acksOutOfRange || l.Writers < 1 || l.Writers > maxWriters || l.FailAtCall < 1 {
 				t.Errorf("round %d: %+v", n, l)
 			}
 			if l.CrashInOpen {

@@ -17,7 +17,7 @@ import (
 type Shortage struct {
 	Resource   Resource `json:"of"`
 	AfterAcks  int      `json:"afterAcks"` // acknowledged puts before the shortage begins
-	DurationMs int      `json:"ms"`        // duration in milliseconds
+	DurationMs int      `json:"ms"`
 }
 
 // A Resource is something that the store can run short of.

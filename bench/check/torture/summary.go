@@ -17,7 +17,7 @@ type Summary struct {
 	Schema     string  `json:"schema"`
 	Dir        string  `json:"dir"`
 	Seed       uint64  `json:"seed"`
-	FirstRound int     `json:"from"`   // number of the first round
+	FirstRound int     `json:"from"`
 	Rounds     int     `json:"rounds"` // completed rounds, including one with a violation
 	NextRound  int     `json:"next"`   // round at which to resume
 	Seconds    float64 `json:"seconds"`
@@ -75,7 +75,8 @@ func (s *Summary) addSession(h *history, lost int) {
 // Text writes the summary in human-readable form.
 func (s *Summary) Text(out io.Writer) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(w, "Ran rounds %d to %d with seed %d in %.0f s.\n\n", s.FirstRound, s.FirstRound+s.Rounds-1, s.Seed, s.Seconds)
+	lastRound := s.FirstRound + s.Rounds - 1
+	fmt.Fprintf(w, "Ran rounds %d to %d with seed %d in %.0f s.\n\n", s.FirstRound, lastRound, s.Seed, s.Seconds)
 	fmt.Fprintf(w, "Messages acknowledged:\t%d\n", s.Acked)
 	if len(s.Sessions) > 0 { // rounds that kill maintenance commands have no sessions
 		fmt.Fprintf(w, "Delayed messages delivered:\t%d\n", s.Delivered)

@@ -19,7 +19,7 @@ import (
 type Options struct {
 	Dir        string
 	Seed       uint64
-	FirstRound int           // number of the first round; 0 resumes after the last round in Dir
+	FirstRound int           // 0 resumes after the last round in Dir
 	Rounds     int           // number of rounds, at least 1
 	Duration   time.Duration // no new round starts after this time; 0 means no limit
 	MaxAcks    int           // maximum number of acknowledged puts before a session's crash is triggered
@@ -27,18 +27,19 @@ type Options struct {
 	// exceed the amount of data written between two checks of the store. Zero means that nothing is
 	// deleted.
 	MaxLogBytes int64
-	// Large makes each round write tens of megabytes to a new store with large log files. Acks is
-	// then ignored, and MaxLogBytes must be zero.
+	// Large makes each round write tens of megabytes to a new store with large log files. MaxAcks
+	// is then ignored, and MaxLogBytes must be zero.
 	Large bool
 	// Expiry makes each round write to many queues of a new store whose log is so short that records
 	// are deleted before their queue entries are durable. MaxLogBytes must be zero.
 	Expiry bool
-	// KillCommands makes the test kill maintenance commands (repair, delete-expired and delete-topic)
-	// instead of a store that is serving puts. The MaxAcks and MaxLogBytes fields are then ignored.
+	// KillCommands makes the test kill maintenance commands (repair, delete-expired and
+	// delete-topic) instead of a store that is serving puts. The MaxAcks and MaxLogBytes fields are
+	// then ignored.
 	KillCommands bool
-	// ChildCommand returns the command that starts a child process to be crashed. The command must be
-	// bound to the given context. The program must call the Child function with its standard input
-	// and output.
+	// ChildCommand returns the command that starts a child process to be crashed. The command must
+	// be bound to the given context. The program must call the Child function with its standard
+	// input and output.
 	ChildCommand func(context.Context) *exec.Cmd
 	// Progress, if not nil, is called at the start of each crash-and-check round with the number of
 	// rounds completed so far.
@@ -379,7 +380,8 @@ func (r *run) openAndCheck(ctx context.Context, v *violations, o engine.Options,
 
 // auditFiles verifies the files of the closed store, and adds each problem to v.
 func (r *run) auditFiles(ctx context.Context, v *violations, o engine.Options) error {
-	report, err := audit.Verify(ctx, r.dir.storePath(), audit.Options{IndexSlots: o.IndexSlots, IndexItems: o.IndexItems})
+	auditOptions := audit.Options{IndexSlots: o.IndexSlots, IndexItems: o.IndexItems}
+	report, err := audit.Verify(ctx, r.dir.storePath(), auditOptions)
 	if err != nil {
 		return err
 	}

@@ -109,7 +109,8 @@ func TestRun_FindsNoViolationInTwentyRounds(t *testing.T) {
 		"audits":         r.Checks.Audits - rounds,
 		// Depending on machine load, the disk may have space again before any put needs it, so also
 		// count a full disk during Open.
-		"failed on a full disk":      r.FailedPuts[endDiskFull] + int64(r.Disturbances["disk full while opening the store"]),
+		"failed on a full disk": r.FailedPuts[endDiskFull] +
+			int64(r.Disturbances["disk full while opening the store"]),
 		"failed after a failed sync": r.FailedPuts[endSyncFail],
 		"delayed":                    int64(r.Delivered),
 	} {

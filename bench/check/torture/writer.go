@@ -29,7 +29,7 @@ type writer struct {
 	nextSequence  uint64
 	sentEarly     map[uint64]bool // upcoming sequence numbers that were already sent in a batch
 	inShortage    bool            // the current put began before the store had recovered from a shortage
-	tookLongPause bool            // the writer has paused as Session.LongPauseAtAcks plans
+	tookLongPause bool            // see Session.LongPauseAtAcks
 	syncFailures  int             // puts rejected because a sync failed
 }
 
@@ -65,9 +65,9 @@ func (w *writer) put(id messageID) {
 	w.handleResult(puts, []engine.PutResult{r}, err)
 }
 
-// These constants limit a batch. batchLookAhead is the number of upcoming messages that are searched for
-// others in the same queue. maxBatchBytes limits the total body size, so that the batch fits in the
-// smallest commit log file.
+// These constants limit a batch. batchLookAhead is the number of upcoming messages that are
+// searched for others in the same queue. maxBatchBytes limits the total body size, so that the
+// batch fits in the smallest commit log file.
 const (
 	batchLookAhead = 40
 	maxBatchBytes  = 40 << 10

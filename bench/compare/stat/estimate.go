@@ -13,9 +13,9 @@ const MinRuns = 6
 // for the requested level, Low and High are infinite.
 type Estimate struct{ Center, Low, High float64 }
 
-// medianWithInterval returns the median of the differences and its confidence interval. It sorts them in
-// place. The interval starts as their whole range, and is then trimmed by one value at each end for
-// as long as it keeps the confidence level.
+// medianWithInterval returns the median of the differences and its confidence interval. It sorts
+// them in place. The interval starts as their whole range, and is then trimmed by one value at each
+// end for as long as it keeps the confidence level.
 //
 // distribution[k] is the probability that exactly k differences lie below the true value. It must
 // be symmetric.

@@ -56,8 +56,8 @@ func (l *sharedLoop) runWriter(put func(n int) error) {
 	}
 }
 
-// claimCalls gives a writer its next benchmark iterations, numbered [from, to). It first records the
-// durations and the error of that writer's previous iterations. The range is empty once the
+// claimCalls gives a writer its next benchmark iterations, numbered [from, to). It first records
+// the durations and the error of that writer's previous iterations. The range is empty once the
 // benchmark has ended or any writer has failed.
 func (l *sharedLoop) claimCalls(durations []time.Duration, err error) (from, to int) {
 	l.mu.Lock()

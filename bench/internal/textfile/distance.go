@@ -1,8 +1,8 @@
 package textfile
 
-// EditDistance returns the number of insertions, deletions, replacements and swaps of adjacent bytes
-// that turn a into b. If more than limit edits are needed, it returns some number above limit.
-// The time grows exponentially with limit.
+// EditDistance returns the number of insertions, deletions, replacements and swaps of adjacent
+// bytes that turn a into b. If more than limit edits are needed, it returns some number above
+// limit. The time grows exponentially with limit.
 func EditDistance(a, b string, limit int) int {
 	lengthDifference := max(len(a)-len(b), len(b)-len(a))
 	if lengthDifference > limit {

@@ -34,7 +34,7 @@ func TestReadFile_DecompressesAndDropsTheByteOrderMark(t *testing.T) {
 	}
 }
 
-func TestMistaken_NamesEveryOtherKind(t *testing.T) {
+func TestWrongKindError_NamesEveryOtherKind(t *testing.T) {
 	var profile strings.Builder
 	if err := pprof.Lookup("goroutine").WriteTo(&profile, 0); err != nil {
 		t.Fatal(err)
@@ -64,7 +64,7 @@ func TestMistaken_NamesEveryOtherKind(t *testing.T) {
 	}
 }
 
-func TestMistaken_LeavesOtherErrorsToTheParser(t *testing.T) {
+func TestWrongKindError_LeavesOtherErrorsToTheParser(t *testing.T) {
 	paths := []string{"missing", t.TempDir(), "/dev/zero", write(t, "f", ""), write(t, "f", "name: a\ncnofigs: [")}
 	for _, path := range paths {
 		if err := WrongKindError(path, Study); err != nil {

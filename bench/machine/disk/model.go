@@ -89,8 +89,9 @@ func modelNamed(name string) (result.DiskModel, error) {
 		name, strings.Join(names, ", "), exampleSettings)
 }
 
-// parseSetting parses one setting into m. An error is only a phrase that describes the valid values, for use
-// in the caller's message. The limits on the values keep the time of one request within a second.
+// parseSetting parses one setting into m. An error is only a phrase that describes the valid
+// values, for use in the caller's message. The limits on the values keep the time of one request
+// within a second.
 func parseSetting(m *result.DiskModel, key, value string) (err error) {
 	switch key {
 	case "iops":

@@ -57,7 +57,8 @@ func (c *canvas) line(class string, x1, y1, x2, y2 float64) {
 }
 
 func (c *canvas) text(class string, x, y float64, a anchor, s string) {
-	c.writeMarkup(`<text class="%s" x="%s" y="%s" text-anchor="%s">%s</text>`, class, px(x), px(y), a, html.EscapeString(s))
+	c.writeMarkup(`<text class="%s" x="%s" y="%s" text-anchor="%s">%s</text>`,
+		class, px(x), px(y), a, html.EscapeString(s))
 }
 
 func (c *canvas) rect(class string, x, y, width, height float64) {

@@ -33,8 +33,9 @@ func TestFormat_RatesAndCounts(t *testing.T) {
 	for got, want := range map[string]string{
 		Count(0): "0", Count(999): "999", Count(1000): "1,000", Count(-1234567): "-1,234,567",
 		PerSecond(199998.4): "199,998", PerSecond(1): "1.00", PerSecond(math.NaN()): NoData,
-		ShortNumber(50_000): "50k", ShortNumber(1_250_000): "1.25M", ShortNumber(999.7): "1k", RoundDuration(1.5e9): "1.5 s",
-		Elapsed(2.44e9): "2.4 s", Elapsed(425e9): "7m05s", Elapsed(47262.5e9): "13h07m42s",
+		ShortNumber(50_000): "50k", ShortNumber(1_250_000): "1.25M", ShortNumber(999.7): "1k",
+		RoundDuration(1.5e9): "1.5 s",
+		Elapsed(2.44e9):      "2.4 s", Elapsed(425e9): "7m05s", Elapsed(47262.5e9): "13h07m42s",
 		RoundDuration(600e9): "10 min", RoundDuration(86400e9): "24 h",
 		Significant(0.9996, 3): "1.00",
 	} {

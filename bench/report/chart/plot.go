@@ -70,9 +70,9 @@ func (p Plot) SVG() string {
 		return c.close()
 	}
 	const headroom = 1.5 // above the objective, for its label
-	for _, peer := range p.alignedWith {
-		peer.extendRanges(&xRange, &yRange)
-		yRange.add(peer.Objective * headroom)
+	for _, other := range p.alignedWith {
+		other.extendRanges(&xRange, &yRange)
+		yRange.add(other.Objective * headroom)
 	}
 	yRange.add(p.Objective * headroom)
 	low, high := yRange.rounded()

@@ -91,8 +91,8 @@ func PerSecond(r float64) string {
 	}
 }
 
-// ShortNumber formats a number with at most three significant digits and the suffix k or M, such as "50k"
-// or "1.25M".
+// ShortNumber formats a number with at most three significant digits and the suffix k or M, such as
+// "50k" or "1.25M".
 func ShortNumber(v float64) string {
 	const roundsToThousand = 999.5 // with three significant digits
 	suffix := ""

@@ -9,8 +9,8 @@ type logScale struct {
 	minPixel, maxPixel float64
 }
 
-// toPixel returns the pixel position of v. Values outside the scale are clamped, so that zero lies on
-// the axis instead of at minus infinity.
+// toPixel returns the pixel position of v. Values outside the scale are clamped, so that zero lies
+// on the axis instead of at minus infinity.
 func (s logScale) toPixel(v float64) float64 {
 	v = math.Min(math.Max(v, s.min), s.max)
 	part := math.Log(v/s.min) / math.Log(s.max/s.min)

@@ -29,7 +29,7 @@ type Span struct {
 // timeline.
 func AlignTimelines(timelines ...*Timeline) {
 	length := time.Millisecond // never 0, because positions are divided by it
-	scaleByUnit := map[string]*extent{}
+	rangeByUnit := map[string]*extent{}
 	for _, t := range timelines {
 		length = max(length, t.Length)
 		for _, step := range t.Steps {
@@ -37,11 +37,11 @@ func AlignTimelines(timelines ...*Timeline) {
 		}
 		for i := range t.Lanes {
 			lane := &t.Lanes[i]
-			if scaleByUnit[lane.Unit] == nil {
-				scaleByUnit[lane.Unit] = new(newExtent())
+			if rangeByUnit[lane.Unit] == nil {
+				rangeByUnit[lane.Unit] = new(newExtent())
 			}
-			lane.valueRange = scaleByUnit[lane.Unit]
-			laneEnd := lane.extendValueRange() // widens the scale for all lanes that share it
+			lane.valueRange = rangeByUnit[lane.Unit]
+			laneEnd := lane.extendValueRange() // widens the range for all lanes that share it
 			length = max(length, laneEnd)
 		}
 	}
@@ -50,8 +50,8 @@ func AlignTimelines(timelines ...*Timeline) {
 	}
 }
 
-// extendValueRange makes the scale of l cover its values, and returns the time at which the last one
-// ends.
+// extendValueRange widens l.valueRange to cover the values of l, and returns the time at which the
+// last one ends.
 func (l *Lane) extendValueRange() (last time.Duration) {
 	for _, layer := range l.Layers {
 		for _, span := range layer {

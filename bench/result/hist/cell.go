@@ -37,7 +37,8 @@ func cellOf(ns int64) int {
 	return indexOffset + widthsFromZero
 }
 
-// cellMaxNs returns the largest value that falls into the given histogram bucket. It inverts cellOf:
+// cellMaxNs returns the largest value that falls into the given histogram bucket. It inverts
+// cellOf:
 //
 //	cell       width  first value of the bucket
 //	0-2047     1      cell

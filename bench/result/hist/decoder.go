@@ -34,7 +34,8 @@ func (r Resolution) Coarser(o Resolution) Resolution {
 	return Resolution{max(r.Relative, o.Relative), max(r.SmallestNs, o.SmallestNs)}
 }
 
-// RelativeErrorAt returns the uncertainty of a value of ns nanoseconds, as a fraction of that value.
+// RelativeErrorAt returns the uncertainty of a value of ns nanoseconds, as a fraction of that
+// value.
 func (r Resolution) RelativeErrorAt(ns float64) float64 { return max(r.Relative, r.SmallestNs/ns) }
 
 const (
@@ -125,13 +126,13 @@ func (l layout) buckets(unitNs float64) buckets {
 	narrowestCount := int64(1) << bits.Len(minCount-1)
 	// Their width is the lowest value, rounded down to a power of two.
 	lowestLog2 := bits.Len64(max(l.lowest, 1)) - 1
-	smallestNs := math.Ldexp(unitNs, lowestLog2) // unitNs * 2^lowestLog2
-	return buckets{perDoubling: narrowestCount / 2, smallestWidthNs: smallestNs, unitNs: unitNs}
+	smallestWidthNs := math.Ldexp(unitNs, lowestLog2) // unitNs * 2^lowestLog2
+	return buckets{perDoubling: narrowestCount / 2, smallestWidthNs: smallestWidthNs, unitNs: unitNs}
 }
 
-// bucketMaxNs returns the largest value in a bucket, in nanoseconds. The first 2*perDoubling buckets
-// have the smallest width, which then doubles every perDoubling buckets. For example, with a
-// perDoubling of 2, and 1 ns as the unit and the smallest width:
+// bucketMaxNs returns the largest value in a bucket, in nanoseconds. The first 2*perDoubling
+// buckets have the smallest width, which then doubles every perDoubling buckets. For example, with
+// a perDoubling of 2, and 1 ns as the unit and the smallest width:
 //
 //	index   0  1  2  3  4    5    6     7
 //	values  0  1  2  3  4-5  6-7  8-11  12-15

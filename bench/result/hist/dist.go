@@ -120,9 +120,9 @@ func (d *Dist) Percentile(percent float64) (ns int64, ok bool) {
 	return d.AscendingPercentiles()(percent), true
 }
 
-// AscendingPercentiles returns a function for computing many percentiles in a single pass over the histogram. The
-// percentiles must be requested in ascending order. d must not be empty, and must not change while
-// the function is in use.
+// AscendingPercentiles returns a function for computing many percentiles in a single pass over the
+// histogram. The percentiles must be requested in ascending order. d must not be empty, and must
+// not change while the function is in use.
 func (d *Dist) AscendingPercentiles() func(percent float64) (ns int64) {
 	c := d.cursor() // each call continues at the cell where the previous one stopped
 	var seen int64  // number of values up to and including the current cell

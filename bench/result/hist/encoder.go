@@ -17,7 +17,7 @@ const (
 
 	countSizeMask    = 0xf0
 	countSizeShift   = 4    // the position of countSizeMask
-	varintCountsFlag = 0x10 // the word size of V2
+	varintCountsFlag = 0x10 // the value of those bits in V2
 
 	// The plain layer starts with a header of these sizes.
 	//

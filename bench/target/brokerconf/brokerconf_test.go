@@ -239,7 +239,8 @@ func TestExamine_AcceptsEveryDefault(t *testing.T) {
 				defaults[key] = k.defaultValue
 			}
 		}
-		if findings := parse(t, string(parse(t, "").WithOverrides(defaults))).Examine(v, 0).Findings; len(findings) > 0 {
+		allDefaults := parse(t, "").WithOverrides(defaults)
+		if findings := parse(t, string(allDefaults)).Examine(v, 0).Findings; len(findings) > 0 {
 			t.Errorf("%s: %+v", v, findings)
 		}
 	}
@@ -306,13 +307,14 @@ func TestExamine_NeverShowsASecret(t *testing.T) {
 		"\ufeffsocksProxyConfig=hunter2",
 	} {
 		f := parse(t, text)
-		if out, _ := json.Marshal([]any{f.Examine(V5, 1), f.ChangedSettings(V5)}); strings.Contains(string(out), "hunter2") {
+		out, _ := json.Marshal([]any{f.Examine(V5, 1), f.ChangedSettings(V5)})
+		if strings.Contains(string(out), "hunter2") {
 			t.Errorf("the secret in %q is shown", text)
 		}
 	}
 }
 
-func TestBroker_HasChangesButNoText(t *testing.T) {
+func TestChangedSettings_HasChangesButNoText(t *testing.T) {
 	threads := V5.keys()["sendMessageThreadPoolNums"].defaultValue // another machine has another default
 	got := parse(t, "storePathRootDir=/srv\nhaMasterAddress=a:1\nnamesrvAddr=a:1\nbrokerName=a\nfileReservedTime=072\n"+
 		"flushIntervalCommitLog=+0200\nwarmMapedFileEnable=TRUE\ndeleteWhen=03\nmessageDelayLevel=/srv\nmaxIndexNum=x\n"+

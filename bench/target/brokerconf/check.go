@@ -63,9 +63,9 @@ func (f *File) Examine(v Version, memoryBytes int64) Report {
 	c.checkStart()
 	c.checkThresholds()
 	c.checkMemory()
+	rank := func(finding Finding) int { return slices.Index(consequencesWorstFirst, finding.Consequence) }
 	slices.SortStableFunc(c.Findings, func(a, b Finding) int {
-		byConsequence := slices.Index(consequencesWorstFirst, a.Consequence) - slices.Index(consequencesWorstFirst, b.Consequence)
-		return cmp.Or(byConsequence, a.Line-b.Line)
+		return cmp.Or(rank(a)-rank(b), a.Line-b.Line)
 	})
 	c.Settings = c.usedSettings()
 	return c.Report
@@ -92,8 +92,8 @@ type checker struct {
 	effective values // every setting, with the value that a running broker would use
 }
 
-// enableDLedgerKey is the key that turns on DLedger, RocketMQ's Raft-based replacement for the commit log.
-// DLedger creates and flushes its own files.
+// enableDLedgerKey is the key that turns on DLedger, RocketMQ's Raft-based replacement for the
+// commit log. DLedger creates and flushes its own files.
 const enableDLedgerKey = "enableDLegerCommitLog"
 
 // applyBrokerRules changes c.effective as a running broker does. After reading broker.conf, a
@@ -121,8 +121,8 @@ func (c *checker) applyBrokerRules() {
 	}
 }
 
-// adjustmentMessages holds, by key, the message that is shown when RocketMQ limits or rounds the value of
-// a setting. limitOrRound and applyBrokerRules compute the adjusted values.
+// adjustmentMessages holds, by key, the message that is shown when RocketMQ limits or rounds the
+// value of a setting. limitOrRound and applyBrokerRules compute the adjusted values.
 var adjustmentMessages = map[string]string{
 	"diskMaxUsedSpaceRatio":       "the value is limited to between 10 and 95",
 	"diskSpaceWarningLevelRatio":  "the value is limited to between 35 and 90",
@@ -238,8 +238,8 @@ func (c *checker) checkSetting(e entry, k keyInfo) {
 	}
 }
 
-// repeatedKeyFinding returns the finding for the entry e, which a later entry with the same key overrides.
-// The finding is harmless if both have the same value.
+// repeatedKeyFinding returns the finding for the entry e, which a later entry with the same key
+// overrides. The finding is harmless if both have the same value.
 func (c *checker) repeatedKeyFinding(e, override entry, k keyInfo) Finding {
 	f := Finding{Consequence: Harmless, Effect: c.describeUsedValue(e.key), Advice: "delete one of the two lines"}
 	f.Problem = fmt.Sprintf("line %d sets the key again, and only the last line counts", override.line)
@@ -250,8 +250,9 @@ func (c *checker) repeatedKeyFinding(e, override entry, k keyInfo) Finding {
 	return f
 }
 
-// misreadValueFinding returns the finding for an entry whose value RocketMQ does not read as intended. The
-// argument parsed says whether RocketMQ can convert the value to the key's type at all.
+// misreadValueFinding returns the finding for an entry whose value RocketMQ does not read as
+// intended. The argument parsed says whether RocketMQ can convert the value to the key's type at
+// all.
 func (c *checker) misreadValueFinding(e entry, k keyInfo, parsed bool) Finding {
 	f := Finding{Problem: c.whyMisread(e, k), Effect: c.describeUsedValue(e.key)}
 	intended := c.suggestFix(&f, e.key, k, e)
@@ -267,8 +268,8 @@ func (c *checker) misreadValueFinding(e entry, k keyInfo, parsed bool) Finding {
 	return f
 }
 
-// ineffectiveValueFinding returns a finding if RocketMQ reads a value correctly, but then replaces it or
-// cannot use it. fileValue is the value that broker.conf gives to key, in canonical form.
+// ineffectiveValueFinding returns a finding if RocketMQ reads a value correctly, but then replaces
+// it or cannot use it. fileValue is the value that broker.conf gives to key, in canonical form.
 func (c *checker) ineffectiveValueFinding(key string, k keyInfo, fileValue string) (f Finding, found bool) {
 	effectiveValue := c.effective[key]
 	isOverridden := fileValue != effectiveValue

@@ -28,7 +28,8 @@ import (
 	"commitlab/bench/internal/textfile"
 )
 
-// maxFileBytes is the largest file size that Parse accepts. A file that sets every key is about 20 KiB.
+// maxFileBytes is the largest file size that Parse accepts. A file that sets every key is about 20
+// KiB.
 const maxFileBytes = 1 << 20
 
 // File is a parsed broker.conf. It is immutable.
@@ -44,7 +45,7 @@ type entry struct {
 	key, value             string // decoded
 	rawValue               string // before decoding, with continuation lines joined
 	line                   int    // number of the entry's first line, starting at 1
-	startOffset, endOffset int    // offsets in the file, without indentation and the final line ending
+	startOffset, endOffset int    // in the file, without indentation and the final line ending
 	isMultiline            bool
 }
 
@@ -284,12 +285,12 @@ func escape(value string) string {
 	return b.String()
 }
 
-// WithOverrides returns the contents of the file, followed by a line for each of the changes. RocketMQ uses
-// the last line that sets a key.
-func (f *File) WithOverrides(changes map[string]string) []byte {
+// WithOverrides returns the contents of the file, followed by a line for each override. RocketMQ
+// uses the last line that sets a key.
+func (f *File) WithOverrides(overrides map[string]string) []byte {
 	out := append(bytes.Clone(f.data), "\n\n"...) // an empty line ends any continuation
-	for _, key := range slices.Sorted(maps.Keys(changes)) {
-		out = append(out, key+"="+escape(changes[key])+"\n"...)
+	for _, key := range slices.Sorted(maps.Keys(overrides)) {
+		out = append(out, key+"="+escape(overrides[key])+"\n"...)
 	}
 	return out
 }

@@ -33,14 +33,17 @@ const (
 	Harmless Consequence = "harmless"
 )
 
-// consequencesWorstFirst is ordered from the worst to the mildest.
 var consequencesWorstFirst = []Consequence{DataLoss, NoStart, Performance, Other, Harmless}
 
 var (
 	// unsafeValues holds, by key, the value that protects messages least.
 	unsafeValues = map[string]string{
-		"flushDiskType": "ASYNC_FLUSH", "brokerRole": "ASYNC_MASTER", enableDLedgerKey: "false", "allAckInSyncStateSet": "false",
-		"cleanFileForciblyEnable": "true", "transientStorePoolEnable": "true",
+		"flushDiskType":            "ASYNC_FLUSH",
+		"brokerRole":               "ASYNC_MASTER",
+		enableDLedgerKey:           "false",
+		"allAckInSyncStateSet":     "false",
+		"cleanFileForciblyEnable":  "true",
+		"transientStorePoolEnable": "true",
 	}
 	// saferIfHigher matches the keys of the numbers that protect messages better as they rise.
 	saferIfHigher = regexp.MustCompile(`^(fileReservedTime|diskSpaceCleanForciblyRatio|(minIn|in)SyncReplicas)$`)

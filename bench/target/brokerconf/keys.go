@@ -78,7 +78,7 @@ var cpuDependentDefaults = func(cpus int) map[string]int {
 var nonSecretKey = regexp.MustCompile(`^(broker(Cluster)?Name|brokerIP\d|(namesrv|controller)Addr|bindAddress)$`)
 
 // parseTable parses keys-v4.txt or keys-v5.txt. Each line has these fields, separated by tabs: a
-// key, the part of RocketMQ that reads it, its type, and its default value.
+// key, the component that reads it, its type, and its default value.
 func parseTable(text string) table {
 	t := make(table)
 	for line := range strings.Lines(text) {

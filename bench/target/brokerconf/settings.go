@@ -19,9 +19,9 @@ func (s values) number(key string) int64 {
 
 func (s values) isTrue(key string) bool { return s[key] == "true" }
 
-// settingsAsRead returns the value of every setting after a broker has read the file, as the getters of
-// RocketMQ's configuration classes would report it. If another setting disables the transient pool,
-// transientStorePoolEnable is false in the result.
+// settingsAsRead returns the value of every setting after a broker has read the file, as the
+// getters of RocketMQ's configuration classes would report it. If another setting disables the
+// transient pool, transientStorePoolEnable is false in the result.
 func (f *File) settingsAsRead(v Version) values {
 	settings := make(values)
 	for key, k := range v.keys() {
@@ -46,8 +46,8 @@ func (f *File) settingsAsRead(v Version) values {
 	return settings
 }
 
-// limitOrRound limits or rounds value in the same way as RocketMQ's Java setter and getter for key. The
-// value must be in canonical form.
+// limitOrRound limits or rounds value in the same way as RocketMQ's Java setter and getter for key.
+// The value must be in canonical form.
 func limitOrRound(v Version, key, value string) string {
 	const queueEntryBytes = 20
 	n, _ := strconv.ParseInt(value, 10, 64) // cannot fail for the keys below, which are integers
@@ -106,10 +106,11 @@ func matchesFormat(key, value string) bool {
 	return format != nil && format.MatchString(value)
 }
 
-// ChangedSettings returns the settings in which a broker with this file differs from a default broker. Each
-// value is the one that the broker would use, in canonical form. Paths, addresses, free text and
-// the settings of RocketMQ's extensions are omitted. If a default depends on the number of CPUs, a
-// valid value from the file is included even if it equals the default on this machine.
+// ChangedSettings returns the settings in which a broker with this file differs from a default
+// broker. Each value is the one that the broker would use, in canonical form. Paths, addresses,
+// free text and the settings of RocketMQ's extensions are omitted. If a default depends on the
+// number of CPUs, a valid value from the file is included even if it equals the default on this
+// machine.
 //
 // Settings depend on each other, so do not override a setting in the returned map. Instead, call
 // WithOverrides, parse its result, and call ChangedSettings on the new File.

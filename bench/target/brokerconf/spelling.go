@@ -16,8 +16,9 @@ import (
 // byteOrderMark is the UTF-8 byte order mark as RocketMQ reads it: three ISO 8859-1 characters.
 const byteOrderMark = "\u00ef\u00bb\u00bf"
 
-// unconfigurablePaths lists path settings that appear in many tutorials but that no supported version reads.
-// Each key maps to the path, relative to storePathRootDir, that RocketMQ always uses instead.
+// unconfigurablePaths lists path settings that appear in many tutorials but that no supported
+// version reads. Each key maps to the path, relative to storePathRootDir, that RocketMQ always uses
+// instead.
 var unconfigurablePaths = map[string]string{
 	"storePathConsumeQueue": "consumequeue",
 	"storePathIndex":        "index",

@@ -16,8 +16,8 @@ var mustBePositive = regexp.MustCompile(`^(` +
 	`\w*(ThreadPoolNums|PoolQueueCapacity)|` +
 	`(server|client)WorkerThreads|cleanResourceInterval|flushConsumerOffsetInterval)$`)
 
-// addStartFailure reports a problem that keeps the broker from starting. It blames the line of the first
-// of the keys that the file sets.
+// addStartFailure reports a problem that keeps the broker from starting. It blames the line of the
+// first of the keys that the file sets.
 func (c *checker) addStartFailure(problem, advice string, keys ...string) {
 	blamed := c.firstEntryOf(keys...)
 	// An earlier finding for that line, such as a misread value, already gives the cause and the
@@ -29,7 +29,12 @@ func (c *checker) addStartFailure(problem, advice string, keys ...string) {
 			return
 		}
 	}
-	c.addFinding(blamed, Finding{Consequence: NoStart, Problem: problem, Effect: "the broker does not start", Advice: advice})
+	c.addFinding(blamed, Finding{
+		Consequence: NoStart,
+		Problem:     problem,
+		Effect:      "the broker does not start",
+		Advice:      advice,
+	})
 }
 
 // checkStart adds a finding for each setting that keeps the broker from starting.
@@ -91,7 +96,8 @@ func (c *checker) checkNameServers() {
 	}
 	for address := range strings.SplitSeq(strings.TrimRight(list, ";"), ";") {
 		if _, ok := portOf(address); !ok {
-			c.addStartFailure("an address does not end with a port number", "set namesrvAddr to "+expectedByKey[key], key)
+			advice := "set namesrvAddr to " + expectedByKey[key]
+			c.addStartFailure("an address does not end with a port number", advice, key)
 			return
 		}
 	}

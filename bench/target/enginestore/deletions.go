@@ -20,9 +20,9 @@ type deletionTimer struct {
 	workByFile map[int64]time.Duration // guarded by mu; by the file's position
 }
 
-// addPhase is called by the engine after each phase of a file's deletion (Options.OnDestroy). It sums
-// the working time of the phases of each commit log file in t.workByFile. When the deletion is complete,
-// it passes the sum to t.onDeleted.
+// addPhase is called by the engine after each phase of a file's deletion (Options.OnDestroy). It
+// sums the working time of the phases of each commit log file in t.workByFile. When the deletion is
+// complete, it passes the sum to t.onDeleted.
 func (t *deletionTimer) addPhase(phase engine.DestroyPhase) {
 	// The name of a log file is the log offset at which it starts.
 	position, err := strconv.ParseInt(filepath.Base(phase.Path), 10, 64)

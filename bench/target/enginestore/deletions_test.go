@@ -9,7 +9,10 @@ import (
 
 func TestDeletionTimer_CountsTheSyncButNoPausesOrWaits(t *testing.T) {
 	var got time.Duration
-	timer := &deletionTimer{onDeleted: func(_ int64, work time.Duration) { got = work }, workByFile: make(map[int64]time.Duration)}
+	timer := &deletionTimer{
+		onDeleted:  func(_ int64, work time.Duration) { got = work },
+		workByFile: make(map[int64]time.Duration),
+	}
 	for _, step := range []engine.DestroyPhase{
 		{Name: engine.PhaseSync, Duration: 1},
 		{Name: engine.PhaseUnlink, Duration: 2},

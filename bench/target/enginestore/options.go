@@ -90,7 +90,8 @@ var renamedOptions = map[string]string{
 	"pageCacheBusyTimeout": "appendStallTimeout",
 }
 
-// setOptions sets options in o from a map of names to values. The error lists every invalid setting.
+// setOptions sets options in o from a map of names to values. The error lists every invalid
+// setting.
 func setOptions(o *engine.Options, settings map[string]string) error {
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
@@ -137,7 +138,7 @@ func settingsOf(o engine.Options) map[string]string {
 type Option struct {
 	Name           string
 	Doc            string
-	AcceptedValues string // accepted values
+	AcceptedValues string
 }
 
 // Options describes all settings, in the order of the fields of engine.Options.

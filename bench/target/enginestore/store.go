@@ -115,7 +115,8 @@ func durability(o engine.Options) string {
 	return fmt.Sprintf("survives a crash of the process; flushed every %v", o.FlushInterval)
 }
 
-// shortfallsJSON returns a JSON list of the engine's techniques, such as mlock, that are not in effect.
+// shortfallsJSON returns a JSON list of the engine's techniques, such as mlock, that are not in
+// effect.
 //
 // Huge pages and prefaulting may fail while the generator fills the log at full speed, and still
 // work during the measurement. For these two, only the engine's checks since the previous call

@@ -205,7 +205,7 @@ func (c *Broker) translateResponse() error {
 		// Other clients may write to the same log, so replace the log position with the bytes that
 		// this client has stored. A put counts even if err says that its response is malformed.
 		c.reply.Position = c.storedBytes
-		c.storedBytes += int64(sent.putBytes) // 0 for a get or a query
+		c.storedBytes += int64(sent.putBytes)
 	}
 	return err
 }

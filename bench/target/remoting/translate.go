@@ -10,8 +10,8 @@ import (
 	"commitlab/bench/target"
 )
 
-// longPollTimeout is how long the broker may hold a pull for which there is no message. It checks this
-// only every 5 s. RocketMQ's consumers allow 15 s, for which Stop would have to wait.
+// longPollTimeout is how long the broker may hold a pull for which there is no message. It checks
+// this only every 5 s. RocketMQ's consumers allow 15 s, for which Stop would have to wait.
 const longPollTimeout = time.Second
 
 // encodeMessages returns the code, the properties and the body of the request for a put. In a

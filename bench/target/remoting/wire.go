@@ -77,7 +77,7 @@ const noFlags = 0
 // A request is appended to a buffer piece by piece: beginRequest, the fields, and finish.
 type request struct {
 	buf   []byte
-	start int // of the request in b
+	start int // of the request in buf
 }
 
 // beginRequest starts a RocketMQ request at the end of b. It writes the JSON header up to the
@@ -126,8 +126,8 @@ func (r *request) addNumber(name string, value int64) {
 	r.buf = append(r.buf, `",`...)
 }
 
-// finish completes the request with its body, and returns the whole buffer. The request then has this
-// layout, in which length counts all bytes after that field:
+// finish completes the request with its body, and returns the whole buffer. The request then has
+// this layout, in which length counts all bytes after that field:
 //
 //	length (4 bytes) | format (1) | header length (3) | JSON header | body
 func (r *request) finish(body []byte) []byte {

@@ -29,7 +29,7 @@ func realResponses(t testing.TB) map[uint32][]byte {
 	return byID
 }
 
-func TestTranslate_ReadsTheResponsesOfARealBroker(t *testing.T) {
+func TestFillReply_ReadsTheResponsesOfARealBroker(t *testing.T) {
 	responses := realResponses(t)
 	for _, c := range []struct {
 		name    string

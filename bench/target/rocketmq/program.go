@@ -44,7 +44,7 @@ var Configs = []Config{
 // WarmUp is the time under load in which a JVM compiles most of its code.
 const WarmUp = 8 * time.Second
 
-// defaultJVMFlags holds the JVM's flags. As in RocketMQ's start script, the heap has a fixed size and is
+// With defaultJVMFlags, as in RocketMQ's start script, the heap has a fixed size and is
 // pre-touched. It is smaller than in that script, because the lab has at most 64 MiB of puts in
 // flight. MaxDirectMemorySize allocates nothing; it only allows a large transient pool.
 const defaultJVMFlags = "-Xms512m -Xmx512m -XX:+UseG1GC -XX:+AlwaysPreTouch -XX:MaxDirectMemorySize=64g"
@@ -111,8 +111,8 @@ var overriddenKeyPattern = regexp.MustCompile(`(?i:path|addr|ip[12]$|rocketmqHom
 	`dleger|controller|replica|slaveActing|duplicationEnable|allAckInSync)|Port$|` +
 	`^(brokerRole|brokerId|fileReservedTime|deleteWhen|cleanFileForciblyEnable|mappedFileSizeCommitLog|messageDelayLevel)$`)
 
-// LabOverrides reports whether the lab overrides a key of broker.conf. The overrides keep the broker in
-// its directory and away from other machines, and leave deletions to the generator.
+// LabOverrides reports whether the lab overrides a key of broker.conf. The overrides keep the
+// broker in its directory and away from other machines, and leave deletions to the generator.
 func LabOverrides(key string) bool { return overriddenKeyPattern.MatchString(key) }
 
 // build builds the Java program unless that has been done, and returns the path of its run.sh. If

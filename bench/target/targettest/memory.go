@@ -83,8 +83,8 @@ func (s Store) open(setup target.Setup, events *target.Events) (target.Store, ta
 // A pace limits the rate of calls.
 type pace struct{ busyUntil time.Time }
 
-// wait limits its calls to perSecond; 0 means no limit. Each call advances the schedule, p.busyUntil, by
-// one interval. It then sleeps until p.busyUntil is at most maxLead in the future.
+// wait limits its calls to perSecond; 0 means no limit. Each call advances the schedule,
+// p.busyUntil, by one interval. It then sleeps until p.busyUntil is at most maxLead in the future.
 func (p *pace) wait(perSecond float64, maxLead time.Duration) {
 	if perSecond == 0 {
 		return

@@ -25,15 +25,14 @@ const (
 	maxTags                  = 64
 	maxBatch                 = 1024
 	totalCatchUpRate         = 100e6 // bytes per second, of all lagging groups together
-	// minDelayedShare keeps a few retries, which most stores have, from ruling out runs on the store
-	// of RocketMQ 5, which does not deliver delayed messages.
+	// minDelayedShare keeps a few retries, which most stores have, from ruling out runs on the
+	// store of RocketMQ 5, which does not deliver delayed messages.
 	minDelayedShare  = 0.01
-	minPutsPerSecond = 100 // per second; a step then has 10 puts above its p99
+	minPutsPerSecond = 100 // a step then has 10 puts above its p99
 	stepDuration     = 10 * time.Second
 )
 
-// laggingGroupExample is an example of a lagging consumer group. A comment in the workload file suggests
-// adding this group if no lagging group was found in the store.
+// laggingGroupExample is suggested in the workload file if no group of the store lags.
 const laggingGroupExample = "{name: lagging, lag: oldest}"
 
 // A writer builds the text of a workload file. It also builds the same workload as a struct, so
@@ -91,7 +90,8 @@ func (s *shape) workloadFile() ([]byte, error) {
 	w.section("The shape of a store's traffic, written by loadgen workload. This file holds no names, " +
 		"keys or payloads. Give it to loadgen run with --workload FILE.")
 	w.comment("The commit log holds %s, written in %s. The values are from %d records in %s of it.",
-		human.Size(s.log.endOffset-s.log.startOffset), roundDuration(s.byteRates.span), s.sample.records, human.Size(s.sample.coveredBytes))
+		human.Size(s.log.endOffset-s.log.startOffset), roundDuration(s.byteRates.span),
+		s.sample.records, human.Size(s.sample.coveredBytes))
 	if s.usedPageCache {
 		w.comment("Direct I/O was not available, so the samples were read through the page cache.")
 	}
@@ -282,7 +282,7 @@ type runGroup struct {
 	mergedCount int // number of the store's groups that it represents
 }
 
-// merge merges one of the store's consumer groups into r, which may be empty. The lag becomes the
+// merge adds one of the store's consumer groups to r, which may be empty. The lag becomes the
 // mean of both lags, weighted by the share of the messages that each reads. r counts as expired if
 // the next messages of all its groups have expired, and as unknown if any group's lag is unknown.
 func (r *runGroup) merge(g group) {
@@ -447,6 +447,7 @@ func (w *writer) writeTags() {
 	n := float64(s.messages)
 	w.section("%s of the messages have a tag, and %d different tags were seen. %s have a unique key, "+
 		"and a message has %s other keys on average. In the run, each message has exactly one key in the index.",
-		percent(float64(s.withTag)/n), len(s.tagHashes), percent(float64(s.withUniqueKey)/n), formatNumber(float64(s.otherKeys)/n))
+		percent(float64(s.withTag)/n), len(s.tagHashes),
+		percent(float64(s.withUniqueKey)/n), formatNumber(float64(s.otherKeys)/n))
 	w.field("tags", spec.Tags)
 }

@@ -22,8 +22,8 @@ const (
 	maxLagProbes    = 1024 // queue entries that are read, for all groups together
 	maxGroupProbes  = 32
 	entryBytes      = 20 // of a consume queue: log offset, record size and tags code
-	// offsetReportInterval is how often a client reports its offsets to the broker. A group that keeps up
-	// may appear to lag by this much.
+	// offsetReportInterval is how often a client reports its offsets to the broker. A group that
+	// keeps up may appear to lag by this much.
 	offsetReportInterval = 5 * time.Second
 )
 
@@ -83,8 +83,8 @@ func readOffsets(r *reader, dir string) offsets {
 type group struct {
 	topicCount   int
 	messageShare float64 // of the applications' messages
-	// lagBytes is the mean distance from the group's position in a queue to the end of the log, in bytes
-	// of log. It is zero if the group keeps up.
+	// lagBytes is the mean distance from the group's position in a queue to the end of the log, in
+	// bytes of log. It is zero if the group keeps up.
 	lagBytes         float64
 	lagUnknown       bool // no queue entry could be read
 	positionsExpired bool // all probed positions are before the start of the log
@@ -121,8 +121,11 @@ func (s *shape) findGroups(saved offsets) {
 		sharePerQueue := s.sample.share(topicStats.messages) / float64(len(offsetByQueue))
 		for _, id := range slices.Sorted(maps.Keys(offsetByQueue)) {
 			g.messageShare += sharePerQueue
-			dir := filepath.Join(s.queueDir, filepath.Base(topic), strconv.Itoa(int(id)))
-			g.positions = append(g.positions, position{queueDir: dir, queueOffset: offsetByQueue[id], cumulativeShare: g.messageShare})
+			g.positions = append(g.positions, position{
+				queueDir:        filepath.Join(s.queueDir, filepath.Base(topic), strconv.Itoa(int(id))),
+				queueOffset:     offsetByQueue[id],
+				cumulativeShare: g.messageShare,
+			})
 		}
 	}
 	for _, groupName := range slices.Sorted(maps.Keys(byName)) {
@@ -132,7 +135,7 @@ func (s *shape) findGroups(saved offsets) {
 }
 
 // measureGroups finds the consumer groups and estimates the lag of each.
-// Groups beyond the first maxGroups are marked as unknown. Caveats are added to s.groupsNote.
+// Groups beyond the first maxGroups have an unknown lag. Caveats are added to s.groupsNote.
 func (s *shape) measureGroups(r *reader, consumerOffsets offsets, growth timeline) error {
 	s.findGroups(consumerOffsets)
 	if len(s.groups) > maxGroups {
@@ -168,8 +171,8 @@ func (s *shape) measureGroups(r *reader, consumerOffsets offsets, growth timelin
 }
 
 // queueIndexAt picks one of the group's queues, weighted by traffic, and returns its index in
-// g.positions. share ranges from 0 to g.share. For example, if two queues carry 0.1 and 0.3 of the
-// messages, a share up to 0.1 picks the first, and any larger share picks the second.
+// g.positions. share ranges from 0 to g.messageShare. For example, if two queues carry 0.1 and 0.3
+// of the messages, a share up to 0.1 picks the first, and any larger share picks the second.
 func (g *group) queueIndexAt(share float64) int {
 	return sort.Search(len(g.positions)-1, func(i int) bool { return g.positions[i].cumulativeShare >= share })
 }

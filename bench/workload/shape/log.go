@@ -18,8 +18,8 @@ const (
 	maxWindows  = 2048
 	// slackBytes are read after a window, so that its last record rarely needs another read.
 	slackBytes = 12 << 10
-	// defaultMaxRecordBytes is the largest record with RocketMQ's default settings. A longer range of
-	// the log in which no record starts is taken as unwritten.
+	// defaultMaxRecordBytes is the largest record with RocketMQ's default settings. A longer range
+	// of the log in which no record starts is taken as unwritten.
 	defaultMaxRecordBytes = message.DefaultMaxBodyBytes + 64<<10
 	maxRecordBytes        = 64 << 20
 	// These are the byte offsets, within a record, of its magic number and its own log offset.
@@ -81,9 +81,10 @@ func openLog(r *reader, dir string) (*commitLog, error) {
 	return nil, fmt.Errorf("%w: the commit log in %s holds no messages", ErrNoTraffic, dir)
 }
 
-// findEnd moves l.endOffset forward to the end of the last complete record before limit. It is a binary
-// search of the range [l.endOffset, limit): a probe that finds a record raises l.endOffset, and a probe that
-// finds none lowers limit. At the deadline, it settles for the last record found so far.
+// findEnd moves l.endOffset forward to the end of the last complete record before limit. It is a
+// binary search of the range [l.endOffset, limit): a probe that finds a record raises l.endOffset,
+// and a probe that finds none lowers limit. At the deadline, it settles for the last record found
+// so far.
 func (l *commitLog) findEnd(limit int64) error {
 	probeStart := l.endOffset
 	for l.endOffset < limit && l.beforeDeadline(sampleDeadline) {

@@ -66,8 +66,7 @@ type stretch struct {
 	rate     float64 // bytes per second, during the second around its middle
 }
 
-// stretchesFastestFirst splits the commit log at the sampled records in t and returns the resulting ranges,
-// starting with the range that has the highest write rate. The timeline must be sorted by offset.
+// stretchesFastestFirst splits the commit log at the points of t, which must be sorted by offset.
 func (t timeline) stretchesFastestFirst() (all []stretch) {
 	firstMs, lastMs := t[0].timeMs, t[len(t)-1].timeMs
 	widthMs := min(rateIntervalMs, lastMs-firstMs)

@@ -28,15 +28,15 @@ type reader struct {
 	start         time.Time
 	nextReadAt    time.Time // earliest start of the next read
 	buf           []byte
-	usedPageCache bool // a file could not be read past the page cache
+	usedPageCache bool // direct I/O was not available for some file
 }
 
 // beforeDeadline reports whether the time elapsed since r.start is less than deadline.
 func (r *reader) beforeDeadline(deadline time.Duration) bool { return time.Since(r.start) < deadline }
 
 // throttle keeps the reads within readsPerSecond and bytesPerSecond. Call it before a read of n
-// bytes. It sleeps until r.nextReadAt, which the previous call has set, and then sets r.nextReadAt for the
-// following read. It fails if the reader's context has been canceled.
+// bytes. It sleeps until r.nextReadAt, which the previous call has set, and then sets r.nextReadAt
+// for the following read. It fails if the reader's context has been canceled.
 func (r *reader) throttle(n int64) error {
 	time.Sleep(time.Until(r.nextReadAt))
 	r.nextReadAt = time.Now().Add(max(time.Second/readsPerSecond, time.Duration(n)*time.Second/bytesPerSecond))

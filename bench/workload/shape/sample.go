@@ -28,8 +28,8 @@ type sample struct {
 	messages, delayedMessages, systemMessages int64
 	withTag, withUniqueKey, otherKeys         int64
 	sizeClasses                               [32]struct{ count, bytes int64 } // of bodies, by power of two
-	tagHashes                                 map[int32]bool                   // by hash
-	topics                                    map[string]*topic                // of applications
+	tagHashes                                 map[int32]bool
+	topics                                    map[string]*topic // of applications
 	messagesByBatchSize                       map[int]int64
 
 	// These describe the current window.
@@ -42,7 +42,7 @@ type sample struct {
 type topic struct {
 	messages                  int64
 	messagesByQueue           map[int32]int64 // without delayed and half messages
-	windowsSeenIn, lastWindow int             // number of windows that hold it, and the last of them
+	windowsSeenIn, lastWindow int
 }
 
 // A put holds the fields that are equal in all records of a batch. Adjacent records with the same
@@ -97,7 +97,7 @@ func (s *sample) add(rec *message.Record) {
 	s.lastInWindow = pointOf(rec)
 	s.records++
 	s.recordBytes += int64(rec.Size)
-	if isDelayedCopy(rec) { // the broker's second copy of a delayed message is not a new message
+	if isDelayedCopy(rec) { // not a new message
 		return
 	}
 	s.messages++
@@ -300,9 +300,9 @@ func (s *shape) topicNames(r *reader) ([]string, error) {
 	return names, nil
 }
 
-// countQueues sets s.topics to the number of application topics, and s.queues to their total number
-// of queues. It counts the queue directories of at most maxListedTopics topics, and extrapolates to
-// the others.
+// countQueues sets s.topicCount to the number of application topics, and s.queueCount to their
+// total number of queues. It counts the queue directories of at most maxListedTopics topics, and
+// extrapolates to the others.
 func (s *shape) countQueues(r *reader) error {
 	names, err := s.topicNames(r)
 	if err != nil {

@@ -63,7 +63,8 @@ func (s *testStore) produce(rate, seconds float64) {
 			n := s.sent
 			s.sent++
 			queue := s.messages.Queue(n)
-			m := message.Message{Topic: topicName(queue / s.load.QueuesPerTopic), QueueID: int32(queue % s.load.QueuesPerTopic),
+			perTopic := s.load.QueuesPerTopic
+			m := message.Message{Topic: topicName(queue / perTopic), QueueID: int32(queue % perTopic),
 				Body:          s.messages.Body(buffer, n, 0),
 				BornTimestamp: testStartMs, BornHost: host, StoreHost: host}
 			m.Properties, _ = m.Properties.Set(message.PropertyUniqueKey, string(s.messages.AppendKey(nil, n)))
@@ -257,7 +258,8 @@ func TestDerive_ToleratesTheStateOfARunningBroker(t *testing.T) {
 
 	s, got, text := derive(t, store.dir, maxWindows)
 	near(t, "rate", got.Rate[0].PerSecond, 1000)
-	if len(s.groups) != 2 || s.groups[0].lagBytes != 0 || !s.groups[1].positionsExpired || s.log.endOffset >= int64(len(store.log)) {
+	groupsOK := len(s.groups) == 2 && s.groups[0].lagBytes == 0 && s.groups[1].positionsExpired
+	if !groupsOK || s.log.endOffset >= int64(len(store.log)) {
 		t.Errorf("want a group that keeps up, an expired one, and no torn record; the log ends at %d:\n%s",
 			s.log.endOffset, text)
 	}
@@ -289,7 +291,8 @@ func TestDerive_MergesSmallGroupsAndDoesNotInventBatches(t *testing.T) {
 		store.offsets = append(store.offsets, fmt.Sprintf(`"topic-1@g%d":{0:%d}`, i, entries))
 	}
 	store.save()
-	if _, got, text := derive(t, store.dir, maxWindows); got.BatchSize != 1 || len(got.Groups) < 5 || len(got.Groups) > 9 {
+	_, got, text := derive(t, store.dir, maxWindows)
+	if got.BatchSize != 1 || len(got.Groups) < 5 || len(got.Groups) > 9 {
 		t.Errorf("want single messages, and about 6 groups for 100 that each read 6 %%:\n%s", text)
 	}
 }

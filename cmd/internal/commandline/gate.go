@@ -33,9 +33,9 @@ func (g *Gate) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// ReportOutcome reports the outcome of --fail-if-worse. It returns an error if f holds a regression, or
-// if a verdict is missing. Otherwise it writes to w that the check passed, and what it does not
-// cover.
+// ReportOutcome reports the outcome of --fail-if-worse. It returns an error if f holds a
+// regression, or if a verdict is missing. Otherwise it writes to w that the check passed, and what
+// it does not cover.
 func (g *Gate) ReportOutcome(w io.Writer, f *compare.Findings) error {
 	if err := f.Err(); err != nil {
 		return err

@@ -18,8 +18,8 @@ import (
 	"commitlab/engine/internal/waits"
 )
 
-// The first waiting put polls. Between two polls, it sleeps for 1/pollDivisor of the time that it has
-// polled so far, but at least shortestPoll and at most longestPoll.
+// The first waiting put polls. Between two polls, it sleeps for 1/pollDivisor of the time that it
+// has polled so far, but at least shortestPoll and at most longestPoll.
 const (
 	pollDivisor  = 16
 	shortestPoll = 200 * time.Microsecond
@@ -44,22 +44,22 @@ type Config struct {
 // A Gate lets puts pass while every backlog is within its bound. It is safe for concurrent use.
 type Gate struct {
 	cfg Config
-	// maxUndispatchedBytes is the bound that the volume sets for the dispatch backlog, in bytes.
+	// maxUndispatchedBytes is the bound that the volume sets for the dispatch backlog.
 	maxUndispatchedBytes int64
 	// nextCheckOffset is the log offset below which no backlog can exceed its bound. It spares most
 	// puts from reading watermarks that other CPUs write.
 	nextCheckOffset atomic.Int64
-	waitingPuts     *waits.Line  // the waiting puts, of which the first one polls
+	waitingPuts     *waits.Line  // only the first one polls
 	cause           atomic.Int64 // the waits.Cause that has last held up a put
 }
 
 // NewGate returns a Gate for the given parts.
 func NewGate(cfg Config) *Gate {
-	maxUndispatched := cfg.VolumeBytes / undispatchedDivisor
-	if maxUndispatched == 0 { // the size of the volume is unknown
-		maxUndispatched = math.MaxInt64
+	maxUndispatchedBytes := cfg.VolumeBytes / undispatchedDivisor
+	if maxUndispatchedBytes == 0 { // the size of the volume is unknown
+		maxUndispatchedBytes = math.MaxInt64
 	}
-	return &Gate{cfg: cfg, maxUndispatchedBytes: maxUndispatched, waitingPuts: waits.NewLine()}
+	return &Gate{cfg: cfg, maxUndispatchedBytes: maxUndispatchedBytes, waitingPuts: waits.NewLine()}
 }
 
 // Wait blocks a put until the background work has caught up, and records the wait in d. A nil d

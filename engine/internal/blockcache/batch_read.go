@@ -19,11 +19,11 @@ type request struct {
 	absentPages pageSet // the request's other pages only fill gaps
 }
 
-// maxBatchesInFlight is the number of batches in flight, which hides the latency of a slow disk.
+// maxBatchesInFlight is high enough to hide the latency of a slow disk.
 const maxBatchesInFlight = 4
 
-// canStartBatch reports whether another batch of reads may start. The limit is maxBatchesInFlight in
-// flight, but only one while puts are waiting for the disk, because reads delay a sync of the log.
+// canStartBatch reports whether another batch of reads may start. The limit is maxBatchesInFlight,
+// but only one while puts are waiting for the disk, because reads delay a sync of the log.
 func (c *Cache) canStartBatch() bool {
 	if c.batchesInFlight == 0 {
 		return true
@@ -43,9 +43,9 @@ func (c *Cache) queuePages(b *block, pages pageSet) {
 	b.queued |= pages
 }
 
-// startQueuedReads starts reading the queued pages in the background, in as many batches as may be in flight.
-// The remaining pages stay queued until a finished batch calls it again. Their requests are
-// planned only then, and so can include pages that readers ask for in the meantime. The caller
+// startQueuedReads starts reading the queued pages in the background, in as many batches as may be
+// in flight. The remaining pages stay queued until a finished batch calls it again. Their requests
+// are planned only then, and so can include pages that readers ask for in the meantime. The caller
 // holds mu.
 func (c *Cache) startQueuedReads() {
 	for len(c.queuedBlocks) > 0 && c.canStartBatch() {

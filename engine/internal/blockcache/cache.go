@@ -23,7 +23,7 @@ type Cache struct {
 	findFile    func(offset int64) *segment.File // immutable
 	putsWaiting func() bool                      // immutable
 	now         func() time.Time                 // immutable
-	maxBytes    int64                            // immutable; bytes
+	maxBytes    int64                            // immutable
 	singleSlots chan struct{}
 
 	loadedBytes, singleBytes atomic.Int64
@@ -67,9 +67,9 @@ func (c *Cache) reset() {
 	c.idleTimer = nil
 }
 
-// lockAndEnter locks mu and registers the caller as a user, which prevents a reset until leaveAndUnlock.
-// It starts the idle timer if necessary. If the cache is closed, it returns false with mu
-// unlocked.
+// lockAndEnter locks mu and registers the caller as a user, which prevents a reset until
+// leaveAndUnlock. It starts the idle timer if necessary. If the cache is closed, it returns false
+// with mu unlocked.
 func (c *Cache) lockAndEnter() bool {
 	c.mu.Lock()
 	if c.closed {
@@ -83,7 +83,8 @@ func (c *Cache) lockAndEnter() bool {
 	return true
 }
 
-// leaveAndUnlock unregisters a user of the cache and unlocks mu. The last user wakes a waiting Close.
+// leaveAndUnlock unregisters a user of the cache and unlocks mu. The last user wakes a waiting
+// Close.
 func (c *Cache) leaveAndUnlock() {
 	c.recentlyUsed = true
 	c.users--
@@ -144,8 +145,8 @@ func (c *Cache) extentOf(offset, size int64) (_ extent, cacheable bool) {
 // maxExtentBytes returns the size of the largest range that is loaded for one read.
 func (c *Cache) maxExtentBytes() int64 { return c.maxBytes / 8 }
 
-// needsDiskRead reports whether e needs a new disk read. That is so unless each of its pages is in memory,
-// being read or queued for reading. The caller holds mu.
+// needsDiskRead reports whether e needs a new disk read. That is so unless each of its pages is in
+// memory, being read or queued for reading. The caller holds mu.
 func (c *Cache) needsDiskRead(e extent) bool {
 	if e.size > 0 && c.memory.blocks[e.blockOffset()] == nil {
 		return true // a shortcut, because blocksOf would allocate the missing block
@@ -165,9 +166,10 @@ const (
 	cacheHit  = false
 )
 
-// queueHotBlocks detects blocks that get so many small reads that loading them whole is cheaper. It adds
-// the cost of reading e to the running total of each block that e covers, and queues the blocks
-// that are now worth loading. miss says whether the read goes to the disk. The caller holds mu.
+// queueHotBlocks detects blocks that get so many small reads that loading them whole is cheaper. It
+// adds the cost of reading e to the running total of each block that e covers, and queues the
+// blocks that are now worth loading. miss says whether the read goes to the disk. The caller holds
+// mu.
 //
 // sequential is true if a queued block directly follows another that was worth loading, which
 // suggests a scan.

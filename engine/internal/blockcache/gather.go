@@ -47,7 +47,7 @@ func (c *Cache) Gather(queue any, consumer Consumer, items []Item, maxFromDisk i
 	lastOffset := items[len(items)-1].Offset
 	readBytes := c.startReads(s, extents, lastOffset)
 	// The consumer may panic in refillUpcoming, so the cleanup is deferred. Without a panic,
-	// copyItems has already released and emptied the extents.
+	// copyItems has already unmarked and emptied the extents.
 	defer func() {
 		for _, e := range extents {
 			c.memory.unmarkWanted(e)
@@ -84,9 +84,9 @@ func (c *Cache) appendExtents(extents []extent, items []Item) []extent {
 }
 
 // startReads starts loading the records that a consumer needs now, and returns their total size.
-// Their extents are protected from eviction until the caller releases them. It also moves the
-// consumer's read-ahead state, s, past lastOffset, the log offset of the last record. The caller
-// holds mu.
+// Their extents are protected from eviction until the caller passes them to unmarkWanted. It also
+// moves the consumer's read-ahead state, s, past lastOffset, the log offset of the last record. The
+// caller holds mu.
 func (c *Cache) startReads(s *stream, extents []extent, lastOffset int64) (totalBytes int64) {
 	continuesEarlierRead := s.windowBytes > 0 // a new stream has no window yet
 	for _, e := range extents {
@@ -106,8 +106,8 @@ func (c *Cache) startReads(s *stream, extents []extent, lastOffset int64) (total
 }
 
 // copyItems waits until each extent is loaded, appends its bytes to copies, and sets the Bytes
-// field of the matching item. It releases the extents and returns the extended buffer. The caller
-// holds mu.
+// field of the matching item. It calls unmarkWanted for each extent, and returns the extended
+// buffer. The caller holds mu.
 func (c *Cache) copyItems(copies []byte, items []Item, extents []extent) []byte {
 	for i, e := range extents {
 		start := len(copies)
@@ -117,7 +117,7 @@ func (c *Cache) copyItems(copies []byte, items []Item, extents []extent) []byte 
 			items[i].Bytes = copies[start:]
 		}
 		c.memory.unmarkWanted(e)
-		extents[i] = extent{} // so that Gather does not release it again
+		extents[i] = extent{} // so that Gather does not unmark it again
 	}
 	return copies
 }
@@ -131,18 +131,18 @@ func (c *Cache) inPageCache(e extent) bool {
 	return resident
 }
 
-// refillUpcoming asks the consumer which records it will read next, and adds them to s. The consumer's
-// current read has readBytes bytes, and its last record starts at lastOffset. The caller holds mu,
-// which is released during the call to the consumer.
+// refillUpcoming asks the consumer which records it will read next, and adds them to s. The
+// consumer's current read has readBytes bytes, and its last record starts at lastOffset. The caller
+// holds mu, which is released during the call to the consumer.
 func (c *Cache) refillUpcoming(s *stream, consumer Consumer, lastOffset, readBytes int64) {
-	announceBytes := c.streams.resizeWindow(s, readBytes)
-	if announceBytes == 0 { // it is not yet time to announce more
+	refillBytes := c.streams.resizeWindow(s, readBytes)
+	if refillBytes == 0 { // it is not yet time to announce more
 		return
 	}
 	if len(s.upcoming) == 0 {
-		announceBytes += readBytes // Upcoming will start with the records of the current read
+		refillBytes += readBytes // Upcoming will start with the records of the current read
 	}
-	records := c.askConsumer(s, consumer, announceBytes)
+	records := c.askConsumer(s, consumer, refillBytes)
 	if len(records) == 0 {
 		// The consumer probably has no more old records. Ask again only after it has read half of
 		// the records that are already in s.
@@ -167,8 +167,8 @@ func (c *Cache) trackRecords(s *stream, records []Item, afterOffset int64) {
 	}
 }
 
-// askConsumer asks the consumer for about the given number of bytes of the records that it will read
-// next. The caller holds mu, which is released during the call.
+// askConsumer asks the consumer for about the given number of bytes of the records that it will
+// read next. The caller holds mu, which is released during the call.
 func (c *Cache) askConsumer(s *stream, consumer Consumer, bytes int64) (records []Item) {
 	c.mu.Unlock()
 	defer c.mu.Lock()

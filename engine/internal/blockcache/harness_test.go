@@ -146,7 +146,8 @@ func audit(t *testing.T, c *Cache) {
 	framesMiscounted := present+len(m.freeFrames) != m.everUsedFrames || m.everUsedFrames > m.maxFrames
 	if stillWanted || stillAnnounced || framesMiscounted {
 		t.Errorf("%d pages are wanted, %d reserved, %d present and %d free, of %d used and %d allowed; %d bytes are announced",
-			m.wantedPages, m.reservedFrames, present, len(m.freeFrames), m.everUsedFrames, m.maxFrames, c.streams.upcomingBytes)
+			m.wantedPages, m.reservedFrames, present, len(m.freeFrames), m.everUsedFrames, m.maxFrames,
+			c.streams.upcomingBytes)
 	}
 }
 

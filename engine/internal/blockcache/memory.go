@@ -8,8 +8,8 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// minEvictablePages is the number of evictable pages that the memory keeps before it reuses their frames.
-// They serve readers that announce a page shortly after it was read.
+// minEvictablePages is the number of evictable pages that the memory keeps before it reuses their
+// frames. They serve readers that announce a page shortly after it was read.
 const minEvictablePages = 8 << 20 / pageBytes
 
 // An extent is a range of a file.
@@ -40,7 +40,7 @@ type block struct {
 	wantCounts      [blockPages]uint32 // number of extents that want each page
 	frames          [blockPages]int32  // where each present page is
 
-	inEvictionList bool      // the block is in memory.inEvictionList
+	inEvictionList bool      // see memory.evictionList
 	loaded         sync.Cond // signals that pages have left queued or loading
 }
 
@@ -98,8 +98,8 @@ func (m *memory) blocksOf(e extent) iter.Seq2[*block, pageSet] {
 	}
 }
 
-// listOrForget adds b to the eviction list if it has evictable pages, or forgets b if it is unused. It
-// must be called after each change to the page sets of b.
+// listOrForget adds b to the eviction list if it has evictable pages, or forgets b if it is unused.
+// It must be called after each change to the page sets of b.
 func (m *memory) listOrForget(b *block) {
 	switch {
 	case b.inEvictionList: // evictOldest will check b again
@@ -128,8 +128,8 @@ func (m *memory) markWanted(e extent) {
 	}
 }
 
-// unmarkWanted drops the references that markWanted added to the pages of e. A page without references
-// may be evicted.
+// unmarkWanted drops the references that markWanted added to the pages of e. A page without
+// references may be evicted.
 func (m *memory) unmarkWanted(e extent) {
 	for b, pages := range m.blocksOf(e) {
 		var unwantedPages pageSet
@@ -170,8 +170,8 @@ func (m *memory) frame(i int32) []byte {
 	return m.region.Bytes()[start : start+pageBytes]
 }
 
-// canTakeFrames reports whether takeFrame can supply n frames (page-sized buffers). It maps the cache's
-// memory on first use.
+// canTakeFrames reports whether takeFrame can supply n frames (page-sized buffers). It maps the
+// cache's memory on first use.
 func (m *memory) canTakeFrames(n int) bool {
 	if m.region == nil {
 		size := int64(m.maxFrames) * pageBytes

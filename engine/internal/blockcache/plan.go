@@ -11,8 +11,9 @@ const (
 	blockPages = 64
 	// BlockBytes is the size and alignment, within a file, of the ranges that no request crosses.
 	BlockBytes = blockPages * pageBytes
-	// requestCostBytes is how many bytes are worth reading to save one request: a disk's rate of bytes,
-	// divided by its rate of requests. That is 16 to 128 KiB for most SSDs and cloud volumes.
+	// requestCostBytes is how many bytes are worth reading to save one request: a disk's rate of
+	// bytes, divided by its rate of requests. That is 16 to 128 KiB for most SSDs and cloud
+	// volumes.
 	requestCostBytes = 64 << 10
 )
 

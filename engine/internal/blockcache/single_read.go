@@ -14,8 +14,8 @@ const headBytes = 8
 // invalid or fewer than 8.
 type SizeFunc func(head []byte) int64
 
-// ReadCached returns a copy of the record at a log offset if its start is in the cache or being loaded,
-// and otherwise nil.
+// ReadCached returns a copy of the record at a log offset if its start is in the cache or being
+// loaded, and otherwise nil.
 func (c *Cache) ReadCached(offset int64, sizeOf SizeFunc) []byte {
 	headExtent, ok := c.extentOf(offset, headBytes)
 	if !ok {
@@ -65,15 +65,15 @@ func (c *Cache) loadHotBlocks(e extent, miss bool) {
 	c.startQueuedReads()
 }
 
-// These limit the size of the first read of a record. The least covers any record of up to one
+// These limit the size of the first read of a record. The minimum covers any record of up to one
 // page. A longer record than expected needs a second read.
 const minFirstReadBytes, maxFirstReadBytes = 2 * pageBytes, 16 * pageBytes
 
 var scratch = sync.Pool{New: func() any { return new(mmap.Aligned(maxFirstReadBytes)) }}
 
-// ReadUncached reads the record at byte pos of f directly from the disk, bypassing the cache. It returns at
-// most readableBytes. sizeHint is the expected size; a longer record takes a second read. If no
-// record starts at pos, it returns the bytes of the first read. The errors are those of
+// ReadUncached reads the record at byte pos of f directly from the disk, bypassing the cache. It
+// returns at most readableBytes. sizeHint is the expected size; a longer record takes a second
+// read. If no record starts at pos, it returns the bytes of the first read. The errors are those of
 // segment.File.ReadDirect.
 func (c *Cache) ReadUncached(f *segment.File, pos, sizeHint, readableBytes int64, sizeOf SizeFunc) ([]byte, error) {
 	if isOpen := c.lockAndEnter(); isOpen {

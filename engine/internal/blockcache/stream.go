@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// A new stream announces firstWindowFactor times as much as it has read, so that a reader that does
-	// not continue leaves little behind. The window doubles with each further read.
+	// A new stream announces firstWindowFactor times as much as it has read, so that a reader that
+	// does not continue leaves little behind. The window doubles with each further read.
 	firstWindowFactor = 4
 	// For each frame of the memory, the streams together announce this much. A page is loaded only
 	// a while after its announcement. The other two limits bound the bookkeeping.
@@ -20,8 +20,8 @@ const (
 	maxUsage = 1.5
 	// maxStreamsPerQueue is the most streams of one queue. Random reads would leave any number.
 	maxStreamsPerQueue = 8
-	// A stream counts as abandoned once the others have been used maxMissedReads times each without it,
-	// and either memory is short or idleTime has passed.
+	// A stream counts as abandoned once the others have been used maxMissedReads times each without
+	// it, and either memory is short or idleTime has passed.
 	maxMissedReads = 4
 )
 
@@ -37,7 +37,7 @@ type stream struct {
 	windowBytes        int64          // bytes to keep announced; 0 for a new stream
 
 	lruElement     *list.Element // in streams.lru, while the stream is open
-	readCountAtUse int64         // streams.readCountAtUse at the last use
+	readCountAtUse int64         // streams.readCount at the last use
 	usedAt         time.Time
 }
 
@@ -163,7 +163,7 @@ func (set *streams) dropThrough(s *stream, offset int64) {
 		set.memory.unmarkWanted(e)
 		s.upcoming = s.upcoming[1:]
 		s.upcomingBytes -= e.size
-		// These two count from the front of s.records, which has just moved.
+		// These two count from the front of s.upcoming, which has just moved.
 		s.readAheadCount = max(s.readAheadCount-1, 0)
 		s.recordsUntilRefill = max(s.recordsUntilRefill-1, 0)
 		set.upcomingCount--

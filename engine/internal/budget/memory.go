@@ -21,8 +21,8 @@ func CachedLogBytes(memory int64, directReads bool) int64 {
 		return memory / 100 * percentOfTotal
 	}
 	// Subtract the store's other needs, but leave at least a quarter of the memory available.
-	leastAvailable := memory / 4
-	available := max(memory-fixedMemoryBytes, leastAvailable)
+	minAvailable := memory / 4
+	available := max(memory-fixedMemoryBytes, minAvailable)
 	return available / 100 * percentOfAvailable
 }
 

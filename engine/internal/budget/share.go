@@ -36,9 +36,9 @@ func (s *Share) Release() {
 	openStores.mappings.Add(-s.mappings)
 }
 
-// UnflushedFileLimit returns a function that reports how many log files one store may leave unflushed.
-// Each such file holds a descriptor. The open stores share a sixteenth of the process's descriptor
-// limit equally.
+// UnflushedFileLimit returns a function that reports how many log files one store may leave
+// unflushed. Each such file holds a descriptor. The open stores share a sixteenth of the process's
+// descriptor limit equally.
 func UnflushedFileLimit() func() int64 {
 	processLimit := int64(fsutil.DescriptorLimit()) / 16
 	return func() int64 {

@@ -21,8 +21,8 @@ func (l *Lag) Start(end int64) {
 	l.checkpointedOffset.Store(end)
 }
 
-// MaxLogEnd returns the log offset from which puts must wait for a new checkpoint. maxBacklog is the
-// number of bytes by which dispatch may lag behind the log.
+// MaxLogEnd returns the log offset from which puts must wait for a new checkpoint. maxBacklog is
+// the number of bytes by which dispatch may lag behind the log.
 //
 // The checkpoint advances with each sync of all queues, and may lag by MaxLagDistances (3) such
 // syncs. For example, with a sync every 200 MiB of log, the limit is 600 MiB past the checkpoint.

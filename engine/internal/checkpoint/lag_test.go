@@ -2,7 +2,7 @@ package checkpoint
 
 import "testing"
 
-func TestLag_LimitFollowsTheSavedCheckpoint(t *testing.T) {
+func TestLag_MaxLogEndFollowsTheSavedCheckpoint(t *testing.T) {
 	const start, distance = 1000, 100
 	var lag Lag
 	lag.Start(start)
@@ -13,7 +13,7 @@ func TestLag_LimitFollowsTheSavedCheckpoint(t *testing.T) {
 		distance * 2: start + MaxLagDistances*distance*2,
 	} {
 		if got := lag.MaxLogEnd(maxBacklog); got != want {
-			t.Errorf("Limit(%d) = %d, want %d", maxBacklog, got, want)
+			t.Errorf("MaxLogEnd(%d) = %d, want %d", maxBacklog, got, want)
 		}
 	}
 }

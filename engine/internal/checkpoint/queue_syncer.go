@@ -24,7 +24,7 @@ type SyncerConfig struct {
 }
 
 // A QueueSyncer is the service that runs the flusher of the consume queues: periodically, and for
-// all queues whenever the log has grown by a certain distance. Recovery repeats all work since the
+// all queues whenever the log has grown by bytesPerSync. Recovery repeats all work since the
 // last such sync, which would otherwise grow with the write rate.
 type QueueSyncer struct {
 	cfg          SyncerConfig
@@ -79,7 +79,7 @@ func (q *QueueSyncer) syncAllIfGrown() error {
 		return nil
 	}
 
-	// The distance depends on the number of queues and is costly to compute, so the check above
+	// bytesPerSync depends on the number of queues and is costly to compute, so the check above
 	// used the value of an earlier call. Update it and check again.
 	q.bytesPerSync = max(commitlog.MaxFlushBytes, q.cfg.Queues.LogBytesPerSync())
 	q.cfg.Writer.Lag.bytesPerSync.Store(q.bytesPerSync)

@@ -32,11 +32,12 @@ type Writer struct {
 	replicated bool                     // also save the confirmed offset
 	file       *storedir.CheckpointFile // nil until Open
 	saved      storedir.Checkpoint      // the file's contents, apart from NoteLogDurable
-	// unsavedSkippedRanges holds the corrupt log ranges that recovery skipped but could not save because
-	// the disk was full. Until they are saved, the next recovery detects the corruption again.
+	// unsavedSkippedRanges holds the corrupt log ranges that recovery skipped but could not save
+	// because the disk was full. Until they are saved, the next recovery detects the corruption
+	// again.
 	unsavedSkippedRanges commitlog.Ranges
-	// indexSyncedOffset is a log offset below which the index items are known to be durable. It is just
-	// past the start of a record with keys, or 0.
+	// indexSyncedOffset is a log offset below which the index items are known to be durable. It is
+	// just past the start of a record with keys, or 0.
 	indexSyncedOffset int64
 }
 

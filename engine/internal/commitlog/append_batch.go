@@ -46,8 +46,8 @@ func (l *Log) appendBatch(
 	if err != nil {
 		return err
 	}
-	// Without transient buffers, a failure below leaves records in the file. unfinishedBatchBytes then
-	// stays set, so that the next append erases them.
+	// Without transient buffers, a failure below leaves records in the file. unfinishedBatchBytes
+	// then stays set, so that the next append erases them.
 	if l.transientPool == nil {
 		l.unfinishedBatchBytes = totalBytes
 	}
@@ -87,9 +87,9 @@ func encodeBatch(dst []byte, batch []message.Message, plans []message.Plan, posi
 	encode(0)
 }
 
-// eraseUnfinishedBatch durably erases what a failed batch has left after the end of the log. Recovery
-// would accept those records if a later append ended where one of them begins. The caller holds the
-// append lock.
+// eraseUnfinishedBatch durably erases what a failed batch has left after the end of the log.
+// Recovery would accept those records if a later append ended where one of them begins. The caller
+// holds the append lock.
 func (l *Log) eraseUnfinishedBatch() error {
 	tail := l.files.Last()
 	if err := tail.EraseUnpublished(l.unfinishedBatchBytes); err != nil {

@@ -44,8 +44,8 @@ func (m *appendLock) TryLock() bool {
 // Lock acquires the lock, however long that takes.
 func (m *appendLock) Lock() { m.lockBefore(nil) }
 
-// lockBefore acquires the lock, or returns false if the deadline passes first. It spins briefly, and
-// then joins the line of waiting goroutines.
+// lockBefore acquires the lock, or returns false if the deadline passes first. It spins briefly,
+// and then joins the line of waiting goroutines.
 func (m *appendLock) lockBefore(d *segment.Deadline) bool {
 	// Spinning is useless while the lock is reserved for the goroutines in the line.
 	for i := 0; i < lockSpins && !m.line.Reserved(); i++ {
@@ -105,6 +105,6 @@ func (m *appendLock) Unlock() {
 	}
 }
 
-// claimWakeUp clears the asleep flag and reports whether it was set. If so, the caller must wake
+// claimWakeUp clears firstIsAsleep and reports whether it was set. If so, the caller must wake
 // the first waiter.
 func (m *appendLock) claimWakeUp() bool { return m.firstIsAsleep.Load() && m.firstIsAsleep.Swap(false) }

@@ -76,8 +76,8 @@ func (p *pulse) checkForStall(now time.Time) (end int64, grew bool) {
 	return end, grew
 }
 
-// idleDuration implements service.Options.Idle. While there are no appends, the pulse sleeps until it is
-// woken.
+// idleDuration implements service.Options.Idle. While there are no appends, the pulse sleeps until
+// it is woken.
 func (p *pulse) idleDuration() time.Duration {
 	if !p.log.pulseAwake.Load() {
 		return service.Forever

@@ -26,7 +26,8 @@ func (l *Log) IsOld(offset int64) bool {
 	return l.Committed()-offset > l.opt.ColdAfterBytes || offset < l.droppedOffset.Load()
 }
 
-// ShouldGather reports whether the record at a log offset and those after it should be read with Gather.
+// ShouldGather reports whether the record at a log offset and those after it should be read with
+// Gather.
 func (l *Log) ShouldGather(offset int64) bool {
 	return l.readsDirectly.Load() && l.IsOld(offset)
 }

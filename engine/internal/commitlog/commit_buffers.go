@@ -77,7 +77,7 @@ const pageBytes = 4096
 func pagesBetween(from, to int64) int64 { return to/pageBytes - from/pageBytes }
 
 // Buffered appends are written to the file once commitLeastPages pages have accumulated, or at the
-// latest after the interval maxCommitDelay. Both values are RocketMQ's defaults.
+// latest after maxCommitDelay. Both values are RocketMQ's defaults.
 const (
 	commitLeastPages = 4
 	maxCommitDelay   = 200 * time.Millisecond

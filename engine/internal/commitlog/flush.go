@@ -79,7 +79,7 @@ func (l *Log) syncFiles(limit int64) error {
 			l.syncs.durations.AddSince(began)
 		}
 		// The sync may have covered the data of a commit that is still running. Wait for that
-		// commit, so that FlushedPosition never exceeds Committed.
+		// commit, so that Flushed never exceeds Committed.
 		l.commitMu.Lock()
 		l.flushedOffset.Store(f.Base() + f.FlushedPosition())
 		l.commitMu.Unlock()
@@ -93,8 +93,8 @@ func (l *Log) syncFiles(limit int64) error {
 	return nil
 }
 
-// handleSyncError returns the error to report for a failed sync. If data may be lost, it makes all later
-// appends and flushes fail. The caller holds syncMu.
+// handleSyncError returns the error to report for a failed sync. If data may be lost, it makes all
+// later appends and flushes fail. The caller holds syncMu.
 func (l *Log) handleSyncError(err error) error {
 	dataMayBeLost := segment.WritesLost(err) || errors.Is(err, segment.ErrTruncated)
 	if !dataMayBeLost {
@@ -106,9 +106,10 @@ func (l *Log) handleSyncError(err error) error {
 	return failure
 }
 
-// writtenBeforeMs returns a Unix time in milliseconds such that all records stored before that time are
-// completely written. This is normally the current time. While an append is in progress, it is the
-// store time of the last completed record, because that append may have read the clock long ago.
+// writtenBeforeMs returns a Unix time in milliseconds such that all records stored before that time
+// are completely written. This is normally the current time. While an append is in progress, it is
+// the store time of the last completed record, because that append may have read the clock long
+// ago.
 func (l *Log) writtenBeforeMs() int64 {
 	if l.lock.TryLock() {
 		defer l.lock.Unlock()
@@ -228,8 +229,9 @@ func (l *Log) WaitDurable(end int64, d segment.Deadline) (err error) {
 	return err
 }
 
-// canStartGroupCommit reports whether the next group commit may begin. With transient buffers, it is delayed
-// until all writers of the previous one have resumed, so that their next appends can join it.
+// canStartGroupCommit reports whether the next group commit may begin. With transient buffers, it
+// is delayed until all writers of the previous one have resumed, so that their next appends can
+// join it.
 func (l *Log) canStartGroupCommit() bool {
 	return l.transientPool == nil || l.group.previousMembersLeft()
 }

@@ -49,8 +49,8 @@ func (l *Log) awaitEndOfHugePage() flushPoint {
 
 // currentPoint returns the flush point at the end of the committed records.
 func (l *Log) currentPoint() flushPoint {
-	ms := l.writtenBeforeMs() // read first, so that all older records lie before the offset
-	return flushPoint{l.Committed(), ms}
+	storedBeforeMs := l.writtenBeforeMs() // read first, so that all older records lie before the offset
+	return flushPoint{l.Committed(), storedBeforeMs}
 }
 
 // strideStart returns the log offset at which the huge page that contains offset starts.

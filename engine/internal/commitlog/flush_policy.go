@@ -56,9 +56,9 @@ func (p flushPolicy) due(s flushState) bool {
 	return s.sinceThorough >= p.thoroughInterval || pagesBetween(s.flushed, s.appended) >= p.minPages
 }
 
-// MaxUnflushedBytes returns the number of unflushed bytes above which puts should wait. Unflushed data
-// cannot leave memory, so it should fit in the log's share of the page cache. The result is half
-// of that share, clamped to between two and four times the amount that triggers a flush.
+// MaxUnflushedBytes returns the number of unflushed bytes above which puts should wait. Unflushed
+// data cannot leave memory, so it should fit in the log's share of the page cache. The result is
+// half of that share, clamped to between two and four times the amount that triggers a flush.
 func (l *Log) MaxUnflushedBytes() int64 {
 	cachedBytes := l.opt.ColdAfterBytes / 2 // what a PageCache keeps when memory is short
 	minBytes := 2 * l.policy.thresholdBytes // one flush in progress, and the next
@@ -67,8 +67,8 @@ func (l *Log) MaxUnflushedBytes() int64 {
 }
 
 // FlushRoom returns how many bytes may be appended after the log offset end before puts should wait
-// for a flush. The bound is MaxUnflushedBytes, or less if the files are so small that the unflushed ones
-// would hold too many descriptors.
+// for a flush. The bound is MaxUnflushedBytes, or less if the files are so small that the unflushed
+// ones would hold too many descriptors.
 func (l *Log) FlushRoom(end int64) int64 {
 	maxFiles := 2 * l.opt.MaxUnflushedFiles() // one flush in progress, and the next
 	bound := min(l.MaxUnflushedBytes(), maxFiles*l.policy.fileBytes)

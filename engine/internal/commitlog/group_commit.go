@@ -25,8 +25,8 @@ type round struct {
 	done         chan struct{} // closed when err is final
 	err          error
 	stillWaiting atomic.Int64 // members that have not called leave
-	// doneOrTimedOut is closed when the sync finishes or the first waiter's timeout expires. Waiting appends
-	// block on this one channel, so they need not each create a timer.
+	// doneOrTimedOut is closed when the sync finishes or the first waiter's timeout expires.
+	// Waiting appends block on this one channel, so they need not each create a timer.
 	doneOrTimedOut chan struct{}
 	timer          *time.Timer // closes doneOrTimedOut; nil if the round has no members
 }

@@ -54,10 +54,10 @@ type Log struct {
 
 	lock appendLock
 	// The append lock guards the following four fields.
-	nextQueueOffsets     QueueMap[int64] // next queue offset of each consume queue
-	pwriteBuffer         []byte          // see reserve
-	allocationDone       chan error      // see allocate; nil if no allocation is in progress
-	unfinishedBatchBytes int64           // size of a batch that was begun but not published; see eraseUnfinishedBatch
+	nextQueueOffsets     QueueMap[int64]
+	pwriteBuffer         []byte     // see reserve
+	allocationDone       chan error // see allocate; nil if no allocation is in progress
+	unfinishedBatchBytes int64      // see eraseUnfinishedBatch
 
 	counts      appendCounts // written under lock
 	lastStoreMs atomic.Int64 // store time of the last published append; written under lock
@@ -121,19 +121,19 @@ func Open(dir string, o Options) (*Log, error) {
 			return nil, err
 		}
 	}
-	queue, err := segment.LoadQueue(dir, &l.opt.Files, o.Logger)
+	files, err := segment.LoadQueue(dir, &l.opt.Files, o.Logger)
 	if err != nil {
 		return nil, errors.Join(err, l.closePool())
 	}
-	l.files = queue
+	l.files = files
 	if o.ColdRead == segment.ColdDirect {
-		l.blockCache = blockcache.New(o.ColdCacheBytes, queue.Find, l.putsWaitForDisk)
+		l.blockCache = blockcache.New(o.ColdCacheBytes, files.Find, l.putsWaitForDisk)
 	}
 	createOnDemand := !o.Preallocate
 	l.prealloc = segment.NewPrealloc(dir, &l.opt.Files, createOnDemand, l.services.Prealloc.Waker.Wake)
 	l.services.Prealloc.Service = l.prealloc
 	if o.Files.Populate == segment.PopulateWindow || o.Files.WriteAdvice != "" {
-		l.prefaulter = segment.NewWindow(queue, l.prealloc, o.FlushInterval)
+		l.prefaulter = segment.NewWindow(files, l.prealloc, o.FlushInterval)
 		l.services.Window.Service = l.prefaulter
 	}
 	return l, nil

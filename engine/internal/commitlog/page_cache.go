@@ -13,11 +13,11 @@ const (
 	// strideBytes is the size and alignment of the ranges that are written back and dropped. It
 	// is one huge page, which the kernel can only write or drop as a whole.
 	strideBytes = segment.StrideBytes
-	// minFreeBytes is the smallest amount of free memory that a PageCache tries to maintain. It covers
-	// the pages that a new file takes at once.
+	// minFreeBytes is the smallest amount of free memory that a PageCache tries to maintain. It
+	// covers the pages that a new file takes at once.
 	minFreeBytes = 32 << 20
-	// dispatcherKeepBytes is how much stays cached from the dispatcher's position on, however old it is. It
-	// covers the read-ahead and what the dispatcher reads during one Step.
+	// dispatcherKeepBytes is how much stays cached from the dispatcher's position on, however old
+	// it is. It covers the read-ahead and what the dispatcher reads during one Step.
 	dispatcherKeepBytes = 16 << 20
 	// maxChunkBytes is the most that one system call writes back or drops.
 	maxChunkBytes = 8 * strideBytes
@@ -47,29 +47,30 @@ var startWriteback = rangeCall{
 //	                     │◄────────────── ColdAfterBytes ───────────►│
 //
 // While free memory is short, the cached part shrinks to as little as half of ColdAfterBytes, less
-// what is lent to the consume queues and the index. Old data is then dropped even if it has not
+// what the consume queues and the index take. Old data is then dropped even if it has not
 // been dispatched, because the kernel would otherwise make room by evicting those two as well.
 type PageCache struct {
 	log *Log
 	// neededFrom returns the log offset from which a reader in the store still needs the mapping.
-	neededFrom                  func() int64
-	freeMemoryBytes             func() int64 // see mmap.FreeMemory
-	queueAndIndexBytes          func() int64 // page cache that the consume queues and the index take
-	writebackCursor, dropCursor int64        // log offsets
-	// undispatchedDropCursor is the log offset up to which data that is still needed has been dropped. Its
-	// reader loads it again, so dropCursor passes over it a second time.
+	neededFrom         func() int64
+	freeMemoryBytes    func() int64 // see mmap.FreeMemory
+	queueAndIndexBytes func() int64 // page cache that the consume queues and the index take
+
+	writebackCursor, dropCursor int64 // log offsets
+	// undispatchedDropCursor is the log offset up to which data that is still needed has been
+	// dropped. Its reader loads it again, so dropCursor passes over it a second time.
 	undispatchedDropCursor int64
 }
 
 // PageCache returns the service that manages the page cache of a recovered log. neededFrom returns
-// the offset from which the log has yet to be scanned. freeBytes returns the free memory. lentBytes
+// the offset from which the log has yet to be scanned. queueAndIndexBytes
 // returns the page cache that the consume queues and the index take.
-func (l *Log) PageCache(neededFrom, freeBytes, lentBytes func() int64) *PageCache {
+func (l *Log) PageCache(neededFrom, freeMemoryBytes, queueAndIndexBytes func() int64) *PageCache {
 	return &PageCache{
 		log:                l,
 		neededFrom:         neededFrom,
-		freeMemoryBytes:    freeBytes,
-		queueAndIndexBytes: lentBytes,
+		freeMemoryBytes:    freeMemoryBytes,
+		queueAndIndexBytes: queueAndIndexBytes,
 		writebackCursor:    l.Committed(),
 		dropCursor:         l.Committed() - l.opt.ColdAfterBytes,
 	}
@@ -97,8 +98,8 @@ func (c *PageCache) Step(time.Time) (int, error) {
 // call continues from two cursors:
 //
 //   - c.dropCursor moves over the data that the dispatcher has already read.
-//   - c.undispatchedDropCursor moves over data that a lagging dispatcher has yet to read, but only while
-//     memory is short. It skips the dispatcher's next dispatcherKeepBytes.
+//   - c.undispatchedDropCursor moves over data that a lagging dispatcher has yet to read, but only
+//     while memory is short. It skips the dispatcher's next dispatcherKeepBytes.
 func (c *PageCache) dropOld() int {
 	l := c.log
 	dropLimit := min(c.keepFrom(), l.Flushed())
@@ -153,9 +154,9 @@ func (c *PageCache) drop(f *segment.File, pos, n int64) error {
 	return f.DropPages(pos, n)
 }
 
-// processNextChunk applies call (a writeback or a drop) to the next chunk of the log between *cursorOffset
-// and limitOffset. It moves the cursor past the chunk, even if the call fails, and returns the
-// chunk's size.
+// processNextChunk applies call (a writeback or a drop) to the next chunk of the log between
+// *cursorOffset and limitOffset. It moves the cursor past the chunk, even if the call fails, and
+// returns the chunk's size.
 //
 // A chunk lies in one file and has at most maxChunkBytes. The kernel writes or drops a huge page
 // only as a whole, so the call covers whole huge pages (strides), except at the end of a file.

@@ -27,7 +27,8 @@ func TestPageCache_DropsOnlyWhatFreeMemoryRequires(t *testing.T) {
 	if err := l.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range []struct{ free, dropped int64 }{{1 << 30, 2 * mib}, {minFreeBytes - 6*mib, 6 * mib}, {0, 10 * mib}} {
+	cases := []struct{ free, dropped int64 }{{1 << 30, 2 * mib}, {minFreeBytes - 6*mib, 6 * mib}, {0, 10 * mib}}
+	for _, c := range cases {
 		free = c.free
 		for range 10 {
 			if _, err := cache.Step(start); err != nil {

@@ -53,8 +53,8 @@ func (m *QueueMap[V]) GetOrAdd(topic string, id int32) *V {
 	return &entry.value
 }
 
-// GetOrAddBytes returns a pointer to the value for a queue, like the GetOrAdd method, but takes the topic
-// as a byte slice. It copies the topic only when it adds a new queue.
+// GetOrAddBytes returns a pointer to the value for a queue, like the GetOrAdd method, but takes the
+// topic as a byte slice. It copies the topic only when it adds a new queue.
 func (m *QueueMap[V]) GetOrAddBytes(topic []byte, id int32) *V {
 	slot := &m.recent[cacheSlot(topic, id)]
 	if entry := *slot; entry != nil && entry.ID == id && entry.Topic == string(topic) {

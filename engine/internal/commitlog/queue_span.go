@@ -9,14 +9,14 @@ type Span struct {
 	From, To        int64 // log offsets: start of the first record, end of the last
 	NextQueueOffset int64 // the highest queue offset, plus one
 	StartsAtZero    bool  // the first record has queue offset 0
-	// EndBeforeRestart is nonzero if the queue's offsets restarted at 0. It is the log offset just past the
-	// queue's last record before that restart.
+	// EndBeforeRestart is nonzero if the queue's offsets restarted at 0. It is the log offset just
+	// past the queue's last record before that restart.
 	EndBeforeRestart int64
 }
 
-// MergeLater merges s with a span of the same queue from a later part of the log. For example, the queue
-// offsets 3-5 followed by 6-9 give 3-9. But 3-5 followed by 0-2 give only 0-2, because the queue
-// has restarted at 0.
+// MergeLater merges s with a span of the same queue from a later part of the log. For example, the
+// queue offsets 3-5 followed by 6-9 give 3-9. But 3-5 followed by 0-2 give only 0-2, because the
+// queue has restarted at 0.
 func (s Span) MergeLater(later Span) Span {
 	hasRecords := s.To > 0
 	// The same record is merged twice if it lists a light message queue twice. That is not a
@@ -58,7 +58,12 @@ func (r *Run) Add(rec *message.Record, trackLightQueues bool) {
 	if !queued { // prepared and rolled-back messages belong to no queue
 		return
 	}
-	recordSpan := Span{From: rec.PhysicalOffset, To: r.To, NextQueueOffset: rec.QueueOffset + 1, StartsAtZero: rec.QueueOffset == 0}
+	recordSpan := Span{
+		From:            rec.PhysicalOffset,
+		To:              r.To,
+		NextQueueOffset: rec.QueueOffset + 1,
+		StartsAtZero:    rec.QueueOffset == 0,
+	}
 	queueSpan := r.Queues.GetOrAddBytes(rec.Topic, rec.QueueID)
 	*queueSpan = queueSpan.MergeLater(recordSpan)
 	if trackLightQueues {

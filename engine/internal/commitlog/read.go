@@ -97,7 +97,8 @@ var errPadding = errors.New("the padding at the end of a file")
 
 // outOfRangeError returns the error for an offset that is not in the log.
 func (l *Log) outOfRangeError(offset int64) error {
-	return fmt.Errorf("%w: offset %d is outside the log's range [%d, %d)", ErrNotFound, offset, l.MinOffset(), l.Committed())
+	return fmt.Errorf("%w: offset %d is outside the log's range [%d, %d)",
+		ErrNotFound, offset, l.MinOffset(), l.Committed())
 }
 
 // ChecksumAt returns the checksum that a reader must verify for the record at a log offset. There
@@ -180,7 +181,7 @@ func (l *Log) ReadAhead(ahead *segment.ReadAhead, offset, limit int64) (loadedTo
 	if f == nil {
 		return limit // nothing to load, so the reader need not call again
 	}
-	const minBytes = 1 // ReadAhead chooses how much more to load
+	const minBytes = 1 // Load chooses how much more to load
 	return f.Base() + ahead.Load(f, offset-f.Base(), minBytes, limit-f.Base())
 }
 

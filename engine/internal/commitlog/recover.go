@@ -64,11 +64,11 @@ type RecoveryPlan struct {
 	End int64
 	// Skipped lists the corrupt ranges before End that readers must skip.
 	Skipped Ranges
-	// DurableOffset is the offset up to which the log is known to be on disk. Later data must be synced,
-	// because a killed process may have left it only in the page cache.
+	// DurableOffset is the offset up to which the log is known to be on disk. Later data must be
+	// synced, because a killed process may have left it only in the page cache.
 	DurableOffset int64
-	// CheckWholeTail searches the whole rest of the last file for stale data to erase, instead of only the
-	// bytes just after End.
+	// CheckWholeTail searches the whole rest of the last file for stale data to erase, instead of
+	// only the bytes just after End.
 	CheckWholeTail bool
 	// ReadOnly applies the plan in memory only. The log must then not be appended to.
 	ReadOnly bool
@@ -127,6 +127,6 @@ func (l *Log) SyncRange(from, to int64) error {
 	return nil
 }
 
-// SkippedRanges returns the corrupt ranges of the log that recovery has skipped. They do not change after
-// ApplyRecovery.
+// SkippedRanges returns the corrupt ranges of the log that recovery has skipped. They do not change
+// after ApplyRecovery.
 func (l *Log) SkippedRanges() Ranges { return l.skippedRanges }

@@ -34,7 +34,7 @@ type retired struct {
 	// not read the disk.
 	firstMs sync.Map
 
-	deletedCount atomic.Int64 // number of files retired so far
+	deletedCount atomic.Int64
 }
 
 // FileStates returns the state of the oldest commit log files, in order, and at most limit of them.
@@ -69,24 +69,24 @@ func (l *Log) cachedFirstMs(f *segment.File) int64 {
 	return ms
 }
 
-// CloseOldestToReaders rejects new readers of the oldest commit log file, so the log then begins at the next
-// file. The caller must later call DeleteOldest to delete the file. It returns true while existing
-// readers still hold the file, until the grace period expires. That period starts at the first
-// call.
+// CloseOldestToReaders rejects new readers of the oldest commit log file, so the log then begins at
+// the next file. The caller must later call DeleteOldest to delete the file. It returns true while
+// existing readers still hold the file, until the grace period expires. That period starts at the
+// first call.
 func (l *Log) CloseOldestToReaders(now time.Time, grace time.Duration) (held bool) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
 	return l.files.Files()[0].RejectReaders(now, grace)
 }
 
-// DeleteOldest deletes the oldest commit log file, so that the log begins at the next one. The file must
-// start at the given base offset, must be durable and dispatched, and must not be the only file.
-// Existing readers keep it mapped; see ContinueDeletions.
+// DeleteOldest deletes the oldest commit log file, so that the log begins at the next one. The file
+// must start at the given base offset, must be durable and dispatched, and must not be the only
+// file. Existing readers keep it mapped; see ContinueDeletions.
 //
 // The first result reports whether the file was removed from the log. If true, any error comes from
 // unmapping or closing the file, and there is nothing to retry. A file that cannot be unlinked
 // stays in the log, unreadable, until a later call succeeds.
-func (l *Log) DeleteOldest(base int64, now time.Time) (retired bool, err error) {
+func (l *Log) DeleteOldest(base int64, now time.Time) (removed bool, err error) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
 	files := l.files.Files()
@@ -112,8 +112,8 @@ func (l *Log) DeleteOldest(base int64, now time.Time) (retired bool, err error) 
 	return true, err
 }
 
-// FilesAwaitingReaper returns the number of deleted files that have no more readers but are not yet unmapped
-// and closed.
+// FilesAwaitingReaper returns the number of deleted files that have no more readers but are not yet
+// unmapped and closed.
 func (l *Log) FilesAwaitingReaper() (files int) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
@@ -125,10 +125,10 @@ func (l *Log) FilesAwaitingReaper() (files int) {
 	return files
 }
 
-// ContinueDeletions continues the deletion of the files that DeleteOldest has unlinked but that are still
-// mapped. If readers have held such a file for longer than the grace period, ContinueDeletions
-// frees its disk space by replacing their pages with zeros. It returns the number of files that
-// readers still hold.
+// ContinueDeletions continues the deletion of the files that DeleteOldest has unlinked but that are
+// still mapped. If readers have held such a file for longer than the grace period,
+// ContinueDeletions frees its disk space by replacing their pages with zeros. It returns the number
+// of files that readers still hold.
 func (l *Log) ContinueDeletions(now time.Time, grace time.Duration) (heldFiles int, err error) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()

@@ -21,7 +21,8 @@ type History struct {
 	Dir string
 	// CleanShutdown is true after a clean shutdown, in which case the whole log is durable.
 	CleanShutdown bool
-	// DurableOffset is the offset up to which the log is known to be synced, or -1 if that is unknown.
+	// DurableOffset is the offset up to which the log is known to be synced, or -1 if that is
+	// unknown.
 	DurableOffset int64
 	// DurableMs is a Unix time in milliseconds before which all stored records are durable. It is
 	// used only if DurableOffset is unknown.
@@ -48,10 +49,11 @@ type FileScan struct {
 	Path      string
 	Base, End int64 // range of log offsets that the file covers
 	// OmittedBytes is the number of bytes at the beginning of the file that were not scanned; see
-	// ScanOptions.Offset.
+	// ScanOptions.VerifyFrom.
 	OmittedBytes int64
-	// ValidRuns lists the sequences of consecutive valid records in the file, in ascending order. The
-	// first sequence always starts where the scan did, and is empty if no valid record is there.
+	// ValidRuns lists the sequences of consecutive valid records in the file, in ascending order.
+	// The first sequence always starts where the scan did, and is empty if no valid record is
+	// there.
 	ValidRuns []Run
 }
 
@@ -61,11 +63,11 @@ type Run struct {
 	RecordCount int64
 	First       RecordInfo
 	LatestMs    int64 // highest store time in the run
-	// ReachesFileEnd is true if this sequence of valid records reaches the end of the file, or the blank
-	// record that marks the file as full.
+	// ReachesFileEnd is true if this sequence of valid records reaches the end of the file, or the
+	// blank record that marks the file as full.
 	ReachesFileEnd bool
-	// StopReason explains why the bytes after this sequence of valid records are not a valid record. It
-	// is nil if the sequence reaches the end of a full file.
+	// StopReason explains why the bytes after this sequence of valid records are not a valid
+	// record. It is nil if the sequence reaches the end of a full file.
 	StopReason error
 	// Queues summarizes these records by consume queue. It is nil if there are no records.
 	Queues *QueueMap[Span]
@@ -91,22 +93,21 @@ type ScanOptions struct {
 	// it is verified.
 	DropFrom int64
 	History  History
-	// TrackLightQueues makes the scan also collect the offsets of RocketMQ light message queues (LMQ), which
-	// are stored in each record's properties.
+	// TrackLightQueues makes the scan also collect the offsets of RocketMQ light message queues
+	// (LMQ), which are stored in each record's properties.
 	TrackLightQueues bool
-	// SkipChecksums skips checksum verification.
-	SkipChecksums bool
+	SkipChecksums    bool
 	// Visit, if not nil, is called for every valid record, concurrently and in no particular order.
 	// It must not retain the record.
 	Visit func(rec *message.Record)
-	// OnProgress, if not nil, is called with the number of bytes read since its previous call, possibly
-	// concurrently.
+	// OnProgress, if not nil, is called with the number of bytes read since its previous call,
+	// possibly concurrently.
 	OnProgress func(bytes int64)
 }
 
 // Scan validates the lengths, checksum and physical offset of every record, starting at the file
-// with index o.FirstFileIndex. It does not modify the log. After invalid data, it searches for the next valid
-// record in the same file, up to the durable offset if that is known.
+// with index o.FirstFileIndex. It does not modify the log. After invalid data, it searches for the
+// next valid record in the same file, up to the durable offset if that is known.
 func (l *Log) Scan(o ScanOptions) ([]FileScan, error) {
 	files := l.files.Files()[o.FirstFileIndex:]
 	scans := make([]FileScan, len(files))
@@ -255,9 +256,9 @@ func (s *scanner) reportProgress(pos int64) {
 	s.reportedPos = pos
 }
 
-// readValidRun reads consecutive valid records, starting at byte pos of the file, and returns a summary of
-// them. It stops at a blank record, invalid data, a torn record or the end of the file. It also
-// reports progress, and passes each record to ScanOptions.Visit.
+// readValidRun reads consecutive valid records, starting at byte pos of the file, and returns a
+// summary of them. It stops at a blank record, invalid data, a torn record or the end of the file.
+// It also reports progress, and passes each record to ScanOptions.Visit.
 func (s *scanner) readValidRun(pos int64) Run {
 	base := s.file.Base()
 	run := Run{From: base + pos}
@@ -293,8 +294,8 @@ func (s *scanner) readValidRun(pos int64) Run {
 	return run
 }
 
-// loadRecord brings the record at pos into memory: first the header, which gives the size, and then the
-// whole record. It also reads ahead.
+// loadRecord brings the record at pos into memory: first the header, which gives the size, and then
+// the whole record. It also reads ahead.
 func (s *scanner) loadRecord(pos int64) {
 	const (
 		headerBytes = message.BlankBytes
@@ -328,8 +329,8 @@ func (s *scanner) nextValidRecord(invalidPos int64) (pos int64, found bool, err 
 	return s.findRecordSkippingHoles(invalidPos+1, limit)
 }
 
-// findRecordSkippingHoles returns the file position of the first valid record that starts in [from, limit). It
-// loads and searches the range in chunks, and skips the holes of a sparse file.
+// findRecordSkippingHoles returns the file position of the first valid record that starts in [from,
+// limit). It loads and searches the range in chunks, and skips the holes of a sparse file.
 func (s *scanner) findRecordSkippingHoles(from, limit int64) (pos int64, found bool, err error) {
 	for from < limit {
 		from, err = s.file.NextData(from)

@@ -11,8 +11,9 @@ import (
 // written.
 var errTorn = errors.New("the record is incomplete: a disk sector of its topic or properties was never written")
 
-// CheckTorn returns an error if a power failure left an otherwise valid record partly written. Records
-// that are known to be durable are not checked. end is the file position just past the record.
+// CheckTorn returns an error if a power failure left an otherwise valid record partly written.
+// Records that are known to be durable are not checked. end is the file position just past the
+// record.
 func (h *History) CheckTorn(rec *message.Record, end int64) error {
 	durable := h.isDurable(rec.PhysicalOffset+int64(rec.Size), rec.StoreTimestamp)
 	if !durable && isTorn(rec, end) {

@@ -19,7 +19,7 @@ func tornWithLast(properties string, n int) bool {
 }
 
 // apache/rocketmq#8350
-func TestTorn_IgnoresOnlyThePaddingOfLightRecords(t *testing.T) {
+func TestCheckTorn_IgnoresOnlyThePaddingOfLightRecords(t *testing.T) {
 	const padding = 20
 	for _, filler := range []string{"\x00", "x"} {
 		padded := lightProperties + strings.Repeat(filler, padding)

@@ -29,8 +29,8 @@ var process struct {
 	workers atomic.Int64 // goroutines of eachWithWorkers, except the first of each call
 }
 
-// addToMappedCount adds delta to the counts of mapped queues in the table and in the process. It reports
-// whether both counts are then within their limits.
+// addToMappedCount adds delta to the counts of mapped queues in the table and in the process. It
+// reports whether both counts are then within their limits.
 func (o *Options) addToMappedCount(delta int64) (withinLimits bool) {
 	inTable := o.usage.mappedQueues.Add(delta)
 	inProcess := process.mapped.Add(delta)
@@ -81,7 +81,8 @@ func (q *Queue) markClosed() {
 	q.closed = true
 }
 
-// markUsed records a write or a read, so that Table.rebalanceMappings does not treat the queue as idle.
+// markUsed records a write or a read, so that Table.rebalanceMappings does not treat the queue as
+// idle.
 func (q *Queue) markUsed() {
 	if !q.used.Load() { // a load is cheaper than a store
 		q.used.Store(true)

@@ -113,8 +113,9 @@ func (q *Queue) writeBuffer() error {
 	return errors.Join(err, q.unmapIfBuffered())
 }
 
-// writeBufferLocked appends the entries in the buffer to the queue's files, and removes them from the buffer.
-// It first erases any stale entries that a crash has left. The caller must hold writeMu.
+// writeBufferLocked appends the entries in the buffer to the queue's files, and removes them from
+// the buffer. It first erases any stale entries that a crash has left. The caller must hold
+// writeMu.
 func (q *Queue) writeBufferLocked() error {
 	if err := q.eraseStale(); err != nil {
 		return err
@@ -221,8 +222,8 @@ func (q *Queue) beginRewrite() error {
 	return q.writeBufferLocked()
 }
 
-// unmapIfBuffered closes and unmaps the files of a buffered queue, which must keep none open between
-// operations. Files that readers hold stay open. The caller must hold writeMu.
+// unmapIfBuffered closes and unmaps the files of a buffered queue, which must keep none open
+// between operations. Files that readers hold stay open. The caller must hold writeMu.
 func (q *Queue) unmapIfBuffered() (err error) {
 	if !q.buffered.Load() {
 		return nil

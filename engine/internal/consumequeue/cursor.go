@@ -33,9 +33,9 @@ func (c *cursor) close() {
 	cursors.Put(c)
 }
 
-// readEntry returns the entry at a queue offset below Max, even if the entry has expired. It reads the
-// whole page around the entry and keeps it in the cursor, so that later calls for nearby entries
-// need no read.
+// readEntry returns the entry at a queue offset below Max, even if the entry has expired. It reads
+// the whole page around the entry and keeps it in the cursor, so that later calls for nearby
+// entries need no read.
 func (c *cursor) readEntry(offset int64) (Entry, error) {
 	q := c.q
 	if !q.opt.limitsMappings() { // all queues are mapped, so read the mapping
@@ -86,7 +86,8 @@ func readFile(f *segment.File, p []byte, pos int64) error {
 		return ErrNotFound
 	}
 	_, err := f.ReadWithoutMapping(p, pos)
-	// Check after the read: if f was deleted meanwhile, ReadWithoutMapping may have read a new file at its path.
+	// Check after the read: if f was deleted meanwhile, the bytes may be from a new file at its
+	// path.
 	if !f.Available() || f.Destroying() {
 		return ErrNotFound
 	}

@@ -53,8 +53,9 @@ func (q *Queue) MayShrink(minPhysical int64) bool {
 	return len(q.files.Files()) > 1 || q.MaxPhysical() <= minPhysical
 }
 
-// trimIfExpired frees the unused disk blocks in the last file of a queue whose messages have all expired. It
-// keeps the expired entries, because the queue's next offset is derived from them after a restart.
+// trimIfExpired frees the unused disk blocks in the last file of a queue whose messages have all
+// expired. It keeps the expired entries, because the queue's next offset is derived from them after
+// a restart.
 func (q *Queue) trimIfExpired() error {
 	hasMessages := func() bool { return q.min.Load() < q.max.Load() }
 	if hasMessages() { // checked before locking too, because the locks would delay Put
@@ -94,8 +95,8 @@ func (h *heldFiles) count() int {
 	return len(h.files)
 }
 
-// deleteFirst deletes f, the first file of list, and reports whether f has left the list. If readers still
-// hold f, it is added to h, so that reap frees it later.
+// deleteFirst deletes f, the first file of list, and reports whether f has left the list. If
+// readers still hold f, it is added to h, so that reap frees it later.
 //
 // If f cannot be unlinked, it stays in the list but is unreadable, and the call may be retried.
 // Other errors need no retry.

@@ -14,9 +14,9 @@ import (
 // searches the whole queue. In a queue with little traffic, the answer is among them.
 const recentEntries = 32
 
-// LengthAtLogEnd returns the length that the queue had when the commit log ended at logEnd. That is the
-// queue offset after the last entry whose record ends at or before logEnd, even if that entry has
-// expired.
+// LengthAtLogEnd returns the length that the queue had when the commit log ended at logEnd. That is
+// the queue offset after the last entry whose record ends at or before logEnd, even if that entry
+// has expired.
 //
 // There are two special cases:
 //
@@ -104,8 +104,8 @@ func (q *Queue) searchLength(logEnd, first, last int64) int64 {
 }
 
 // Sum returns a digest of the length that each queue had when the commit log ended at the given
-// offset; see [Queue.LengthAtLogEnd]. Recovery compares it with the saved digest to detect missing queues
-// or entries. It does not cover the contents of the entries.
+// offset; see [Queue.LengthAtLogEnd]. Recovery compares it with the saved digest to detect missing
+// queues or entries. It does not cover the contents of the entries.
 //
 // The digest is a sum of SHA-256 hashes. With a linear hash, errors in two queues could cancel out.
 func (t *Table) Sum(logEnd int64) uint64 {

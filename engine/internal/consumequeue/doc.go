@@ -90,9 +90,9 @@
 // or full Sync.
 //
 // Two kinds of corruption cannot be detected this way. Entries that point past the end of the log
-// are removed by TruncateToLogEnd. A partly written tags code is found only by dispatching the log again,
-// so the store's recovery must do that, starting no later than the last sync of the queues. Put
-// accepts the entries that are right and reports the others, which the caller removes with
+// are removed by TruncateToLogEnd. A partly written tags code is found only by dispatching the log
+// again, so the store's recovery must do that, starting no later than the last sync of the queues.
+// Put accepts the entries that are right and reports the others, which the caller removes with
 // TruncateAt.
 //
 // # Concurrency

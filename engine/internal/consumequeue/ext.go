@@ -36,7 +36,7 @@ func openExtFiles(dir string, o Options) (*extFiles, error) {
 			o.Files.FileBytes, MinExtFileBytes)
 	}
 	if o.Files.TransientPool != nil {
-		return nil, errors.New("consume queue extension files cannot use the transient buffer pool; Options.Files.Transient must be nil")
+		return nil, errors.New("consume queue extension files cannot use the transient buffer pool; Options.Files.TransientPool must be nil")
 	}
 	x := &extFiles{opt: &o}
 	files, err := segment.OpenQueue(dir, &x.opt.Files, o.Logger)

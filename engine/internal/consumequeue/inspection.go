@@ -62,8 +62,8 @@ func (in *Inspection) Step() (done bool, err error) {
 	return done, nil
 }
 
-// restoreFile gives a truncated file its full length again, or creates it if it is missing. The lost
-// entries then read as zeros.
+// restoreFile gives a truncated file its full length again, or creates it if it is missing. The
+// lost entries then read as zeros.
 func (in *Inspection) restoreFile(f *segment.File) error {
 	q := in.queue
 	q.lockFiles()

@@ -62,8 +62,8 @@ func LoadTable(root string, o Options) (*Table, error) {
 }
 
 // DiscardIncomplete finds the queues that have lost their oldest files, and reports whether there
-// are any. It marks them so that [Table.MakeWritable] empties them for rebuilding. minPhysical is the log
-// offset at which the commit log starts.
+// are any. It marks them so that [Table.MakeWritable] empties them for rebuilding. minPhysical is
+// the log offset at which the commit log starts.
 //
 // Rarely, an intact queue is marked: one whose very first message is exactly on a file boundary
 // after offset 0. It is rebuilt at every startup until that message expires.
@@ -94,9 +94,9 @@ func (q *Queue) lostOldestFiles(minPhysical int64) bool {
 	return startsWithMessage && first.entry.PhysicalOffset >= minPhysical
 }
 
-// MakeWritable makes the loaded queues writable by durably truncating each one at its end. It creates the
-// root directory if it is missing. If queues may be buffered, it also opens that directory, for
-// syncs of the whole file system.
+// MakeWritable makes the loaded queues writable by durably truncating each one at its end. It
+// creates the root directory if it is missing. If queues may be buffered, it also opens that
+// directory, for syncs of the whole file system.
 func (t *Table) MakeWritable() error {
 	err := fsutil.MkdirAll(t.root)
 	if err != nil {

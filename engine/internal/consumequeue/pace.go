@@ -9,8 +9,9 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// These constants determine LogBytesPerSync. A sync of all queues costs at least one request and one
-// page for each queue, however few entries it has, and the distance is what recovery must repeat.
+// These constants determine LogBytesPerSync. A sync of all queues costs at least one request and
+// one page for each queue, however few entries it has. But the rarer it is, the more recovery must
+// repeat.
 const (
 	// Writing logBytesPerQueue takes several times as long as the sync of one queue.
 	logBytesPerQueue = 4 << 20
@@ -20,8 +21,8 @@ const (
 	minLogBytesPerQueue = 16 * pageBytes
 )
 
-// LogBytesPerSync returns the number of bytes by which the commit log should grow from one sync of all
-// queues to the next. More queues make that sync more expensive, so the distance grows with their
+// LogBytesPerSync returns the number of bytes by which the commit log should grow from one sync of
+// all queues to the next. More queues make that sync more expensive, so the result grows with their
 // number: it is about 41 MiB for 10 queues, and 190 MiB for 1000.
 func (t *Table) LogBytesPerSync() int64 {
 	queueCount := int64(len(t.All()))
@@ -33,7 +34,7 @@ func (t *Table) LogBytesPerSync() int64 {
 
 // pacingDeadline limits how long background work that starts now may be paced, that is, slowed down
 // in favor of puts and reads. The deadline is a log offset, not a time. It is reached when the log
-// has grown by an eighth of the distance between two syncs of all queues.
+// has grown by an eighth of LogBytesPerSync.
 func (t *Table) pacingDeadline() int64 { return t.logEnd() + t.LogBytesPerSync()/8 }
 
 // mayPace reports whether background work may still be slowed down in favor of puts and reads. It
@@ -51,7 +52,8 @@ const (
 // syncPaced calls sync for all queues and returns the joined errors.
 //
 // Unless the store is opening or closing, it syncs the queues in small batches, so that a sync of
-// the log never waits for many of them. It aims to finish before the log has grown by LogBytesPerSync.
+// the log never waits for many of them. It aims to finish before the log has grown by
+// LogBytesPerSync.
 func (t *Table) syncPaced(queues []*NamedQueue, sync func(**NamedQueue) error) error {
 	var errs []error
 	if len(queues) > minBatch && t.pacingEnabled.Load() {
@@ -108,8 +110,8 @@ func (t *Table) writeBack(queues []*NamedQueue) {
 // paceSlice is the length of both the work and the pauses between which eachPaced alternates.
 const paceSlice = time.Millisecond
 
-// StopPacing lets syncs use all CPUs from now on, including one that is in progress. Call it when the
-// store closes.
+// StopPacing lets syncs use all CPUs from now on, including one that is in progress. Call it when
+// the store closes.
 func (t *Table) StopPacing() { t.pacingEnabled.Store(false) }
 
 // eachPaced calls f for all items. It returns only the first error, because a full disk can fail

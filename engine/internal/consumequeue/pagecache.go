@@ -1,16 +1,16 @@
 package consumequeue
 
-// evictChunkBytes is the size of the ranges in which old entries leave the page cache. A queue keeps at
-// least that much, so small queues are never affected.
+// evictChunkBytes is the size of the ranges in which old entries leave the page cache. A queue
+// keeps at least that much, so small queues are never affected.
 const evictChunkBytes = 128 << 10
 
 // CacheBytes returns how much page cache the buffered queues need to avoid disk reads. Each queue
 // needs two pages: one for its next entries, and one for its directory.
 func (t *Table) CacheBytes() int64 { return t.opt.usage.buffered.Load() * 2 * pageBytes }
 
-// evictOldEntries removes old entries of a mapped queue from the page cache, so that the queues cannot fill
-// memory. An entry is old if its record is more than Options.CachedLogBytes before the end of the
-// queue's last record.
+// evictOldEntries removes old entries of a mapped queue from the page cache, so that the queues
+// cannot fill memory. An entry is old if its record is more than Options.CachedLogBytes before the
+// end of the queue's last record.
 //
 // syncedBytes is how much Sync has just made durable. The caller must hold syncMu.
 func (q *Queue) evictOldEntries(syncedBytes int64) {

@@ -77,8 +77,9 @@ func (q *Queue) putMapped(offset int64, e Entry, ext *ExtEntry) error {
 // maxQueueOffset keeps byte positions in a queue from overflowing an int64.
 const maxQueueOffset = 1<<63/EntryBytes - 1<<32
 
-// checkExisting checks that the existing entry at a queue offset equals e, and returns a [ConflictError]
-// if not. If ext is not nil, it also compares the entry's data in the extension files with ext.
+// checkExisting checks that the existing entry at a queue offset equals e, and returns a
+// [ConflictError] if not. If ext is not nil, it also compares the entry's data in the extension
+// files with ext.
 func (q *Queue) checkExisting(offset int64, e Entry, ext *ExtEntry) error {
 	have, err := q.readSequential(offset)
 	switch {
@@ -94,8 +95,9 @@ func (q *Queue) checkExisting(offset int64, e Entry, ext *ExtEntry) error {
 	return &ConflictError{Dir: q.dir, QueueOffset: offset, Have: have, Want: e}
 }
 
-// isExtAddressOf reports whether tagsCode, from the existing entry at a queue offset, is the address
-// of want in the queue's extension files. An address at which nothing can be read also matches.
+// isExtAddressOf reports whether tagsCode, from the existing entry at a queue offset, is the
+// address of want in the queue's extension files. An address at which nothing can be read also
+// matches.
 //
 // want is nil if the caller has no extension data to compare.
 func (q *Queue) isExtAddressOf(offset, tagsCode int64, want *ExtEntry) bool {
@@ -127,17 +129,18 @@ func (q *Queue) readSequential(offset int64) (Entry, error) {
 		if !q.buffered.Load() || end == offset+1 { // reading ahead would gain nothing
 			return q.readEntry(offset)
 		}
-		batch, err := q.readRangeAs(offset, end, asCopy)
-		if err != nil || batch.Len() == 0 {
+		copied, err := q.readRangeAs(offset, end, asCopy)
+		if err != nil || copied.Len() == 0 {
 			return q.readEntry(offset) // reading ahead is optional; a lasting error is reported here
 		}
-		q.readAheadBatch = &readAhead{from: offset, entries: batch.view.Bytes()} // a copy, which needs no release
+		q.readAheadBatch = &readAhead{from: offset, entries: copied.view.Bytes()} // a copy needs no release
 	}
 	// Take the first entry out of the batch.
-	e := DecodeEntry(q.readAheadBatch.entries)
-	q.readAheadBatch.from++
-	q.readAheadBatch.entries = q.readAheadBatch.entries[EntryBytes:]
-	if len(q.readAheadBatch.entries) == 0 {
+	batch := q.readAheadBatch
+	e := DecodeEntry(batch.entries)
+	batch.from++
+	batch.entries = batch.entries[EntryBytes:]
+	if len(batch.entries) == 0 {
 		q.readAheadBatch = nil
 	}
 	return e, nil
@@ -149,8 +152,8 @@ type readAhead struct {
 	entries []byte
 }
 
-// isTornAddress reports whether a power failure has left the entry at a queue offset with a half-written
-// address of its extension data. Such a torn address has zeros in its low 32 bits.
+// isTornAddress reports whether a power failure has left the entry at a queue offset with a
+// half-written address of its extension data. Such a torn address has zeros in its low 32 bits.
 func (q *Queue) isTornAddress(offset, address int64) bool {
 	if uint32(address) != 0 {
 		return false
@@ -165,8 +168,8 @@ func (q *Queue) isTornAddress(offset, address int64) bool {
 	return false
 }
 
-// SkipTo fills the queue with placeholder entries up to the given queue offset, so that the next Put
-// is at that offset. One call can skip at most as many entries as one file holds.
+// SkipTo fills the queue with placeholder entries up to the given queue offset, so that the next
+// Put is at that offset. One call can skip at most as many entries as one file holds.
 func (q *Queue) SkipTo(offset int64) error {
 	q.lockFiles()
 	defer q.unlockFiles()

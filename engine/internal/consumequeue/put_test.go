@@ -153,7 +153,7 @@ func TestPut_StartsAnEmptyQueueAtAnyOffset(t *testing.T) {
 	wantRange(t, reopen(t, q, o), 9, 12)
 }
 
-func TestSkip_FillsAGap(t *testing.T) {
+func TestSkipTo_FillsAGap(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 3)
@@ -179,7 +179,7 @@ func TestSkip_FillsAGap(t *testing.T) {
 	}
 }
 
-func TestSkip_AdvancesMinOfAnEmptyQueue(t *testing.T) {
+func TestSkipTo_AdvancesMinOfAnEmptyQueue(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 3)

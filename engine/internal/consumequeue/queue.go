@@ -14,16 +14,17 @@ import (
 // Options configures the queues of a Table.
 type Options struct {
 	// Files configures the files of each queue. FileBytes must be a multiple of EntryBytes, and
-	// Transient must be nil.
+	// TransientPool must be nil.
 	Files segment.Options
-	// CleanShutdown reports that the store was shut down cleanly, so all entries in the files are durable.
+	// CleanShutdown reports that the store was shut down cleanly, so all entries in the files are
+	// durable.
 	CleanShutdown bool
-	// BinarySearchEnd lets loading pass over the durable entries with a binary search. The caller must
-	// check the result: a search can pass the end if stale entries follow it, as RocketMQ may leave
-	// them.
+	// BinarySearchEnd lets loading pass over the durable entries with a binary search. The caller
+	// must check the result: a search can pass the end if stale entries follow it, as RocketMQ may
+	// leave them.
 	BinarySearchEnd bool
-	// DurableLogEnd is the log offset below which all queue entries are known to be durable after an
-	// unclean shutdown. Loading trusts those entries and validates the later ones.
+	// DurableLogEnd is the log offset below which all queue entries are known to be durable after
+	// an unclean shutdown. Loading trusts those entries and validates the later ones.
 	DurableLogEnd int64
 	Logger        *slog.Logger
 
@@ -53,7 +54,7 @@ func (o *Options) check() error {
 		return fmt.Errorf("consume queue file size is %d bytes; it must be a positive multiple of %d",
 			o.Files.FileBytes, EntryBytes)
 	case o.Files.TransientPool != nil:
-		return errors.New("consume queues cannot use the transient buffer pool; Options.Files.Transient must be nil")
+		return errors.New("consume queues cannot use the transient buffer pool; Options.Files.TransientPool must be nil")
 	}
 	return nil
 }
@@ -66,7 +67,7 @@ type Queue struct {
 	files *segment.Queue // safe for concurrent use
 
 	firstPhysical int64 // log offset in the first entry when the queue was loaded; immutable
-	needsRebuild  bool  // makes makeWritable empty the queue
+	needsRebuild  bool  // see MarkForRebuild
 	extDisabled   bool  // the extension cannot be opened, or the queue is closed; guarded by ext.mu
 
 	mayBuffer bool        // immutable; the queue can change between mapped and buffered
@@ -96,7 +97,7 @@ type Queue struct {
 
 	syncMu        sync.Mutex // acquired before putMu
 	syncErr       error      // first sync failure; guarded by syncMu
-	evictedToByte int64      // guarded by syncMu; byte position that evictOldEntries has reached
+	evictedToByte int64      // guarded by syncMu; see evictOldEntries
 
 	ext extension
 

@@ -23,8 +23,8 @@ type extension struct {
 	mu   sync.Mutex               // serializes opening and closing
 }
 
-// ensureExt returns the queue's extension, opening it if necessary. It returns nil if the queue has no
-// extension or the extension cannot be opened.
+// ensureExt returns the queue's extension, opening it if necessary. It returns nil if the queue has
+// no extension or the extension cannot be opened.
 func (q *Queue) ensureExt() *extFiles {
 	if q.opt.ExtRoot == "" {
 		return nil
@@ -162,9 +162,9 @@ func (q *Queue) destroyExt(now time.Time) error {
 	return errors.Join(err, removeDirIfEmpty(topicDir, q.opt.Files.Disk))
 }
 
-// resumeAfter prepares the extension files for appending. It removes the entries after lastAddress, the
-// highest address that the queue refers to. If the queue refers to none, lastAddress is 0, and all
-// entries are removed.
+// resumeAfter prepares the extension files for appending. It removes the entries after lastAddress,
+// the highest address that the queue refers to. If the queue refers to none, lastAddress is 0, and
+// all entries are removed.
 func (x *extFiles) resumeAfter(lastAddress int64) error {
 	_, found := x.Get(lastAddress, nil)
 	lastEntryLost := IsExtAddress(lastAddress) && !found

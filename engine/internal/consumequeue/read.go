@@ -138,8 +138,9 @@ func (q *Queue) fileEnd(offset int64) int64 {
 	return offset - offset%perFile + perFile
 }
 
-// copyRange returns a copy of the entries at the queue offsets [from, to), or fewer if their file ends
-// earlier. If the range starts in the file and continues in the buffer, it joins the two parts.
+// copyRange returns a copy of the entries at the queue offsets [from, to), or fewer if their file
+// ends earlier. If the range starts in the file and continues in the buffer, it joins the two
+// parts.
 func (q *Queue) copyRange(from, to int64) (Entries, error) {
 	to = min(to, q.fileEnd(from))
 	result, err := q.readRangeAs(from, to, asCopy)
@@ -156,15 +157,15 @@ func (q *Queue) copyRange(from, to int64) (Entries, error) {
 	return result, nil
 }
 
-// readRange returns a view of the entries at the queue offsets [from, to), or fewer if their file ends
-// earlier. The range must not extend past the end of the queue.
+// readRange returns a view of the entries at the queue offsets [from, to), or fewer if their file
+// ends earlier. The range must not extend past the end of the queue.
 func (q *Queue) readRange(from, to int64) (Entries, error) {
 	return q.readRangeAs(from, to, q.buffered.Load())
 }
 
-// readRangeAs returns the entries at the queue offsets [from, to), either from the buffer or from one
-// file. It returns fewer if that source ends earlier. A file is read with pread if copied is set.
-// Otherwise its mapping is used, and the pages are faulted in before readRangeAs returns.
+// readRangeAs returns the entries at the queue offsets [from, to), either from the buffer or from
+// one file. It returns fewer if that source ends earlier. A file is read with pread if copied is
+// set. Otherwise its mapping is used, and the pages are faulted in before readRangeAs returns.
 func (q *Queue) readRangeAs(from, to int64, copied bool) (Entries, error) {
 	wantBytes := (to - from) * EntryBytes
 	if unwritten := q.unwrittenFrom(from); unwritten != nil {
@@ -208,8 +209,8 @@ func (q *Queue) CheckLength(offset int64) error {
 	return nil
 }
 
-// FilePosition returns the path of the file for the entry at a queue offset, and the entry's byte position
-// in that file.
+// FilePosition returns the path of the file for the entry at a queue offset, and the entry's byte
+// position in that file.
 func (q *Queue) FilePosition(offset int64) (path string, position int64) {
 	position = offset * EntryBytes % q.opt.Files.FileBytes
 	return filepath.Join(q.dir, segment.FileName(offset*EntryBytes-position)), position
@@ -240,8 +241,8 @@ func (e *Entries) Revoked() bool { return e.view.Revoked() }
 // be released as well; see [segment.View].
 func (e *Entries) Release() { e.view.Release() }
 
-// lastMessageBefore returns the last entry before the given queue offset that refers to a message. It
-// skips invalid entries and placeholders. It returns a zero entry and false if there is no such
+// lastMessageBefore returns the last entry before the given queue offset that refers to a message.
+// It skips invalid entries and placeholders. It returns a zero entry and false if there is no such
 // message, or if it first reaches a deleted or unreadable file.
 func (q *Queue) lastMessageBefore(end int64) (offset int64, e Entry, ok bool) {
 	c := q.cursor()
@@ -271,16 +272,16 @@ func (q *Queue) lastMessageBefore(end int64) (offset int64, e Entry, ok bool) {
 	return 0, Entry{}, false
 }
 
-// skipPlaceholders returns the first queue offset in [from, to) whose entry is not a placeholder. If
-// there is none, or a file cannot be read, it returns the end of that range.
+// skipPlaceholders returns the first queue offset in [from, to) whose entry is not a placeholder.
+// If there is none, or a file cannot be read, it returns the end of that range.
 func (q *Queue) skipPlaceholders(from, to int64) int64 {
 	c := q.cursor()
 	defer c.close()
 	return c.skipPlaceholders(from, to)
 }
 
-// skipPlaceholders returns the first queue offset in [from, to) whose entry is not a placeholder. It
-// returns the end of that range if there is none, or if a file cannot be read.
+// skipPlaceholders returns the first queue offset in [from, to) whose entry is not a placeholder.
+// It returns the end of that range if there is none, or if a file cannot be read.
 func (c *cursor) skipPlaceholders(from, to int64) int64 {
 	q := c.q
 	if from >= to {

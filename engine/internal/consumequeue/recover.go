@@ -11,8 +11,8 @@ import (
 // file. It must not run concurrently with other methods.
 //
 // After a clean shutdown, it scans only the last file in use. After a crash, it scans every file
-// that may have entries for records at or past Options.Durable, because a power failure may have
-// lost any of their pages. It normally reads the files without mapping them.
+// that may have entries for records at or past Options.DurableLogEnd, because a power failure may
+// have lost any of their pages. It normally reads the files without mapping them.
 func (q *Queue) recover() error {
 	files := q.files.Files()
 	if len(files) == 0 {
@@ -99,8 +99,8 @@ func (q *Queue) recoverBounds(start, end int64) error {
 	return nil
 }
 
-// makeWritable makes a loaded queue writable by durably deleting the files after its end. The rest of the
-// last file is zeroed later, by eraseStale. A queue that needs a rebuild is emptied instead.
+// makeWritable makes a loaded queue writable by durably deleting the files after its end. The rest
+// of the last file is zeroed later, by eraseStale. A queue that needs a rebuild is emptied instead.
 func (q *Queue) makeWritable() error {
 	if q.needsRebuild {
 		return q.reset(0)
@@ -164,8 +164,8 @@ func (q *Queue) setBounds(end int64) {
 	q.min.Store(q.skipPlaceholders(searchFrom, end))
 }
 
-// TruncateToLogEnd durably removes the entries whose records extend past a log offset. Recovery calls it
-// after truncating the commit log. Pre-fill entries before the first message are kept.
+// TruncateToLogEnd durably removes the entries whose records extend past a log offset. Recovery
+// calls it after truncating the commit log. Pre-fill entries before the first message are kept.
 func (q *Queue) TruncateToLogEnd(logEnd int64) error {
 	q.lockFiles()
 	defer q.unlockFiles()

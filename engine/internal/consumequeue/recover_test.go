@@ -184,7 +184,7 @@ func TestOpen_RejectsMisalignedFiles(t *testing.T) {
 
 // apache/rocketmq#495: after two crashes, RocketMQ's queue entries pointed at the wrong records,
 // because entries past a truncation were kept.
-func TestTruncateTo_RemovesEntriesPastTheLog(t *testing.T) {
+func TestTruncateToLogEnd_RemovesEntriesPastTheLog(t *testing.T) {
 	bothWays(t, func(t *testing.T, clean bool) {
 		o, _ := onHeap(6)
 		dir := t.TempDir()
@@ -225,7 +225,7 @@ func TestTruncateTo_RemovesEntriesPastTheLog(t *testing.T) {
 
 // With one entry per file, RocketMQ loops forever or deletes the wrong file. An all-zero last file
 // must also be accepted.
-func TestTruncateTo_WorksAtAnyOffset(t *testing.T) {
+func TestTruncateToLogEnd_WorksAtAnyOffset(t *testing.T) {
 	for _, perFile := range []int64{1, 2, 5, 20} {
 		for n := int64(0); n <= 13; n++ {
 			o, _ := onHeap(perFile)
@@ -248,7 +248,7 @@ func TestTruncateTo_WorksAtAnyOffset(t *testing.T) {
 }
 
 // A queue keeps its offsets even if all its messages are truncated.
-func TestTruncateTo_KeepsTheFirstOffset(t *testing.T) {
+func TestTruncateToLogEnd_KeepsTheFirstOffset(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 8, 20)
@@ -259,7 +259,7 @@ func TestTruncateTo_KeepsTheFirstOffset(t *testing.T) {
 	wantRange(t, reopen(t, q, o), 8, 8)
 }
 
-func TestTruncateTo_RemovesTrailingPrefillEntries(t *testing.T) {
+func TestTruncateToLogEnd_RemovesTrailingPrefillEntries(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 3)
@@ -467,7 +467,7 @@ func TestUncleanOpen_TrustsDurableFiles(t *testing.T) {
 	}
 }
 
-func TestEndBelow_CountsEntriesBelowALogOffset(t *testing.T) {
+func TestLengthAtLogEnd_CountsEntriesBelowALogOffset(t *testing.T) {
 	q := openQueue(t, writeFiles(t, 4, 4, 3, entriesOf(4, 14)), onDisk(4))
 	for _, c := range []struct{ physical, want int64 }{
 		{0, 4}, {entryAt(4).End() - 1, 4}, {entryAt(4).End(), 5}, {entryAt(7).End(), 8}, {entryAt(8).End() + 1, 9},
@@ -477,7 +477,11 @@ func TestEndBelow_CountsEntriesBelowALogOffset(t *testing.T) {
 			t.Errorf("below %d: got %d, want %d", c.physical, got, c.want)
 		}
 	}
-	gap := []Entry{entryAt(0), entryAt(1), prefillEntry, prefillEntry, prefillEntry, prefillEntry, entryAt(6), entryAt(7)}
+	gap := []Entry{
+		entryAt(0), entryAt(1),
+		prefillEntry, prefillEntry, prefillEntry, prefillEntry,
+		entryAt(6), entryAt(7),
+	}
 	q = openQueue(t, writeFiles(t, 4, 0, 2, gap), onDisk(4))
 	cases := []struct{ physical, want int64 }{
 		{entryAt(0).End(), 1},

@@ -62,7 +62,7 @@ func (q *Queue) Holes(searchRange Hole) (holes []Hole, err error) {
 	return holes, nil
 }
 
-// FillWithPlaceholders gives up on the lost entries in h: it writes placeholders over those that are still invalid,
+// FillWithPlaceholders overwrites the entries in h that are still invalid,
 // and returns their number. The caller must first have restored every entry whose record is still
 // in the log.
 func (q *Queue) FillWithPlaceholders(h Hole) (filled int, err error) {

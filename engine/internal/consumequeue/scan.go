@@ -113,8 +113,8 @@ func (s *scanState) scanFile(f *segment.File, skipBelow int64) error {
 		if err := peek(f, piece, s.endByte-f.Base()); err != nil {
 			return err
 		}
-		rejected := s.acceptEntries(piece) // advances s.endByte
-		if len(rejected) > 0 {             // the queue ends in this piece
+		rejected := s.acceptEntries(piece)
+		if len(rejected) > 0 { // the queue ends in this piece
 			readToFileEnd := s.endByte+int64(len(rejected)) == f.End()
 			s.restIsZero = readToFileEnd && bytes.Count(rejected, []byte{0}) == len(rejected)
 			return nil
@@ -131,9 +131,10 @@ func (s *scanState) scanFile(f *segment.File, skipBelow int64) error {
 	return nil
 }
 
-// skipDurable advances the scan over the entries of f that point below logOffset, without reading them
-// all. It does a binary search whose lower bound is the scan position s.endByte, and stops when at most
-// a page remains. Corruption in the skipped entries is found and repaired when they are read.
+// skipDurable advances the scan over the entries of f that point below logOffset, without reading
+// them all. It does a binary search whose lower bound is the scan position s.endByte, and stops
+// when at most a page remains. Corruption in the skipped entries is found and repaired when they
+// are read.
 func (s *scanState) skipDurable(f *segment.File, logOffset int64) error {
 	for upperByte := f.End(); upperByte-s.endByte > searchPieceBytes; {
 		midByte := s.endByte + roundDownToEntry((upperByte-s.endByte)/2)
@@ -170,8 +171,9 @@ func (s *scanState) trySkipPast(f *segment.File, atByte, logOffset int64) (skipp
 	return true, nil
 }
 
-// acceptEntries advances the scan over the entries in piece, and records the first and last message. It
-// stops at an entry that is invalid or not in log order, and returns the bytes from there on.
+// acceptEntries advances the scan over the entries in piece, and records the first and last
+// message. It stops at an entry that is invalid or not in log order, and returns the bytes from
+// there on.
 func (s *scanState) acceptEntries(piece []byte) (rest []byte) {
 	for ; len(piece) >= EntryBytes; piece = piece[EntryBytes:] {
 		e := DecodeEntry(piece)

@@ -28,9 +28,9 @@ type TimeSearch struct {
 	StoreTime func(offset int64, e Entry) (ms int64, err error)
 }
 
-// runBounds returns the log offsets [from, to) of run i. A run is a part of the log in which store times
-// never decrease, and s.ClockJumps holds the boundaries between runs. For example, the boundaries
-// {100, 250} give the runs [0, 100), [100, 250) and [250, math.MaxInt64).
+// runBounds returns the log offsets [from, to) of run i. A run is a part of the log in which store
+// times never decrease, and s.ClockJumps holds the boundaries between runs. For example, the
+// boundaries {100, 250} give the runs [0, 100), [100, 250) and [250, math.MaxInt64).
 func (s *TimeSearch) runBounds(i int) (from, to int64) {
 	to = math.MaxInt64
 	if i > 0 {
@@ -42,8 +42,8 @@ func (s *TimeSearch) runBounds(i int) (from, to int64) {
 	return from, to
 }
 
-// isBeforeTarget reports whether a binary search must continue after a message with the store time ms. If
-// that time equals s.Ms, only a search for the last such message (Upper) must.
+// isBeforeTarget reports whether a binary search must continue after a message with the store time
+// ms. If that time equals s.Ms, only a search for the last such message (Upper) must.
 func (s *TimeSearch) isBeforeTarget(ms int64) bool {
 	if s.Bound == Upper {
 		return ms <= s.Ms
@@ -112,8 +112,8 @@ func (q *Queue) searchRun(lo, hi, logFrom, logTo int64, s *TimeSearch) (offset i
 	return firstAfter.offset, inRun(firstAfter.entry), nil
 }
 
-// MinUnexpired returns the queue offset of the first entry whose record is still in the commit log, given
-// that the log starts at minPhysical. It advances Min to that entry if necessary.
+// MinUnexpired returns the queue offset of the first entry whose record is still in the commit log,
+// given that the log starts at minPhysical. It advances Min to that entry if necessary.
 func (q *Queue) MinUnexpired(minPhysical int64) int64 {
 	if q.minCorrectedFor.Load() >= minPhysical { // Min is already up to date
 		return q.min.Load()
@@ -208,7 +208,7 @@ func (c *cursor) messageBefore(offset int64) (Entry, error) {
 	return Entry{}, nil
 }
 
-// PlaceholderRange tells where in the log the records could be that belong to a series of placeholder entries.
+// PlaceholderRange returns the log range that may hold the records of a series of placeholders.
 // offset is the queue offset of one of them, and nextOffset is the queue offset after the series.
 //
 // logFrom is the end of the previous message's record, or 0 if there is none. logTo is the start of

@@ -115,8 +115,8 @@ func (t *Table) Failure() error {
 	return nil
 }
 
-// CanDeleteLogBelow reports whether the records below logStart can be deleted without the risk that a
-// crash makes a queue forget its next offset. Recovery gets that offset either from the queue's
+// CanDeleteLogBelow reports whether the records below logStart can be deleted without the risk that
+// a crash makes a queue forget its next offset. Recovery gets that offset either from the queue's
 // synced files or from its last record in the log. The caller must flush the log, so that the
 // remaining records are durable.
 func (t *Table) CanDeleteLogBelow(logStart int64) bool {
@@ -136,10 +136,10 @@ func (t *Table) CanDeleteLogBelow(logStart int64) bool {
 // maxSeparateSyncs is the number of queues that a slow disk can sync in a few seconds.
 const maxSeparateSyncs = 8192
 
-// prefersFileSystemSync reports whether one sync of the file system should replace the separate syncs of
-// the buffered (unmapped) queues. A file system sync cannot be paced, and also writes unrelated
-// dirty data. It pays off only for very many queues, or for many new files, which need up to four
-// syncs each. MaxMapped also serves as the limit on new files.
+// prefersFileSystemSync reports whether one sync of the file system should replace the separate
+// syncs of the buffered (unmapped) queues. A file system sync cannot be paced, and also writes
+// unrelated dirty data. It pays off only for very many queues, or for many new files, which need up
+// to four syncs each. MaxMapped also serves as the limit on new files.
 func (t *Table) prefersFileSystemSync(queues []*NamedQueue) bool {
 	newFiles := 0
 	for _, q := range queues {

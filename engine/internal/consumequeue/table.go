@@ -142,11 +142,11 @@ func (t *Table) All() []NamedQueue {
 	t.sortMu.Lock()
 	defer t.sortMu.Unlock()
 	t.mu.Lock()
-	added := t.unsorted
+	unsorted := t.unsorted
 	t.unsorted = nil
 	t.mu.Unlock()
-	if len(added) > 0 { // sort without t.mu, so that Get and GetOrCreate are not blocked
-		all := slices.Concat(t.sorted, added)
+	if len(unsorted) > 0 { // sort without t.mu, so that Get and GetOrCreate are not blocked
+		all := slices.Concat(t.sorted, unsorted)
 		slices.SortFunc(all, byName)
 		t.sorted = all
 	}
@@ -179,8 +179,8 @@ func (t *Table) MaxPhysical() int64 {
 }
 
 // TruncateToLogEnd calls [Queue.TruncateToLogEnd] on all queues. It is for recovery only.
-func (t *Table) TruncateToLogEnd(physical int64) error {
-	return eachParallel(t.All(), func(q *NamedQueue) error { return q.TruncateToLogEnd(physical) })
+func (t *Table) TruncateToLogEnd(logEnd int64) error {
+	return eachParallel(t.All(), func(q *NamedQueue) error { return q.TruncateToLogEnd(logEnd) })
 }
 
 // Reap calls [Queue.Reap] on all queues, including those of deleted topics.

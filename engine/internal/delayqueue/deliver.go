@@ -69,7 +69,7 @@ func (d *Queues) Deliver(level int, offset int64, entry schedule.Entry) error {
 // were deleted since then are removed from its destinations.
 func (d *Queues) putUnlessDeleted(m *message.Message, originalOffset int64) error {
 	return d.Dispatch.WithDeletions(func(deleted storedir.DeletedTopics) error {
-		deletedSincePut := func(topic string) bool { return originalOffset < deleted[topic].BeforeOffset }
+		deletedSincePut := func(topic string) bool { return originalOffset < deleted[topic].Before }
 		// The store forgets deletions before the start of the log. If the original is that old, its
 		// topic may have been deleted without a trace, so the message is dropped as well.
 		if deletedSincePut(m.Topic) || originalOffset < d.Log.MinOffset() {
@@ -100,14 +100,14 @@ func dropLightQueues(m *message.Message, drop func(topic string) bool) {
 	}
 }
 
-// putToDestination delivers a delayed message whose delay has elapsed, by appending it to the log under its
-// destination topic. It does not wait for a flush. It ignores the body size limit, because the
-// message has already been accepted once.
+// putToDestination delivers a delayed message whose delay has elapsed, by appending it to the log
+// under its destination topic. It does not wait for a flush. It ignores the body size limit,
+// because the message has already been accepted once.
 //
 // The new record can exceed the record size limit, for example because the destination topic has a
-// longer name. To make it fit, putToDestination first drops the properties that held the destination
-// (REAL_TOPIC and REAL_QID), and then the property that lists its light message queues (LMQ). It
-// also drops an invalid list, which RocketMQ 4.9 may have stored without checking it.
+// longer name. To make it fit, putToDestination first drops the properties that held the
+// destination (REAL_TOPIC and REAL_QID), and then the property that lists its light message queues
+// (LMQ). It also drops an invalid list, which RocketMQ 4.9 may have stored without checking it.
 func (d *Queues) putToDestination(m *message.Message) (commitlog.Position, error) {
 	pos, err := d.putWithout(m) // the first attempt keeps all properties
 	if isRejected(err) {

@@ -111,15 +111,15 @@ func (d *Queues) isLost(q *consumequeue.Queue, level int, offset int64) bool {
 	}
 	defer entries.Release()
 	if logio.IsEntryLost(q, &entries, offset, entries.At(0)) {
-		// Restore requests the rebuild. Its error is meant for a consumer, and there is none here.
+		// The error is meant for a consumer, and there is none here.
 		_ = logio.RequestRebuild(d.Dispatch, message.ScheduleTopic, queueID(level), offset)
 	}
 	return entries.At(0).IsPrefill()
 }
 
-// dueMsFromRecord computes the delivery time from the record, for a queue entry that holds a tag hash instead
-// of a time. RocketMQ 4.9 writes such entries during recovery, before it has loaded its delay
-// levels, and then delivers the messages immediately.
+// dueMsFromRecord computes the delivery time from the record, for a queue entry that holds a tag
+// hash instead of a time. RocketMQ 4.9 writes such entries during recovery, before it has loaded
+// its delay levels, and then delivers the messages immediately.
 func (d *Queues) dueMsFromRecord(entry consumequeue.Entry) int64 {
 	var rec message.Record
 	view, err := d.Reader.ReadRecord(&rec, entry.PhysicalOffset, logio.UnknownSize)

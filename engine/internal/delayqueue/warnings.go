@@ -39,11 +39,11 @@ func (d *Queues) WarnTimers() {
 	if first == next { // the queue is empty or does not exist
 		return
 	}
-	delivered, err := d.Dir.TimersDeliveredBefore()
+	deliveredBefore, err := d.Dir.TimersDeliveredBefore()
 	if err != nil { // continue, and count all messages as pending
 		d.Logger.Warn("cannot read which timer messages RocketMQ has delivered", "err", err)
 	}
-	firstPending := max(first, delivered)
+	firstPending := max(first, deliveredBefore)
 	if pending := next - firstPending; pending > 0 {
 		d.Logger.Warn("the store contains timer messages (with an exact delivery time); this engine has no timer, so only RocketMQ 5 can deliver those that are still pending",
 			"topic", message.TimerTopic, "messages", pending)

@@ -15,8 +15,8 @@ import (
 // A job is a decoded record together with everything that is needed to dispatch it.
 type job struct {
 	record          message.Record
-	needsQueueEntry bool                // belongs in a queue, unless its topic has been deleted
-	hasLightQueues  bool                // also belongs in light queues
+	needsQueueEntry bool // set even if its topic has been deleted
+	hasLightQueues  bool
 	queue           *consumequeue.Queue // nil if the queue did not exist when the record was read
 	entry           consumequeue.Entry
 	// extended reports that an entry must also be written to the queue's extension file (RocketMQ's
@@ -68,8 +68,8 @@ type batchReader struct {
 	// index.Set.Add computes them.
 	indexedBelow int64
 
-	queueCache commitlog.QueueMap[*consumequeue.Queue] // cache of queue lookups
-	readAhead  *segment.ReadAhead                      // nil if the reader does not scan the log
+	queueCache commitlog.QueueMap[*consumequeue.Queue]
+	readAhead  *segment.ReadAhead // nil if the reader does not scan the log
 }
 
 // skipQueues is the queuedBelow of a batchReader that needs neither queues nor queue entries.
@@ -104,7 +104,7 @@ func (r *batchReader) read(b *batch, from, limit int64) {
 // range starts with skipped corrupt data or end-of-file padding, it only advances b.next. If the
 // first record extends past limit, it reads nothing. The caller must release b.view.
 func (r *batchReader) fill(b *batch, limit int64) (err error) {
-	if skipped, ok := r.log.SkippedRanges().AtOrAfter(b.from); ok { // the first corrupt range at or after b.from
+	if skipped, ok := r.log.SkippedRanges().AtOrAfter(b.from); ok {
 		if skipped.Contains(b.from) {
 			b.next = skipped.To
 			return nil

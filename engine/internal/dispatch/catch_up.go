@@ -11,14 +11,14 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// These limit the part of a catch-up pass that one Step does.
+// These limit the part of a repair pass that one Step does.
 const (
 	stepOperations  = 16            // steps of a consumequeue.Inspection
 	stepReplayBytes = 2 * stepBytes // more than dispatch, so that a pass ends under any load
 )
 
-// repairStep works on the repair of the quarantined queues and index. One attempt to repair them all
-// is called a pass. Each call does a bounded part of a pass, and the next call resumes from the
+// repairStep works on the repair of the quarantined queues and index. One attempt to repair them
+// all is called a pass. Each call does a bounded part of a pass, and the next call resumes from the
 // state in d.quarantine.pass. A new pass starts when the retry delay has expired.
 //
 // It returns the number of records read, and at least 1 if the pass is not finished. The caller
@@ -60,11 +60,11 @@ func (d *Dispatcher) repairStep(now time.Time) (records int) {
 // Corrupt records are skipped. After any other read error, all of p's repairs fail, and are retried
 // later.
 func (d *Dispatcher) replayLog(p *pass) (records int) {
-	savedQueuesFrom := d.queuedBelow
+	savedQueuedBelow := d.queuedBelow
 	d.queuedBelow = 0
 	d.replaying = true // overwrite queue entries that disagree with the log
 	defer func() {
-		d.queuedBelow = savedQueuesFrom
+		d.queuedBelow = savedQueuedBelow
 		d.replaying = false
 	}()
 	dispatchedTo := d.nextOffset.Load()
@@ -192,8 +192,8 @@ func (d *Dispatcher) examineQueue(m *member) (done bool) {
 	return true
 }
 
-// replayStart returns the log offset from which records must be replayed into the quarantined queue or
-// index m. A check of m's files has found them intact up to the log offset intactTo. lostData
+// replayStart returns the log offset from which records must be replayed into the quarantined queue
+// or index m. A check of m's files has found them intact up to the log offset intactTo. lostData
 // reports whether that check found lost entries or files.
 func (d *Dispatcher) replayStart(m *member, intactTo int64, lostData bool) int64 {
 	// A retry normally resumes where the previous attempt failed. Going back to intactTo could
@@ -206,9 +206,9 @@ func (d *Dispatcher) replayStart(m *member, intactTo int64, lostData bool) int64
 	return max(from, d.log.MinOffset())
 }
 
-// replayBatch writes each record of a batch to any quarantined queue or index that is missing it. It
-// then releases the batch's mapped bytes. It returns an error if the batch is empty because the log
-// could not be read.
+// replayBatch writes each record of a batch to any quarantined queue or index that is missing it.
+// It then releases the batch's mapped bytes. It returns an error if the batch is empty because the
+// log could not be read.
 func (d *Dispatcher) replayBatch(b *batch) (err error) {
 	defer b.view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
@@ -259,8 +259,8 @@ func (d *Dispatcher) replayRecord(job *job) {
 	}
 }
 
-// fillStep is the last phase of a queue's repair. Some lost entries cannot be rebuilt, because their
-// records are deleted or corrupt. It replaces them with placeholders, so that readers can get
+// fillStep is the last phase of a queue's repair. Some lost entries cannot be rebuilt, because
+// their records are deleted or corrupt. It replaces them with placeholders, so that readers can get
 // past them.
 //
 // Each call does a small part of the work, and keeps its progress in m.inspection. done is true
@@ -298,7 +298,7 @@ func (d *Dispatcher) fillHole(m *member, queue *consumequeue.Queue, hole consume
 			"commit log offset %d; the next attempt searches the whole log", hole.From, m.missingFrom)
 	}
 	filled, err := queue.FillWithPlaceholders(hole)
-	if filled > 0 { // even a failed FillWithPlaceholders may have written some
+	if filled > 0 { // even a failed call may have written some
 		m.hasPlaceholders = true
 		d.logger.Warn("messages are missing from both the consume queue and the commit log",
 			"topic", m.key.Topic, "queue", m.key.ID, "from", hole.From, "to", hole.To, "messages", filled)

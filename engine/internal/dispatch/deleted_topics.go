@@ -37,7 +37,7 @@ func (d *Dispatcher) DeleteTopic(topic string) error {
 	d.deletionFence = &fence{topic: topic, from: logEnd}
 	d.mu.Unlock()
 
-	err := d.recordDeletion(topic, storedir.DeletedTopic{BeforeOffset: logEnd, NextQueueOffsets: nextOffsets})
+	err := d.recordDeletion(topic, storedir.DeletedTopic{Before: logEnd, Next: nextOffsets})
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -57,12 +57,12 @@ func (d *Dispatcher) DeleteTopic(topic string) error {
 // recordDeletion durably adds a topic to the list of deleted topics. The caller holds deletedMu.
 func (d *Dispatcher) recordDeletion(topic string, deletion storedir.DeletedTopic) error {
 	_, delayQueueOffsets := d.log.QueueOffsets(message.ScheduleTopic)
-	topicHasQueues := len(deletion.NextQueueOffsets) > 0
+	topicHasQueues := len(deletion.Next) > 0
 	mayHaveDelayedMessages := len(delayQueueOffsets) > 0
 	if !topicHasQueues && !mayHaveDelayedMessages {
 		return nil // neither recovery nor a delayed message can bring the topic back
 	}
-	// The deletion hides the topic's records below the log offset deletion.BeforeOffset, so the log must
+	// The deletion hides the topic's records below deletion.Before, so the log must
 	// be durable up to there. Otherwise a power failure could shorten the log, and new records of
 	// the topic would be written below that offset and be hidden too.
 	if err := d.log.Flush(); err != nil {
@@ -93,7 +93,7 @@ func (d *Dispatcher) PruneDeletions() error {
 	topicsWithFiles := d.queues.Detached()
 	remaining := maps.Clone(d.deletedTopics)
 	for topic, deletion := range remaining {
-		recordsExpired := deletion.MaxDeletedBefore() <= logMin
+		recordsExpired := deletion.Last() <= logMin
 		if recordsExpired && !slices.Contains(topicsWithFiles, topic) {
 			delete(remaining, topic)
 		}
@@ -112,9 +112,9 @@ func TruncateDeletions(dir storedir.Layout, deleted storedir.DeletedTopics, end 
 	lowered := deleted.Clone()
 	changed := false
 	for topic, deletion := range lowered {
-		if deletion.MaxDeletedBefore() > end {
+		if deletion.Last() > end {
 			changed = true
-			deletion.BeforeOffset = min(deletion.BeforeOffset, end)
+			deletion.Before = min(deletion.Before, end)
 			for id, before := range deletion.QueueBefore {
 				deletion.QueueBefore[id] = min(before, end)
 			}
@@ -178,7 +178,7 @@ func (d *Dispatcher) RecoverDeletions(end int64) (err error) {
 	}
 	var errs []error
 	for topic, deletion := range d.deletedTopics {
-		if topicEnd, ok := topicEnds[topic]; ok && topicEnd <= deletion.BeforeOffset {
+		if topicEnd, ok := topicEnds[topic]; ok && topicEnd <= deletion.Before {
 			errs = append(errs, d.queues.Delete(topic, time.Now()))
 		}
 	}
@@ -190,5 +190,5 @@ func (d *Dispatcher) isDeleted(rec *message.Record) bool {
 	if len(d.deletedTopics) == 0 {
 		return false
 	}
-	return rec.PhysicalOffset < d.deletedTopics[string(rec.Topic)].QueueDeletedBefore(rec.QueueID)
+	return rec.PhysicalOffset < d.deletedTopics[string(rec.Topic)].BeforeIn(rec.QueueID)
 }

@@ -4,7 +4,7 @@
 // to the record's consume queue and wakes the readers that wait for that queue.
 //
 // If a queue or the index cannot be written, because the disk is full or a file is corrupt, the
-// dispatcher quarantines it and continues with all the others. Once a second, a catch-up pass
+// dispatcher quarantines it and continues with all the others. Once a second, a repair pass
 // repairs everything in quarantine and replays the records that it missed:
 //
 //	dispatch ─ error ─► quarantined ─► repair, replay the log ─┬─► released from quarantine
@@ -129,7 +129,7 @@ type Dispatcher struct {
 	// left undispatched. Neither changes afterward.
 	recordsAtOpen, backlogAtOpen int64
 
-	confirmedOffset atomic.Int64 // log offset; see Confirm
+	confirmedOffset atomic.Int64 // see Confirm
 
 	// These fields are written with mu held and may be read without it.
 	nextOffset    atomic.Int64 // log offset of the next record to dispatch
@@ -324,7 +324,11 @@ func (d *Dispatcher) dispatchGroup(jobs []job) (dispatched int, err error) {
 func (d *Dispatcher) Progress() consumequeue.Dispatched {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return consumequeue.Dispatched{Offset: d.CompleteBelow(), StoreMs: d.lastStoreMs.Load(), Deletions: d.deletionCount.Load()}
+	return consumequeue.Dispatched{
+		Offset:    d.CompleteBelow(),
+		StoreMs:   d.lastStoreMs.Load(),
+		Deletions: d.deletionCount.Load(),
+	}
 }
 
 // CompleteBelow returns the log offset below which every record is in its consume queue.
@@ -336,12 +340,12 @@ func (d *Dispatcher) CompleteBelow() int64 {
 // while a queue is quarantined.
 func (d *Dispatcher) NextOffset() int64 { return d.nextOffset.Load() }
 
-// BacklogBytes returns the number of bytes that only wait for the dispatcher. That excludes unconfirmed
-// records, and those that a quarantined queue or index is missing.
+// BacklogBytes returns the number of bytes that only wait for the dispatcher. That excludes
+// unconfirmed records, and those that a quarantined queue or index is missing.
 func (d *Dispatcher) BacklogBytes() int64 { return d.dispatchableEnd() - d.nextOffset.Load() }
 
-// BlockedBefore reports whether the records below a log offset cannot all be dispatched until a queue is
-// repaired or replication confirms them.
+// BlockedBefore reports whether the records below a log offset cannot all be dispatched until a
+// queue is repaired or replication confirms them.
 func (d *Dispatcher) BlockedBefore(offset int64) bool {
 	return min(d.quarantine.completeBelow.Load(), d.confirmedOffset.Load()) < offset
 }

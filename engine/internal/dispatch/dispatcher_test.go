@@ -115,7 +115,7 @@ func TestStep_StopsAtACorruptRecordUntilItIsReadable(t *testing.T) {
 				t.Fatal("Step has passed a corrupt record")
 			}
 			wantWoken()
-			f.wantNumber("Offset", f.CompleteBelow(), corrupt)
+			f.wantNumber("CompleteBelow", f.CompleteBelow(), corrupt)
 			f.wantErr(f.CheckQueue("a", 0, 0), nil)
 			f.wantErr(f.CheckQueue("b", 0, 0), ErrStopped)
 			f.wantErr(f.CheckIndex(f.IndexVersion()), ErrStopped)

@@ -226,9 +226,9 @@ func (d *Dispatcher) skipTo(queue *consumequeue.Queue, offset int64) error {
 	return queue.SkipTo(min(offset, oneFileAhead))
 }
 
-// isCorrectEntry reports whether e is a correct queue entry for the job's record. For a delayed message,
-// the entry may hold a different delivery time than the job, because the configured delays may have
-// changed since it was written.
+// isCorrectEntry reports whether e is a correct queue entry for the job's record. For a delayed
+// message, the entry may hold a different delivery time than the job, because the configured delays
+// may have changed since it was written.
 func (j *job) isCorrectEntry(e consumequeue.Entry) bool {
 	tagsCode := e.TagsCode
 	// The field may instead be the address of an extension entry, which then holds the tags code.

@@ -93,7 +93,11 @@ func (f *fixture) openLog() {
 }
 
 func (f *fixture) openQueues() {
-	o := consumequeue.Options{Files: fileOptions(entriesPerFile * consumequeue.EntryBytes), CleanShutdown: true, Logger: quiet}
+	o := consumequeue.Options{
+		Files:         fileOptions(entriesPerFile * consumequeue.EntryBytes),
+		CleanShutdown: true,
+		Logger:        quiet,
+	}
 	queues, err := consumequeue.LoadTable(f.config.Dir.ConsumeQueueDir(), o)
 	f.must(err)
 	f.t.Cleanup(queues.Close)
@@ -165,7 +169,7 @@ func (f *fixture) step() {
 	f.t.Fatal("the dispatcher does not become idle")
 }
 
-// retry is like step, at a time when the next catch-up pass is due.
+// retry is like step, at a time when the next repair pass is due.
 func (f *fixture) retry() {
 	f.t.Helper()
 	f.now = f.now.Add(time.Hour)
@@ -285,7 +289,7 @@ func (f *fixture) wantNumber(what string, got, want int64) {
 // wantComplete checks that the whole log is dispatched and nothing is quarantined.
 func (f *fixture) wantComplete() {
 	f.t.Helper()
-	f.wantNumber("Offset", f.CompleteBelow(), f.log.Committed())
+	f.wantNumber("CompleteBelow", f.CompleteBelow(), f.log.Committed())
 	f.wantErr(f.Failure(), nil)
 	if reasons := f.Quarantined(10); len(reasons) > 0 {
 		f.t.Errorf("still quarantined: %v", reasons)

@@ -16,7 +16,7 @@ type pass struct {
 	unfilled   []*member                      // likewise for the last phase
 
 	replayedTo     int64 // log offset that the replay has reached
-	activeChanged  bool  // active has changed since the last skipUnneeded
+	activeChanged  bool  // since the last skipUnneeded
 	operationsLeft int   // file operations left in the current Step
 }
 

@@ -53,13 +53,13 @@ type quarantine struct {
 
 	indexRepairs int64 // number of times that the index was released; guarded by mu
 
-	// missedMessages counts the messages that were not dispatched because their queue was quarantined. It
-	// returns to 0 when no queue is quarantined.
+	// missedMessages counts the messages that were not dispatched because their queue was
+	// quarantined. It returns to 0 when no queue is quarantined.
 	missedMessages atomic.Int64
 
 	// The remaining fields summarize the quarantined set and can be read without a lock. They are
 	// updated by publishSummary.
-	memberCount   atomic.Int64 // number of members
+	memberCount   atomic.Int64
 	completeBelow atomic.Int64 // lowest log offset that a queue may be missing, or allQueuesComplete
 	// indexVersion is 0 while the index is a member, and otherwise 1 plus indexRepairs.
 	indexVersion atomic.Int64
@@ -72,8 +72,8 @@ func newQuarantine(logger *slog.Logger, waker *service.Waker) *quarantine {
 	return qt
 }
 
-// updateMembers calls f, which modifies the quarantined set, with mu held. It then recomputes the summary
-// fields.
+// updateMembers calls f, which modifies the quarantined set, with mu held. It then recomputes the
+// summary fields.
 func (qt *quarantine) updateMembers(f func()) {
 	qt.mu.Lock()
 	defer qt.mu.Unlock()
@@ -87,9 +87,9 @@ func (qt *quarantine) updateMembers(f func()) {
 	qt.publishSummary(completeBelow)
 }
 
-// publishSummary publishes the state of the quarantine in atomic fields, for readers that take no lock.
-// completeBelow is the lowest log offset that a queue may be missing, or allQueuesComplete. The
-// caller holds mu.
+// publishSummary publishes the state of the quarantine in atomic fields, for readers that take no
+// lock. completeBelow is the lowest log offset that a queue may be missing, or allQueuesComplete.
+// The caller holds mu.
 func (qt *quarantine) publishSummary(completeBelow int64) {
 	if completeBelow == allQueuesComplete {
 		qt.missedMessages.Store(0)
@@ -156,8 +156,8 @@ func (qt *quarantine) add(key commitlog.QueueKey, missingFrom int64, reason erro
 	qt.waker.WakeIfIdle()
 }
 
-// forgetTopic cancels the repair of a deleted topic's queues. The topic was deleted at the log offset
-// deletedAt, and the dispatcher has reached the log offset dispatchedTo.
+// forgetTopic cancels the repair of a deleted topic's queues. The topic was deleted at the log
+// offset deletedAt, and the dispatcher has reached the log offset dispatchedTo.
 func (qt *quarantine) forgetTopic(topic string, deletedAt, dispatchedTo int64) {
 	qt.updateMembers(func() {
 		for key, m := range qt.members {
@@ -243,8 +243,8 @@ func (qt *quarantine) untilNextPass(now time.Time) time.Duration {
 	return qt.nextPassAt.Sub(now)
 }
 
-// failRepair ends the current repair attempt for the queue or index m, which stays in quarantine. The
-// next attempt resumes at the log offset missingFrom.
+// failRepair ends the current repair attempt for the queue or index m, which stays in quarantine.
+// The next attempt resumes at the log offset missingFrom.
 func (qt *quarantine) failRepair(m *member, missingFrom int64, reason error) {
 	qt.set(m, missingFrom, reason)
 	qt.pass.drop(m.key)

@@ -18,7 +18,7 @@ func TestQuarantine_IsolatesAFailedQueueAndRetriesIt(t *testing.T) {
 	}
 	f.step()
 	f.wantQueue("good", good...)
-	f.wantNumber("Offset", f.CompleteBelow(), bad[0])
+	f.wantNumber("CompleteBelow", f.CompleteBelow(), bad[0])
 	f.wantErr(f.CheckQueue("good", 0, 3), nil)
 	f.wantErr(f.CheckQueue("bad", 0, 0), ErrBehind)
 
@@ -51,7 +51,7 @@ func TestQuarantine_IsolatesAFailedIndexAndRetriesIt(t *testing.T) {
 	f.wantComplete()
 }
 
-func TestCatchUp_RebuildsATruncatedQueueFile(t *testing.T) {
+func TestRepair_RebuildsATruncatedQueueFile(t *testing.T) {
 	f := newFixture(t)
 	records := []int64{f.put("a"), f.put("a"), f.put("a")}
 	f.step()
@@ -64,7 +64,7 @@ func TestCatchUp_RebuildsATruncatedQueueFile(t *testing.T) {
 	f.wantComplete()
 }
 
-func TestCatchUp_MarksACorruptRecordAsLost(t *testing.T) {
+func TestRepair_MarksACorruptRecordAsLost(t *testing.T) {
 	f := newFixture(t)
 	repairQueue := f.obstruct(f.dir.ConsumeQueueDir(), "a")
 	repairIndex := f.obstruct(f.dir.IndexDir())

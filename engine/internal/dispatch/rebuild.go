@@ -75,7 +75,7 @@ type rebuild struct {
 
 const (
 	rebuildBatches      = 4
-	rebuildBatchRecords = 128 // records per batch
+	rebuildBatchRecords = 128
 )
 
 // run dispatches from the current dispatch offset to r.end, while a second goroutine reads the log.

@@ -38,7 +38,7 @@ func (d *Dispatcher) resumeQueueOffsets() {
 		d.log.RaiseQueueOffset(q.Topic, q.ID, q.Max())
 	}
 	for topic, deletion := range d.deletedTopics {
-		for id, nextOffset := range deletion.NextQueueOffsets {
+		for id, nextOffset := range deletion.Next {
 			q := d.queues.Get(topic, id)
 			hasNewMessages := q != nil && q.MaxPhysical() != 0
 			if !hasNewMessages {
@@ -60,8 +60,8 @@ func (d *Dispatcher) raiseLightOffsets() (err error) {
 		d.read(d.batch, at, d.recoveryEnd)
 		for i := range d.batch.jobs {
 			job := &d.batch.jobs[i]
-			// If a queue is quarantined, d.CompleteBelow() may be below nextOffset. The records in between
-			// have already been dispatched, so do not count them.
+			// If a queue is quarantined, d.CompleteBelow() may be below nextOffset. The records in
+			// between have already been dispatched, so do not count them.
 			if job.record.PhysicalOffset >= d.nextOffset.Load() {
 				d.backlogAtOpen++
 			}
@@ -85,7 +85,7 @@ func (d *Dispatcher) raiseLightOffsets() (err error) {
 func (d *Dispatcher) RestoreExpired(topic string, id int32, offset int64, e consumequeue.Entry) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if e.PhysicalOffset < d.deletedTopics[topic].QueueDeletedBefore(id) {
+	if e.PhysicalOffset < d.deletedTopics[topic].BeforeIn(id) {
 		return nil // deleted with its topic
 	}
 	q, err := d.queues.GetOrCreate(topic, id)

@@ -109,8 +109,8 @@ func (s *Set) Add(r *Record) error {
 	return nil
 }
 
-// addMissingKeys adds the missing keys of the most recently indexed record. A key that occurs twice in
-// the record needs two items, so each existing item is matched only once.
+// addMissingKeys adds the missing keys of the most recently indexed record. A key that occurs twice
+// in the record needs two items, so each existing item is matched only once.
 func (s *Set) addMissingKeys(r *Record) error {
 	indexedHashes, err := s.hashesAt(r.Physical)
 	if err != nil {

@@ -27,11 +27,11 @@ type Cursor struct {
 
 	file     *File
 	view     segment.View // holds the mapping of file
-	nextItem int32        // next item to examine; noItem to move to the next file
+	nextItem int32        // noItem means: move to the next older file
 	physical int64        // log offset of the candidate; -1 before the first
-	sizeHint int64        // result of SizeHint
-	peeked   bool         // the next call of Next returns the same candidate
-	item     int32        // number of the candidate's item
+	sizeHint int64
+	peeked   bool  // the next call of Next returns the same candidate
+	item     int32 // number of the candidate's item
 	fault    *Fault
 	err      error
 }
@@ -96,9 +96,9 @@ func (c *Cursor) Next() (ok bool) {
 	}
 }
 
-// visit takes one step along a hash chain: it reads item n of the current file, and sets c.nextItem to
-// the next older item. If item n matches the search and belongs to a new record, visit makes it the
-// cursor's result and returns true. The caller must guard against memory faults.
+// visit takes one step along a hash chain: it reads item n of the current file, and sets c.nextItem
+// to the next older item. If item n matches the search and belongs to a new record, visit makes it
+// the cursor's result and returns true. The caller must guard against memory faults.
 func (c *Cursor) visit(n int32) (found bool) {
 	f := c.file
 	position := f.layout.itemPosition(int(n))
@@ -153,15 +153,15 @@ func (c *Cursor) checkBelongsInChain(n int32, item Item) {
 	}
 }
 
-// sizeHintItems is how many index items after a search result are examined to estimate the size of its
-// record. It covers the usual number of keys per message. Those items are cheap to read, because
-// they are in the same CPU cache line or the next.
+// sizeHintItems is how many index items after a search result are examined to estimate the size of
+// its record. It covers the usual number of keys per message. Those items are cheap to read,
+// because they are in the same CPU cache line or the next.
 const sizeHintItems = 3
 
-// estimateRecordSize estimates the size in bytes of the record that item n points to, at the log offset
-// recordOffset. The estimate is the distance to the next indexed record. A record has one item per
-// key, so estimateRecordSize checks up to sizeHintItems following items. It returns 0 if none of them points to
-// another record.
+// estimateRecordSize estimates the size in bytes of the record that item n points to, at the log
+// offset recordOffset. The estimate is the distance to the next indexed record. A record has one
+// item per key, so it checks up to sizeHintItems following items. It returns 0 if none of them
+// points to another record.
 func (c *Cursor) estimateRecordSize(n int32, recordOffset int64) int64 {
 	items := c.view.Bytes()[c.file.layout.itemPosition(int(n)):]
 	newerItems := c.file.nextItem.Load() - 1 - n // counts only completely written items
@@ -215,8 +215,8 @@ type Fault struct {
 // Fault returns the first corruption that the search has met, or nil.
 func (c *Cursor) Fault() *Fault { return c.fault }
 
-// ReportCorruptItem reports that the candidate's item is corrupt. The description says what the caller has
-// found at the item's log offset.
+// ReportCorruptItem reports that the candidate's item is corrupt. The description says what the
+// caller has found at the item's log offset.
 func (c *Cursor) ReportCorruptItem(description string) {
 	reason := fmt.Errorf("item %d points to log offset %d, %s", c.item, c.physical, description)
 	c.reportCorruption(c.file.layout.itemPosition(int(c.item)), reason)
@@ -229,7 +229,8 @@ func (c *Cursor) abandonChain(position int, reason error) {
 	c.reportCorruption(position, fmt.Errorf("corrupt link: %w", reason))
 }
 
-// reportCorruption notes corruption at a position in the current file, and logs one warning per file.
+// reportCorruption notes corruption at a position in the current file, and logs one warning per
+// file.
 func (c *Cursor) reportCorruption(position int, reason error) {
 	if c.fault == nil {
 		c.fault = &Fault{c.file.Path(), int64(position), reason}

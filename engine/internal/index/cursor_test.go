@@ -7,9 +7,9 @@ import (
 	"commitlab/engine/message"
 )
 
-// Reach is the distance to the next record that has a key. The records are 100, 250 and 1000 bytes
-// apart, have one to five keys, and fill two files of eleven items.
-func TestReach_IsDistanceToNextRecord(t *testing.T) {
+// SizeHint is the distance to the next record that has a key. The records are 100, 250 and 1000
+// bytes apart, have one to five keys, and fill two files of eleven items.
+func TestSizeHint_IsDistanceToNextRecord(t *testing.T) {
 	s := newFixture(t).open(Layout{Slots: 3, Items: 12})
 	add(t, s, 0, 1000, "k", "a")
 	add(t, s, 100, 1000, "k")
@@ -30,7 +30,7 @@ func TestReach_IsDistanceToNextRecord(t *testing.T) {
 		}
 		c.Release()
 		if !slices.Equal(got, want) {
-			t.Errorf("candidates of %s with their reach %v, want %v", key, got, want)
+			t.Errorf("candidates of %s with their size hints %v, want %v", key, got, want)
 		}
 	}
 }

@@ -55,8 +55,8 @@
 //
 // # Concurrency
 //
-// Only one goroutine at a time, the writer, may call Add and Put. Any goroutine may call HashKeys on
-// a Record that it owns. Search, Snapshot, BeginPhysical, EndPhysical, EndMs and DurableMs are safe
-// for concurrent use. One goroutine may call DeleteBefore and one may call Step, concurrently with
-// all of these. Truncate, Sync and Close require that the writer and Step have stopped.
+// Only one goroutine at a time, the writer, may call Add and Put. Any goroutine may call HashKeys
+// on a Record that it owns. Search, Snapshot, BeginPhysical, EndPhysical, EndMs and DurableMs are
+// safe for concurrent use. One goroutine may call DeleteBefore and one may call Step, concurrently
+// with all of these. Truncate, Sync and Close require that the writer and Step have stopped.
 package index

@@ -25,7 +25,7 @@ type File struct {
 	slotsSum  atomic.Uint32             // see Set.SlotsSum
 
 	// Only the writer and recovery modify the following fields.
-	nextItem      atomic.Int32 // number of the next item, at least 1; updated before the slot
+	nextItem      atomic.Int32 // at least 1; updated before the slot
 	beginMs       atomic.Int64 // 0 if unknown
 	endMs         atomic.Int64
 	beginPhysical atomic.Int64
@@ -47,10 +47,10 @@ type File struct {
 	writtenBackTo, droppedTo int64 // positions in the file
 	itemsAtLastSave          int   // number of items at the last attempt to save the slots
 	slotsEvicted             bool  // see evictSlots
-	residencyUnknown         bool  // the file existed before Load, and its residency has not been checked
+	residencyUnknown         bool  // the file existed before Load; see checkResidency
 
 	durable            atomic.Bool // the file is full and synced, or recovery found it durable
-	corruptionReported atomic.Bool // corruption has been reported
+	corruptionReported atomic.Bool
 }
 
 // newFile returns a File for a mapped segment with header h. The File takes ownership of seg.
@@ -66,15 +66,15 @@ func newFile(layout Layout, seg *segment.File, h Header) (*File, error) {
 
 // cacheHeader caches the fields of the index file header h in memory.
 func (f *File) cacheHeader(h Header) {
-	count := max(h.Count, emptyCount) // an empty file may also have a count of 0
+	nextItem := max(h.Count, emptyCount) // an empty file may also have a count of 0
 	f.beginMs.Store(h.BeginMs)
 	f.endMs.Store(h.EndMs)
 	f.beginPhysical.Store(h.BeginPhysical)
 	f.endPhysical.Store(h.EndPhysical)
 	f.usedSlots = h.UsedSlots
-	f.timesOrdered.Store(count == emptyCount) // the order of existing items is unknown
-	f.full.Store(int(count) >= f.layout.Items)
-	f.nextItem.Store(count)
+	f.timesOrdered.Store(nextItem == emptyCount) // the order of existing items is unknown
+	f.full.Store(int(nextItem) >= f.layout.Items)
+	f.nextItem.Store(nextItem)
 }
 
 // Header returns the current header. Only the writer and recovery may call it.

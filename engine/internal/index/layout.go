@@ -8,8 +8,8 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// usualItemsPerSlot is the ratio of index items to hash slots in RocketMQ's default configuration, which
-// nearly all stores keep.
+// usualItemsPerSlot is the ratio of index items to hash slots in RocketMQ's default configuration,
+// which nearly all stores keep.
 const usualItemsPerSlot = DefaultItems / DefaultSlots
 
 // Layout infers the number of hash slots and items in an index file, which its header does not
@@ -102,8 +102,8 @@ func (e Listed) itemCountFits(l Layout) bool {
 	return e.Header.Count > emptyCount && int(e.Header.Count) <= l.Items
 }
 
-// looksUnfinished reports whether the file looks partly filled when read with the given layout: it is
-// not full, item 0 is zero, and item 1 has the header's begin offset. The slots are not checked,
+// looksUnfinished reports whether the file looks partly filled when read with the given layout: it
+// is not full, item 0 is zero, and item 1 has the header's begin offset. The slots are not checked,
 // because the writer of such a file keeps them in memory. An unreadable file gives false.
 func (e Listed) looksUnfinished(l Layout, file io.ReaderAt) bool {
 	var b [2 * ItemBytes]byte
@@ -119,8 +119,8 @@ func (e Listed) looksUnfinished(l Layout, file io.ReaderAt) bool {
 // layoutScore.
 const perfectScore = 4
 
-// layoutScore scores how well a candidate layout fits an index file, from 0 to 4. It returns 0 if the
-// item count does not fit or the file cannot be read. Each of these checks is worth one point:
+// layoutScore rates how well a candidate layout fits an index file, from 0 to 4. It returns 0 if
+// the item count does not fit or the file cannot be read. Each of these checks is worth one point:
 //
 //	the first item has the header's begin offset
 //	the first item has no predecessor in its hash chain

@@ -239,8 +239,8 @@ func (h *Header) timesAgree(last Item) bool {
 	return last.Seconds == secondsBetween(h.BeginMs, h.EndMs)
 }
 
-// matchesLastItem reports whether item n is the last one, and has the log offset and time that the header
-// gives for it.
+// matchesLastItem reports whether item n is the last one, and has the log offset and time that the
+// header gives for it.
 func (h *Header) matchesLastItem(n int, item Item) bool {
 	return n == h.items() && item.Physical == h.EndPhysical && h.timesAgree(item)
 }
@@ -282,8 +282,7 @@ func (s *Set) repair(f *File, savedItems, keepItems int) error {
 	return nil
 }
 
-// prefetchDistance is the prefetch distance, in items, that is used while the hash chains of an index
-// file are rebuilt.
+// prefetchDistance is how many items ahead relink prefetches hash slots.
 const prefetchDistance = 16
 
 // rebuild recomputes the hash slots, the item links and the header of an index file, keeping the
@@ -378,9 +377,9 @@ func (f *File) shortenedHeader(old Header, nextItem int) Header {
 	return h
 }
 
-// intactItemsBelow returns how many items at the start of the index file are intact and have a log offset
-// below limit. The first savedItems items are known to be durable, so the scan starts after them.
-// It returns 0 if the items contradict the header's times.
+// intactItemsBelow returns how many items at the start of the index file are intact and have a log
+// offset below limit. The first savedItems items are known to be durable, so the scan starts after
+// them. It returns 0 if the items contradict the header's times.
 func (f *File) intactItemsBelow(savedItems int, limit int64) int {
 	h := DecodeHeader(f.mapped)
 	if h.BeginMs <= 0 { // without a begin time, no item's time is known
@@ -475,8 +474,9 @@ func (s *Set) truncateFile(f *File, limit int64) error {
 	return nil
 }
 
-// finishTruncation deletes the last file if recovery left it empty, and recomputes the set's end offset and
-// durable time. It does so even if the deletion fails, because the file has still left the set.
+// finishTruncation deletes the last file if recovery left it empty, and recomputes the set's end
+// offset and durable time. It does so even if the deletion fails, because the file has still left
+// the set.
 func (s *Set) finishTruncation() error {
 	var err error
 	if files := s.Files(); len(files) > 0 && files[len(files)-1].Len() == 0 {

@@ -13,8 +13,8 @@ import (
 // keeps their checksum in its checkpoint. If the slots in the file still have that checksum after a
 // crash, recovery reads only the later items. Otherwise it reads all of them.
 
-// itemsPerSlotSave is the number of new items after which the slots are saved. That happens twice in
-// a file of the default size.
+// itemsPerSlotSave is the number of new items after which the slots are saved. That happens twice
+// in a file of the default size.
 const itemsPerSlotSave = 7_000_000
 
 // SlotsSum returns a checksum that speeds up crash recovery. Step occasionally saves the hash slots

@@ -35,8 +35,8 @@ type Options struct {
 	Slots int
 	Items int
 	// Files configures how files are created, mapped and deleted. Load sets FileBytes from the
-	// layout, and Transient must be nil. Index files are sparse, so populating or locking one costs
-	// its full size in memory.
+	// layout, and TransientPool must be nil. Index files are sparse, so populating or locking one
+	// costs its full size in memory.
 	Files segment.Options
 	// CachedBytes is how much of the index Step keeps in the page cache, apart from the slots of
 	// the file being filled. If it is 0, that is left to the kernel.

@@ -13,8 +13,8 @@ import (
 // dirty, and the kernel would write them again and again, each time ahead of the log's next sync.
 // Recovery recomputes the slots of such a file from its items.
 
-// moveSlotsToMemory moves the file's slots into memory, unless they are there already. Only the writer may
-// call it.
+// moveSlotsToMemory moves the file's slots into memory, unless they are there already. Only the
+// writer may call it.
 func (f *File) moveSlotsToMemory() error {
 	if f.slotTable.Load() != nil {
 		return nil
@@ -34,8 +34,8 @@ func (f *File) moveSlotsToMemory() error {
 	return nil
 }
 
-// moveSlotsToFile moves the slots from memory to the file, unless they are there already. After an error
-// they are still in memory. Only the writer may call it.
+// moveSlotsToFile moves the slots from memory to the file, unless they are there already. After an
+// error they are still in memory. Only the writer may call it.
 func (f *File) moveSlotsToFile() error {
 	f.storeMu.Lock()
 	defer f.storeMu.Unlock()

@@ -62,9 +62,9 @@ func (t *slotTable) exchange(slot int, n int32) (previous int32) {
 	return previous
 }
 
-// reserveBlocks reserves disk blocks for the page of f that holds a slot, so that a full disk cannot
-// make writeUsedPages fail later. It does so by writing the page unchanged, unless the page is already in
-// use.
+// reserveBlocks allocates disk blocks for the page of f that holds a slot, so that a full disk
+// cannot make writeUsedPages fail later. It does so by writing the page unchanged, unless the page
+// is already in use.
 func (t *slotTable) reserveBlocks(f *File, slot int) error {
 	page := SlotBytes * slot / tablePageBytes
 	if t.pageUsed[page] {
@@ -75,8 +75,8 @@ func (t *slotTable) reserveBlocks(f *File, slot int) error {
 	return f.seg.Write(t.encoded[from:to], HeaderBytes+int64(from))
 }
 
-// storeDifferences updates the hash slots of f to match the table, and reports whether any slot changed. It
-// compares them page by page and writes only the differences, so the file stays sparse.
+// storeDifferences updates the hash slots of f to match the table, and reports whether any slot
+// changed. It compares them page by page and writes only the differences, so the file stays sparse.
 func (t *slotTable) storeDifferences(f *File) (changed bool, err error) {
 	fileExtents, err := f.seg.DataExtents(HeaderBytes, HeaderBytes+int64(len(t.encoded)))
 	if err != nil {

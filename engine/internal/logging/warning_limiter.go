@@ -27,7 +27,7 @@ type WarningLimiter struct {
 type repeats struct {
 	periodStart time.Time
 	count       int
-	lastOmitted slog.Record // the last one that was not logged
+	lastOmitted slog.Record
 }
 
 // NewWarningLimiter returns a WarningLimiter that passes messages on to h.

@@ -10,7 +10,7 @@ import (
 // in the CPU cache when the caller reads them.
 const (
 	prefetchBytes = 4 << 10
-	// If a record is longer than maxWholeRecordBytes, only its first and last recordEdgeBytes bytes are
+	// If a record is longer than maxWholeRecordBytes, only its first and last recordEdgeBytes are
 	// prefetched. Get decodes only the header, at the start, and the topic and properties, at the
 	// end.
 	maxWholeRecordBytes = 2 << 10

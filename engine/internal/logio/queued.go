@@ -19,9 +19,9 @@ func (r *Reader) Bounds(q *consumequeue.Queue) (first, next int64) {
 	return q.MinUnexpired(r.log.MinOffset()), q.Max()
 }
 
-// ReadQueued reads the message at queueOffset of q into rec, and returns a view that the caller must
-// release. logOffset comes from the message's queue entry. If another record or no record starts
-// there, it reports corruption. The error is ErrNotFound only if the message was deleted or
+// ReadQueued reads the message at queueOffset of q into rec, and returns a view that the caller
+// must release. logOffset comes from the message's queue entry. If another record or no record
+// starts there, it reports corruption. The error is ErrNotFound only if the message was deleted or
 // lies in a range that recovery skipped.
 func (r *Reader) ReadQueued(
 	rec *message.Record, q consumequeue.NamedQueue, queueOffset, logOffset int64,
@@ -64,9 +64,9 @@ func (r *Reader) checkAbsence(q consumequeue.NamedQueue, queueOffset, logOffset 
 	return commitlog.Corruption(file, position, reason)
 }
 
-// SkipPlaceholders skips the consecutive placeholder entries at a queue offset, and returns the queue
-// offset after them. A placeholder stands for a message that was not in the log when the queue was
-// rebuilt.
+// SkipPlaceholders skips the consecutive placeholder entries at a queue offset, and returns the
+// queue offset after them. A placeholder stands for a message that was not in the log when the
+// queue was rebuilt.
 //
 // Such a loss is expected if retention deleted that part of the log, or recovery skipped some of
 // it. Otherwise it returns a corruption error, and next is still valid.
@@ -85,8 +85,8 @@ func (r *Reader) SkipPlaceholders(q consumequeue.NamedQueue, offset int64) (next
 	return next, commitlog.Corruption(file, position, reason)
 }
 
-// IsMessageAt reports whether rec is the message at the given offset of a queue. For a light queue, it
-// checks only that rec lists the queue.
+// IsMessageAt reports whether rec is the message at the given offset of a queue. For a light queue,
+// it checks only that rec lists the queue.
 func IsMessageAt(rec *message.Record, topic string, queueID int32, offset int64) bool {
 	inOwnQueue := rec.QueueOffset == offset && rec.QueueID == queueID && rec.Topic.Is(topic)
 	return inOwnQueue || listsLightQueue(rec, topic, queueID)
@@ -103,8 +103,8 @@ func listsLightQueue(rec *message.Record, topic string, queueID int32) bool {
 	return false
 }
 
-// IsEntryLost reports whether a queue entry is lost and must be rebuilt. e is the entry at the given
-// queue offset, and was read from entries.
+// IsEntryLost reports whether a queue entry is lost and must be rebuilt. e is the entry at the
+// given queue offset, and was read from entries.
 //
 // A lost entry reads as zeros, because its file was truncated or a process was killed while
 // restoring it. Zeros are no loss if the entry has expired, or if its file was deleted during the
@@ -113,9 +113,9 @@ func IsEntryLost(q *consumequeue.Queue, entries *consumequeue.Entries, offset in
 	return !e.Valid() && !entries.Revoked() && offset >= q.Min()
 }
 
-// RequestRebuild asks the dispatcher to rebuild a queue whose entry at offset is missing, and returns the
-// error to report in the meantime. If the record is missing from the log too, the entry becomes a
-// placeholder; see Reader.SkipPlaceholders.
+// RequestRebuild asks the dispatcher to rebuild a queue whose entry at offset is missing, and
+// returns the error to report in the meantime. If the record is missing from the log too, the entry
+// becomes a placeholder; see Reader.SkipPlaceholders.
 func RequestRebuild(d *dispatch.Dispatcher, topic string, queueID int32, offset int64) error {
 	err := fmt.Errorf("%w: queue entry %d is missing and is being rebuilt from the commit log",
 		commitlog.ErrUnreadable, offset)

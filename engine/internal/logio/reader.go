@@ -39,11 +39,11 @@ func (r *Reader) OrClosing(err error) error {
 	return err
 }
 
-// UnknownSize tells Reader.At that the caller has no estimate of the record's size.
+// UnknownSize tells Reader.ReadRecord that the caller has no estimate of the record's size.
 const UnknownSize = 0
 
-// ReadRecord reads the record at a log offset into rec. It returns a view that starts with the record's
-// bytes, which the caller must release. likelyBytes is the expected size, or UnknownSize.
+// ReadRecord reads the record at a log offset into rec. It returns a view that starts with the
+// record's bytes, which the caller must release. likelyBytes is the expected size, or UnknownSize.
 func (r *Reader) ReadRecord(rec *message.Record, offset, likelyBytes int64) (segment.View, error) {
 	view, err := r.log.ReadRecord(rec, offset, likelyBytes)
 	if err == nil {

@@ -37,8 +37,8 @@ func LoadBroker(dir storedir.Layout, queues *consumequeue.Table, logMin int64, l
 		topic, _, _ := strings.Cut(topicAndGroup, "@")
 		for id, offset := range offsetByQueue {
 			if q := queues.Get(topic, id); q != nil {
-				from := max(offset, q.MinUnexpired(logMin))
-				unread := backlog{topicAndGroup: topicAndGroup, topic: topic, queue: q, firstUnread: from}
+				firstUnread := max(offset, q.MinUnexpired(logMin))
+				unread := backlog{topicAndGroup: topicAndGroup, topic: topic, queue: q, firstUnread: firstUnread}
 				broker.backlogs = append(broker.backlogs, unread)
 			}
 		}

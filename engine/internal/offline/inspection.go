@@ -107,7 +107,7 @@ func (in *Inspection) CountQueues(topic string) int {
 		}
 	}
 	for key, span := range in.opener.End.QueueSpans {
-		hasLiveRecords := key.Topic == topic && span.To > in.deletedTopics[topic].QueueDeletedBefore(key.ID)
+		hasLiveRecords := key.Topic == topic && span.To > in.deletedTopics[topic].BeforeIn(key.ID)
 		if hasLiveRecords {
 			ids[key.ID] = true
 		}
@@ -118,8 +118,8 @@ func (in *Inspection) CountQueues(topic string) int {
 // AwaitsDelayed reports whether a delayed message has yet to be delivered to a topic or light
 // queue. It checks the messages in the delay queues, and then the ones that the log scan found.
 func (in *Inspection) AwaitsDelayed(topic string) bool {
-	for offset := range in.delays.DeliveryTimes {
-		if in.isPendingFor(topic, offset) {
+	for logOffset := range in.delays.DeliveryTimes {
+		if in.isPendingFor(topic, logOffset) {
 			return true
 		}
 	}
@@ -131,16 +131,17 @@ func (in *Inspection) AwaitsDelayed(topic string) bool {
 	return false
 }
 
-// isPendingFor reports whether the delayed message at a log offset has yet to be delivered to topic.
-func (in *Inspection) isPendingFor(topic string, offset int64) bool {
+// isPendingFor reports whether the delayed message at a log offset has yet to be delivered to
+// topic.
+func (in *Inspection) isPendingFor(topic string, logOffset int64) bool {
 	var rec message.Record
-	view, err := in.opener.Log.ReadRecord(&rec, offset, logio.UnknownSize)
+	view, err := in.opener.Log.ReadRecord(&rec, logOffset, logio.UnknownSize)
 	if err != nil { // a deleted or unreadable message has no known destination
 		return false
 	}
 	defer view.Release()
 	delivered := rec.QueueOffset < in.opener.DelayOffsets[delayqueue.LevelOf(rec.QueueID)]
-	topicDeletedSince := offset < in.deletedTopics[topic].BeforeOffset
+	topicDeletedSince := logOffset < in.deletedTopics[topic].Before
 	if delivered || topicDeletedSince {
 		return false
 	}
@@ -179,7 +180,7 @@ func (in *Inspection) CountExpired(policy retention.Policy, delivery *schedule.S
 		}
 	}
 
-	policy.FilesPerPass = len(state.Files) // plan all deletions in a single pass
+	policy.FilesPerPass = len(state.Files) // count all due files
 	for _, f := range policy.DueFiles(state) {
 		files++
 		bytes += f.End - f.Base

@@ -38,7 +38,8 @@ func (r Repair) Run(ctx context.Context) error {
 	return err
 }
 
-// buildAndSwap builds new consume queues and a new index in the staging directory and swaps them in.
+// buildAndSwap builds new consume queues and a new index in the staging directory and swaps them
+// in.
 func (r Repair) buildAndSwap(ctx context.Context) (err error) {
 	dir := r.Lock.Dir
 	if err := dir.FinishStaging(r.SyncDir); err != nil { // removes the files of an interrupted repair

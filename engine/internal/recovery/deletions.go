@@ -15,16 +15,16 @@ import (
 // RocketMQ does not record deletions. It removes the topic's queue directories, leaves the records
 // in the log, and restarts the queue offsets at 0 if the topic is created again.
 type Evidence struct {
-	CleanShutdown bool // the store was shut down cleanly
+	CleanShutdown bool
 	Checkpoint    storedir.Checkpoint
-	// RecordSpans summarizes each queue's records in the commit log; see End.EntryRanges.
+	// RecordSpans summarizes each queue's records in the commit log; see End.QueueSpans.
 	RecordSpans map[commitlog.QueueKey]commitlog.Span
-	// EntryRanges holds, for each queue directory, the log range that its entries refer to. The range is
-	// zero if the queue has no entries.
+	// EntryRanges holds, for each queue directory, the log range that its entries refer to. The
+	// range is zero if the queue has no entries.
 	EntryRanges map[commitlog.QueueKey]commitlog.Range
 	// BrokerTopics is the broker's topic table, or nil if there is none.
 	BrokerTopics map[string]bool
-	// RecordedDeletions holds the deletions that have already been recorded.
+	// RecordedDeletions holds the contents of config/deletedTopics.json.
 	RecordedDeletions storedir.DeletedTopics
 }
 
@@ -36,8 +36,8 @@ type Deletion struct {
 }
 
 // FindDeletions infers which queues RocketMQ has deleted. It returns the newly found deletions,
-// sorted by queue, and a copy of e.RecordedDeletions that includes them. Records of a queue count as deleted
-// under these rules:
+// sorted by queue, and a copy of e.RecordedDeletions that includes them. Records of a queue count
+// as deleted under these rules:
 //
 //  1. The queue's offsets restart at 0 after the records. The rule does not apply if the queue
 //     has entries from both before and after the restart.
@@ -64,7 +64,7 @@ func FindDeletions(e Evidence) (found []Deletion, all storedir.DeletedTopics) {
 		topic := e.combineQueues(keys)
 		for _, key := range keys {
 			before, reason := e.deletedBefore(key, topic, anyEntries)
-			recordedBefore := e.RecordedDeletions[key.Topic].QueueDeletedBefore(key.ID)
+			recordedBefore := e.RecordedDeletions[key.Topic].BeforeIn(key.ID)
 			if before > recordedBefore {
 				found = append(found, Deletion{key, before, reason})
 			}
@@ -81,8 +81,8 @@ func FindDeletions(e Evidence) (found []Deletion, all storedir.DeletedTopics) {
 }
 
 func (e *Evidence) anyQueueHasEntries() bool {
-	for _, queue := range e.EntryRanges {
-		if queue.To > 0 {
+	for _, entries := range e.EntryRanges {
+		if entries.To > 0 {
 			return true
 		}
 	}
@@ -100,23 +100,23 @@ func (e *Evidence) deletable(topic string) bool {
 	return topic != message.ScheduleTopic && !strings.HasPrefix(strings.ToLower(topic), "rmq_sys_")
 }
 
-// offsetsRestarted reports whether a queue's offsets restart at 0 in the log, which suggests that its
-// topic was deleted and created again. It ignores a restart whose deletion is already recorded. It
-// also returns false if the queue has entries from both before and after the restart, because a
+// offsetsRestarted reports whether a queue's offsets restart at 0 in the log, which suggests that
+// its topic was deleted and created again. It ignores a restart whose deletion is already recorded.
+// It also returns false if the queue has entries from both before and after the restart, because a
 // deletion would have removed the older entries.
 func (e *Evidence) offsetsRestarted(key commitlog.QueueKey) bool {
 	records, entries := e.RecordSpans[key], e.EntryRanges[key]
 	oldRecordsEnd := records.EndBeforeRestart // a log offset; 0 if there was no restart
 	restartAt := records.From
-	unrecorded := oldRecordsEnd > e.RecordedDeletions[key.Topic].QueueDeletedBefore(key.ID)
+	unrecorded := oldRecordsEnd > e.RecordedDeletions[key.Topic].BeforeIn(key.ID)
 	entriesOnBothSides := entries.From < restartAt && restartAt < entries.To
 	return unrecorded && !entriesOnBothSides
 }
 
 // topicEvidence combines the evidence from all queues of one topic.
 type topicEvidence struct {
-	// deletedWithin is the log range in which the topic was last deleted, as inferred from restarted
-	// queue offsets. It is zero if there was no deletion.
+	// deletedWithin is the log range in which the topic was last deleted, as inferred from
+	// restarted queue offsets. It is zero if there was no deletion.
 	deletedWithin commitlog.Range
 	// existedSince is the log offset of the oldest record in any of the topic's queues.
 	existedSince int64
@@ -145,7 +145,7 @@ func (e *Evidence) lastDeletion(keys []commitlog.QueueKey) commitlog.Range {
 	deletion := commitlog.Range{From: 0, To: math.MaxInt64} // the whole log, narrowed below
 	for _, key := range keys {
 		if e.offsetsRestarted(key) {
-			deletion.From = max(deletion.From, e.RecordSpans[key].EndBeforeRestart) // end of its old records
+			deletion.From = max(deletion.From, e.RecordSpans[key].EndBeforeRestart)
 		}
 	}
 	if deletion.From == 0 { // no queue has restarted
@@ -218,8 +218,9 @@ func (e *Evidence) shutDownByRocketMQ() bool {
 	return e.CleanShutdown && hasTimes
 }
 
-// brokerOmitsTopic reports whether a topic is missing from the broker's topic table. It returns false if
-// the table proves nothing: if there is no table, if no broker has run, or for a light queue.
+// brokerOmitsTopic reports whether a topic is missing from the broker's topic table. It returns
+// false if the table proves nothing: if there is no table, if no broker has run, or for a light
+// queue.
 func (e *Evidence) brokerOmitsTopic(topic string) bool {
 	if strings.HasPrefix(topic, message.LightTopicPrefix) { // the table never lists light queues
 		return false

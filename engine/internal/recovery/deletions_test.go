@@ -19,7 +19,8 @@ func logOf(t *testing.T, records string) map[commitlog.QueueKey]commitlog.Span {
 		if _, err := fmt.Sscanf(rest, "%d:%d", &key.ID, &offset); err != nil {
 			t.Fatal(err)
 		}
-		spans[key] = spans[key].MergeLater(commitlog.Span{From: at, To: at + 10, NextQueueOffset: offset + 1, StartsAtZero: offset == 0})
+		span := commitlog.Span{From: at, To: at + 10, NextQueueOffset: offset + 1, StartsAtZero: offset == 0}
+		spans[key] = spans[key].MergeLater(span)
 	}
 	return spans
 }
@@ -40,20 +41,30 @@ func TestFindDeletions(t *testing.T) {
 	}{
 		{"restart", "t/0:40 t/0:41 t/0:0", Evidence{Checkpoint: own}, "t/0<20"},
 		{"two restarts", "t/0:0 t/0:0 t/0:1 t/0:0", Evidence{}, "t/0<30"},
-		{"restart after a stale queue", "t/0:0 t/0:1 t/0:0", Evidence{EntryRanges: queues{t0: covers(0, 20)}}, "t/0<20"},
+		{
+			name: "restart after a stale queue",
+			log:  "t/0:0 t/0:1 t/0:0",
+			e:    Evidence{EntryRanges: queues{t0: covers(0, 20)}},
+			want: "t/0<20",
+		},
 		{"corrupt queue offset", "t/0:0 t/0:1 t/0:0", Evidence{EntryRanges: queues{t0: covers(0, 30)}}, ""},
 		{"offset repeated after a crash", "t/0:0 t/0:1 t/0:1", Evidence{}, ""},
 		{
 			name: "restart after a recorded deletion",
 			log:  "t/1:0 t/0:0 t/1:1 t/0:0",
-			e:    Evidence{RecordedDeletions: storedir.DeletedTopics{"t": {BeforeOffset: 20}}},
+			e:    Evidence{RecordedDeletions: storedir.DeletedTopics{"t": {Before: 20}}},
 			want: "",
 		},
 		{"light queue", "%LMQ%l/0:3 %LMQ%l/0:0", Evidence{}, "%LMQ%l/0<10"},
 
 		{"fewer queues", "t/1:0 t/0:0 t/1:1 t/0:0", Evidence{}, "t/0<20 t/1<30"},
 		{"a queue that may be of the new topic", "t/0:0 t/1:0 t/0:0", Evidence{}, "t/0<10"},
-		{"the same, removed", "t/0:0 t/1:0 t/0:0", Evidence{CleanShutdown: true, Checkpoint: rocketMQ}, "t/0<10 t/1<20"},
+		{
+			name: "the same, removed",
+			log:  "t/0:0 t/1:0 t/0:0",
+			e:    Evidence{CleanShutdown: true, Checkpoint: rocketMQ},
+			want: "t/0<10 t/1<20",
+		},
 		{"an idle queue with entries", "t/1:0 t/0:0 t/0:0", Evidence{EntryRanges: queues{t1: covers(0, 10)}}, "t/0<20"},
 		{"a queue that continues", "t/2:0 t/1:0 t/0:0 t/0:0 t/1:1", Evidence{}, "t/0<30"},
 
@@ -66,7 +77,12 @@ func TestFindDeletions(t *testing.T) {
 		{
 			name: "lost by this engine",
 			log:  "t/0:0 o/0:0",
-			e:    Evidence{CleanShutdown: true, Checkpoint: own, EntryRanges: queues{other: covers(10, 20)}, BrokerTopics: onlyOther},
+			e: Evidence{
+				CleanShutdown: true,
+				Checkpoint:    own,
+				EntryRanges:   queues{other: covers(10, 20)},
+				BrokerTopics:  onlyOther,
+			},
 			want: "",
 		},
 		{
@@ -75,11 +91,20 @@ func TestFindDeletions(t *testing.T) {
 			e:    Evidence{CleanShutdown: true, EntryRanges: queues{other: covers(10, 20)}, BrokerTopics: onlyOther},
 			want: "",
 		},
-		{"lost in a crash", "t/0:0 o/0:0", Evidence{Checkpoint: rocketMQ, EntryRanges: queues{other: covers(10, 20)}}, ""},
+		{
+			name: "lost in a crash",
+			log:  "t/0:0 o/0:0",
+			e:    Evidence{Checkpoint: rocketMQ, EntryRanges: queues{other: covers(10, 20)}},
+			want: "",
+		},
 		{
 			name: "lost files",
 			log:  "t/0:0 o/0:0",
-			e:    Evidence{CleanShutdown: true, Checkpoint: rocketMQ, EntryRanges: queues{t0: {}, other: covers(10, 20)}},
+			e: Evidence{
+				CleanShutdown: true,
+				Checkpoint:    rocketMQ,
+				EntryRanges:   queues{t0: {}, other: covers(10, 20)},
+			},
 			want: "",
 		},
 		{"all lost", "t/0:0 o/0:0", Evidence{CleanShutdown: true, Checkpoint: rocketMQ}, ""},

@@ -34,25 +34,25 @@ func (d *Deliveries) Visit(rec *message.Record) {
 	d.done = append(d.done, delivery{level: level, originalOffset: rec.PreparedOffset, copyOffset: rec.PhysicalOffset})
 }
 
-// OriginalOffsets returns the log offsets of the delayed messages that have been delivered, in ascending
-// order for each delay level. A delivery does not count if its record is past the end of the
-// recovered log or in a skipped corrupt range.
+// OriginalOffsets returns the log offsets of the delayed messages that have been delivered, in
+// ascending order for each delay level. A delivery does not count if its record is past the end of
+// the recovered log or in a skipped corrupt range.
 func (d *Deliveries) OriginalOffsets(end End) map[int][]int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	sources := make(map[int][]int64)
+	originals := make(map[int][]int64)
 	for _, done := range d.done {
 		gap, ok := end.Skipped.AtOrAfter(done.copyOffset) // may return a range that starts later
 		skipped := ok && gap.Contains(done.copyOffset)
 		if skipped || done.copyOffset >= end.Offset {
 			continue
 		}
-		sources[done.level] = append(sources[done.level], done.originalOffset)
+		originals[done.level] = append(originals[done.level], done.originalOffset)
 	}
-	for _, offsets := range sources {
+	for _, offsets := range originals {
 		slices.Sort(offsets)
 	}
-	return sources
+	return originals
 }
 
 // deliveredLevel reports whether rec is the delivered copy of a delayed message, and returns its

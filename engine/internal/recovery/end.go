@@ -161,8 +161,8 @@ func (e End) checkTail(scans []commitlog.FileScan, history commitlog.History, po
 	return e, nil
 }
 
-// advancePast advances the end of the log past r, a sequence of consecutive valid records, and adds the
-// records to e.Queues and e.LatestMs.
+// advancePast advances the end of the log past r, a sequence of consecutive valid records, and adds
+// the records to e.QueueSpans and e.LatestStoreMs.
 func (e *End) advancePast(r positionedRun) {
 	if r.RecordCount > 0 {
 		e.LatestStoreMs = max(e.LatestStoreMs, r.LatestMs)
@@ -191,7 +191,8 @@ func (e *End) isStale(r commitlog.Run) bool {
 		return true // r is only the padding at the end of a file
 	}
 	first := r.First
-	reusesOffset := first.Queued && first.QueueOffset > 0 && first.QueueOffset < e.QueueSpans[first.Queue].NextQueueOffset
+	nextQueueOffset := e.QueueSpans[first.Queue].NextQueueOffset
+	reusesOffset := first.Queued && first.QueueOffset > 0 && first.QueueOffset < nextQueueOffset
 	return first.StoreMs < e.LatestStoreMs || reusesOffset
 }
 
@@ -225,9 +226,9 @@ func (e *End) corruptionAtEnd(
 	}
 }
 
-// nextValidOffset looks for proof that the log continued after the invalid bytes at e.Offset. laterRuns
-// holds the sequences of valid records found after those bytes. It returns the log offset of the
-// first sequence that belongs to the log, or noOffset if there is none.
+// nextValidOffset looks for proof that the log continued after the invalid bytes at e.Offset.
+// laterRuns holds the sequences of valid records found after those bytes. It returns the log offset
+// of the first sequence that belongs to the log, or noOffset if there is none.
 func (e *End) nextValidOffset(laterRuns []positionedRun, history commitlog.History) int64 {
 	checkpointIsBlank := history.DurableOffset < 0 && history.DurableMs <= 0 // neither offset nor time
 	neverDurable := checkpointIsBlank && !history.CleanShutdown
@@ -244,8 +245,9 @@ func (e *End) nextValidOffset(laterRuns []positionedRun, history commitlog.Histo
 	return noOffset
 }
 
-// explainEnd explains why the valid records end at a log offset. It returns the scan of the file that
-// holds the offset, and the reason. If no file does, it returns the last one and errMissingFiles.
+// explainEnd explains why the valid records end at a log offset. It returns the scan of the file
+// that holds the offset, and the reason. If no file does, it returns the last one and
+// errMissingFiles.
 func explainEnd(scans []commitlog.FileScan, offset int64) (file commitlog.FileScan, reason error) {
 	for _, scan := range scans {
 		if offset < scan.Base || offset >= scan.End {
@@ -280,8 +282,8 @@ type positionedRun struct {
 	nextOffset int64
 }
 
-// validRuns returns the runs of valid records from all scanned files, in log order. After a sealed
-// run, which ends with padding, the next record is expected in the next file. An unsealed run
+// validRuns returns the runs of valid records from all scanned files, in log order. After a run
+// that reaches the end of its file, the next record is expected in the next file. Any other run
 // without records only reports a scan error, and is omitted.
 func validRuns(scans []commitlog.FileScan) (runs []positionedRun) {
 	for _, s := range scans {

@@ -12,16 +12,16 @@ var errTest = errors.New("bytes that the test calls bad")
 
 // row returns a run of one queue's records between two log offsets. The first record's queue offset
 // and store time are its log offset divided by ten.
-func row(from, to int64, sealed bool) commitlog.Run {
+func row(from, to int64, toFileEnd bool) commitlog.Run {
 	key := commitlog.QueueKey{Topic: "t"}
-	r := commitlog.Run{From: from, To: to, ReachesFileEnd: sealed, Queues: new(commitlog.QueueMap[commitlog.Span])}
+	r := commitlog.Run{From: from, To: to, ReachesFileEnd: toFileEnd, Queues: new(commitlog.QueueMap[commitlog.Span])}
 	if to > from {
 		r.RecordCount = (to - from) / 10
 		r.First = commitlog.RecordInfo{Queue: key, QueueOffset: from / 10, Queued: true, StoreMs: from / 10}
 		r.LatestMs = to/10 - 1
 		*r.Queues.GetOrAdd(key.Topic, key.ID) = commitlog.Span{From: from, To: to, NextQueueOffset: to / 10}
 	}
-	if !sealed {
+	if !toFileEnd {
 		r.StopReason = errTest
 	}
 	return r
@@ -31,7 +31,8 @@ func row(from, to int64, sealed bool) commitlog.Run {
 func scansOf(runs ...[]commitlog.Run) (scans []commitlog.FileScan) {
 	for i, r := range runs {
 		base := int64(i) * 100
-		scans = append(scans, commitlog.FileScan{Path: string(rune('a' + i)), Base: base, End: base + 100, ValidRuns: r})
+		path := string(rune('a' + i))
+		scans = append(scans, commitlog.FileScan{Path: path, Base: base, End: base + 100, ValidRuns: r})
 	}
 	return scans
 }

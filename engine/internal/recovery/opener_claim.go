@@ -6,10 +6,10 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// claimDirectory makes the first changes to a store directory, after Inspect has found it acceptable. It
-// creates the lock file, removes the remains of an interrupted repair, and creates any missing
-// subdirectories and the checkpoint file. The directory entries are synced later, when the abort
-// marker is created.
+// claimDirectory makes the first changes to a store directory, after Inspect has found it
+// acceptable. It creates the lock file, removes the remains of an interrupted repair, and creates
+// any missing subdirectories and the checkpoint file. The directory entries are synced later, when
+// the abort marker is created.
 func (o *Opener) claimDirectory() error {
 	dir := o.cfg.Dir
 	if !o.isStaged() { // a repair's staging directory shares the lock of the real store

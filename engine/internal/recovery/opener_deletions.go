@@ -44,24 +44,25 @@ func (o *Opener) findDeletions() (err error) {
 	return nil
 }
 
-// gatherEvidence gathers the facts from which FindDeletions infers the topics that RocketMQ has deleted.
+// gatherEvidence returns the facts from which FindDeletions infers the topics that RocketMQ has
+// deleted.
 func (o *Opener) gatherEvidence(queues *consumequeue.Table) (Evidence, error) {
-	known, err := o.cfg.Dir.LoadDeletedTopics()
+	recorded, err := o.cfg.Dir.LoadDeletedTopics()
 	if err != nil {
 		return Evidence{}, err
 	}
-	ranges := make(map[commitlog.QueueKey]commitlog.Range) // the log range that each queue points to
+	entryRanges := make(map[commitlog.QueueKey]commitlog.Range) // the log range that each queue points to
 	for _, q := range queues.All() {
 		key := commitlog.QueueKey{Topic: q.Topic, ID: q.ID}
-		ranges[key] = commitlog.Range{From: q.FirstPhysical(), To: q.MaxPhysical()}
+		entryRanges[key] = commitlog.Range{From: q.FirstPhysical(), To: q.MaxPhysical()}
 	}
 	return Evidence{
 		CleanShutdown:     o.onDisk.CleanShutdown,
 		Checkpoint:        o.LoadedCheckpoint,
 		RecordSpans:       o.End.QueueSpans,
-		EntryRanges:       ranges,
+		EntryRanges:       entryRanges,
 		BrokerTopics:      o.cfg.Dir.BrokerTopics(),
-		RecordedDeletions: known,
+		RecordedDeletions: recorded,
 	}, nil
 }
 
@@ -69,7 +70,7 @@ func (o *Opener) gatherEvidence(queues *consumequeue.Table) (Evidence, error) {
 // of dispatch back to the deletion, so that the queue is rebuilt from the later records.
 func (o *Opener) discardDeleted(queues *consumequeue.Table, deleted storedir.DeletedTopics) {
 	for _, q := range queues.All() {
-		deletedBefore := deleted[q.Topic].QueueDeletedBefore(q.ID)
+		deletedBefore := deleted[q.Topic].BeforeIn(q.ID)
 		hasEntries := q.MaxPhysical() > 0
 		if hasEntries && q.FirstPhysical() < deletedBefore {
 			q.MarkForRebuild()
@@ -91,9 +92,9 @@ func (o *Opener) DeletedTopics() storedir.DeletedTopics {
 	return o.Dispatch.Deletions()
 }
 
-// saveInferredDeletions saves the list of topics that RocketMQ is inferred to have deleted. It must run
-// before Recover writes the abort marker and the checkpoint, because the inference depends on their
-// previous state. If the disk is full, the list is saved later by the cleaner.
+// saveInferredDeletions saves the list of topics that RocketMQ is inferred to have deleted. It must
+// run before Recover writes the abort marker and the checkpoint, because the inference depends on
+// their previous state. If the disk is full, the list is saved later by the cleaner.
 func (o *Opener) saveInferredDeletions() error {
 	if o.inferredDeletions == nil {
 		return nil

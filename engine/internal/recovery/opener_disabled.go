@@ -19,8 +19,8 @@ func (o *Opener) mustTruncateDisabled() bool {
 	return indexDisabled && logMayShrink
 }
 
-// checkDisabledParts verifies that the disabled index and queue files can be loaded, if recovery will
-// have to truncate them. An error is thus reported before the directory is changed.
+// checkDisabledParts verifies that the disabled index and queue files can be loaded, if recovery
+// will have to truncate them. An error is thus reported before the directory is changed.
 func (o *Opener) checkDisabledParts() error {
 	if !o.mustTruncateDisabled() || o.cfg.LogOnly {
 		return nil
@@ -44,8 +44,8 @@ func (o *Opener) checkDisabledParts() error {
 	return err
 }
 
-// truncateDisabledParts truncates the index and the consume queues to the end of the log even though the
-// options disable them. It adjusts the list of deleted topics in the same way.
+// truncateDisabledParts truncates the index and the consume queues to the end of the log even
+// though the options disable them. It adjusts the list of deleted topics in the same way.
 //
 // A later Open may enable them again. It would trust their stale entries, which by then could point
 // at new records.

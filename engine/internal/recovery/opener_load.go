@@ -111,17 +111,17 @@ func (o *Opener) loadIndex() (err error) {
 	}
 	o.Checkpoint.Index = keyIndex
 
-	found := &o.onDisk
-	found.LastIndexedOffset, found.LastFullyIndexed, err = keyIndex.RecoverableEnd()
+	onDisk := &o.onDisk
+	onDisk.LastIndexedOffset, onDisk.LastFullyIndexed, err = keyIndex.RecoverableEnd()
 	if err != nil {
 		return err
 	}
 	// Trust the index to have all keys of its last record only if it says so after a clean
 	// shutdown. Otherwise, read the keys from the log and check.
-	if !found.CleanShutdown || !found.LastFullyIndexed {
-		found.LastFullyIndexed = dispatch.KeepsAllKeys(log, keyIndex, withTags, found.LastIndexedOffset)
+	if !onDisk.CleanShutdown || !onDisk.LastFullyIndexed {
+		onDisk.LastFullyIndexed = dispatch.KeepsAllKeys(log, keyIndex, withTags, onDisk.LastIndexedOffset)
 	}
-	found.IndexUsable = keyIndex.Unavailable() == nil
+	onDisk.IndexUsable = keyIndex.Unavailable() == nil
 	return nil
 }
 
@@ -158,9 +158,9 @@ func (o *Opener) loadDispatcher() error {
 	return nil
 }
 
-// loadDelayOffsets loads the delivery progress of delayed messages. It sets o.onDisk.DelayOffsetsCurrent
-// if the progress is at least as recent as the checkpoint. The offsets only grow, so comparing
-// their sums is enough.
+// loadDelayOffsets loads the delivery progress of delayed messages. It sets
+// o.onDisk.DelayOffsetsCurrent if the progress is at least as recent as the checkpoint. The offsets
+// only grow, so comparing their sums is enough.
 func (o *Opener) loadDelayOffsets() (err error) {
 	o.DelayOffsets, err = o.cfg.Dir.LoadDelayOffsets()
 	if err != nil {

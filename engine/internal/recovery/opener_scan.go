@@ -89,8 +89,8 @@ func (o *Opener) scanOptions() commitlog.ScanOptions {
 		!o.LoadedCheckpoint.Positions.Known || // RocketMQ wrote last, and may have deleted such queues
 		o.diskFull // recovery may delete files, but must keep each queue's last record
 	if !o.onDisk.CleanShutdown && o.Dispatch != nil {
-		// After a crash, the dispatcher reads the log again from o.start.Dispatch. Keep the start
-		// of that part in the page cache, and drop later data once it is verified.
+		// After a crash, the dispatcher reads the log again from o.start.DispatchFrom. Keep the
+		// start of that part in the page cache, and drop later data once it is verified.
 		options.DropFrom = o.start.DispatchFrom + o.cfg.Log.ColdAfterBytes/2
 	}
 	return options

@@ -75,7 +75,7 @@ func (o *Opener) truncateLog(savedDurable int64) error {
 
 // truncateQueues removes the queue entries that point past end, the end of the commit log.
 func truncateQueues(queues *consumequeue.Table, end int64) error {
-	if err := queues.MakeWritable(); err != nil { // makes the loaded queues writable
+	if err := queues.MakeWritable(); err != nil {
 		return err
 	}
 	if err := queues.TruncateToLogEnd(end); err != nil {

@@ -13,18 +13,19 @@ const (
 
 // A Directory holds the facts about a store that are known before its commit log is scanned.
 type Directory struct {
-	CleanShutdown bool             // the store was shut down cleanly
+	CleanShutdown bool
 	LogFiles      []commitlog.Head // one for each log file
 	Checkpoint    storedir.Checkpoint
 
 	DispatchEnabled bool // the store maintains consume queues
-	// QueuesComplete reports that the queues have all entries below Checkpoint.Positions.QueuesDurable.
+	// QueuesComplete reports that the queues have all entries below
+	// Checkpoint.Positions.QueuesDurable.
 	QueuesComplete    bool
 	IndexUsable       bool  // the store has a key index, and it could be loaded
 	LastIndexedOffset int64 // log offset of the last record that the index keeps; -1 if none
 	LastFullyIndexed  bool  // the index has all keys of that record
-	// DelayOffsetsCurrent reports that the saved delivery progress of delayed messages is at least as
-	// recent as Checkpoint.Positions.DelaysSaved.
+	// DelayOffsetsCurrent reports that the saved delivery progress of delayed messages is at least
+	// as recent as Checkpoint.Positions.DelaysSaved.
 	DelayOffsetsCurrent bool
 
 	Rule string // FromDurable or FromFirstFile
@@ -39,8 +40,8 @@ type Start struct {
 	Reason       string // why recovery starts here, as text for the operator
 }
 
-// After a clean shutdown, the last cleanVerifyBytes of the log are verified, but at most CleanVerifyFiles
-// files. That finds a log that has lost its end. Reads verify the other records.
+// After a clean shutdown, the last cleanVerifyBytes of the log are verified, but at most
+// CleanVerifyFiles files. That finds a log that has lost its end. Reads verify the other records.
 const (
 	CleanVerifyFiles = 3
 	cleanVerifyBytes = 16 << 20
@@ -143,7 +144,7 @@ func (s *Start) lowerTo(offset int64, reason string) {
 // indexedBefore returns the log offset below which the index has all keys, or -1 if the whole log
 // must be indexed.
 //
-// The safe answer is d.IndexEnd, the offset of the last record in the index. The checkpoint may
+// The safe answer is d.LastIndexedOffset. The checkpoint may
 // give a higher offset, because it also counts the later records that have no keys. That offset is
 // valid only if the index still ends at the same record as when the checkpoint was saved.
 func (d *Directory) indexedBefore() int64 {

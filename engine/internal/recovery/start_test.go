@@ -50,8 +50,16 @@ func TestFindStart_CoversEverythingThatMayBeMissing(t *testing.T) {
 		{"a queue is missing entries", func(d *Directory) { d.QueuesComplete = false }, 0, 1000, 1000},
 		{"the index lost its end", func(d *Directory) { d.LastIndexedOffset = 1310 }, 3, 1310, 1480},
 		{"the index is gone", func(d *Directory) { d.LastIndexedOffset = -1 }, 0, 1000, 1480},
-		{"the last record of the index may lack keys", func(d *Directory) { d.LastIndexedOffset = 1420 }, 4, 1420, 1480},
-		{"no record had a key", func(d *Directory) { d.LastIndexedOffset, d.Checkpoint.Positions.IndexEnd = -1, -1 }, 4, 1480, 1480},
+		{
+			"the last record of the index may lack keys",
+			func(d *Directory) { d.LastIndexedOffset = 1420 },
+			4, 1420, 1480,
+		},
+		{
+			"no record had a key",
+			func(d *Directory) { d.LastIndexedOffset, d.Checkpoint.Positions.IndexEnd = -1, -1 },
+			4, 1480, 1480,
+		},
 		{"there is no index", func(d *Directory) { d.IndexUsable, d.LastIndexedOffset = false, -1 }, 4, 1480, 1480},
 		{"delays were saved long ago", func(d *Directory) { d.Checkpoint.Positions.DelaysSaved = 1150 }, 1, 1470, 1480},
 		{"delays went back", func(d *Directory) { d.DelayOffsetsCurrent = false }, 0, 1470, 1480},

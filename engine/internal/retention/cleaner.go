@@ -33,13 +33,14 @@ type Config struct {
 	OnDestroy func(segment.DestroyPhase) // may be nil
 
 	Policy         Policy
-	PassInterval   time.Duration // time between passes
+	PassInterval   time.Duration
 	Pause          time.Duration // time between two files of a pass
 	ReaderGrace    time.Duration // how long readers may hold a deleted file
 	Manual         bool          // delete files only on request
 	WaitForReaders bool          // wait for readers before a file is deleted
 
-	// PreallocatedDir is the log directory if a new file takes all its blocks at once, or else empty.
+	// PreallocatedDir is the log directory if a new file takes all its blocks at once, or else
+	// empty.
 	PreallocatedDir string
 }
 
@@ -65,11 +66,11 @@ type Cleaner struct {
 	Schedule           Schedule
 	clock              Clock
 	growth             growth
-	logEndAtLastFree   int64     // see State.LogEndAtLastFree
-	freedBelow         int64     // log offset below which the files had been freed at the last decision
-	decisionMayChange  bool      // the last decision may change even without a put
-	lastDeleteFailed   bool      // the last attempt to delete a file did not succeed
-	blockedByReaders   bool      // DestroyBlocking waits for readers of the first file
+	logEndAtLastFree   int64 // see State.LogEndAtLastFree
+	freedBelow         int64 // log offset below which the files had been freed at the last decision
+	decisionMayChange  bool  // even without a put
+	lastDeleteFailed   bool
+	blockedByReaders   bool      // with WaitForReaders: readers still hold the oldest file
 	deleteFailedAt     time.Time // time of the last failed deletion
 	retrySyncAt        time.Time // when a failure of preserveOffsets may be retried
 	queuesCleanedBelow int64     // start of the log when the queues were last cleaned
@@ -135,9 +136,9 @@ func (c *Cleaner) hasWork() bool {
 // called again at once, and otherwise 0.
 //
 // Deletions are grouped into passes, which c.Schedule tracks across calls. A pass starts every
-// c.PassInterval and deletes up to Policy.FilesPerPass files, with a pause after each. If space is short, a
-// deletion is urgent and waits for neither a pass nor a pause. Between passes, Step continues to
-// delete obsolete consume queue files.
+// c.PassInterval and deletes up to Policy.FilesPerPass files, with a pause after each. If space is
+// short, a deletion is urgent and waits for neither a pass nor a pause. Between passes, Step
+// continues to delete obsolete consume queue files.
 func (c *Cleaner) Step(now time.Time) (again int, err error) {
 	c.Lock()
 	defer c.Unlock()
@@ -190,8 +191,8 @@ func (c *Cleaner) continuePass(state State, file *Deletion) (deleted bool, err e
 	return deleted, err
 }
 
-// updateDecision applies the policy to the current state. It publishes the decision for puts to obey, and
-// sets the rate at which the reaper frees deleted files. The caller holds the lock.
+// updateDecision applies the policy to the current state. It publishes the decision for puts to
+// obey, and sets the rate at which the reaper frees deleted files. The caller holds the lock.
 func (c *Cleaner) updateDecision(now time.Time) (State, Decision) {
 	// Read the flag first, so that it is never cleared because of an older measurement.
 	noSpace := c.putFoundNoSpace.Load()
@@ -215,8 +216,8 @@ func (c *Cleaner) updateDecision(now time.Time) (State, Decision) {
 // ones only help to date the first.
 const observedFiles = 8
 
-// measureState returns the current state of the log, the disks and the clock, as input for the policy.
-// It logs a forward jump of the clock. The caller holds the lock.
+// measureState returns the current state of the log, the disks and the clock, as input for the
+// policy. It logs a forward jump of the clock. The caller holds the lock.
 func (c *Cleaner) measureState(now time.Time) State {
 	trustedNow, jumped := c.clock.TrustedTime(now, now.Sub(c.createdAt))
 	if jumped {
@@ -259,8 +260,8 @@ func (c *Cleaner) trackFreedFiles(unfreedFiles int, logEnd int64) {
 	c.freedBelow = freedBelow
 }
 
-// DeletableBelow returns the log offset below which all records are flushed and dispatched. Only files below
-// it may be deleted.
+// DeletableBelow returns the log offset below which all records are flushed and dispatched. Only
+// files below it may be deleted.
 func (c *Cleaner) DeletableBelow() int64 {
 	limit := c.Log.Flushed()
 	if d := c.Dispatch; d != nil { // nil if dispatch is disabled

@@ -21,9 +21,9 @@ const (
 	retrySyncInterval = time.Second
 )
 
-// deleteOrReport tries to delete the file that the policy has selected, and then updates the decision that
-// puts obey. A nil file means that nothing can be deleted now. In that case it forgets earlier
-// failures and logs why files are kept. The caller holds the lock.
+// deleteOrReport tries to delete the file that the policy has selected, and then updates the
+// decision that puts obey. A nil file means that nothing can be deleted now. In that case it
+// forgets earlier failures and logs why files are kept. The caller holds the lock.
 func (c *Cleaner) deleteOrReport(state State, file *Deletion) (deleted bool, err error) {
 	if file == nil {
 		c.lastDeleteFailed = false
@@ -42,10 +42,10 @@ func (c *Cleaner) deleteOrReport(state State, file *Deletion) (deleted bool, err
 	return deleted, err
 }
 
-// tryDelete tries to remove the oldest file from the commit log. The file is kept for now if the next
-// offsets of the queues cannot be saved, if a recent attempt has failed, or if WaitForReaders is set and
-// readers hold the file. The caller holds the lock.
-func (c *Cleaner) tryDelete(state State, file Deletion) (retired bool, err error) {
+// tryDelete tries to remove the oldest file from the commit log. The file is kept for now if the
+// next offsets of the queues cannot be saved, if a recent attempt has failed, or if WaitForReaders
+// is set and readers hold the file. The caller holds the lock.
+func (c *Cleaner) tryDelete(state State, file Deletion) (deleted bool, err error) {
 	if file.AgeWarning != "" && c.warnedAgePath != file.Path {
 		c.warnedAgePath = file.Path
 		c.Logger.Warn("the age of a commit log file is uncertain", "file", file.Path, "reason", file.AgeWarning)
@@ -60,14 +60,14 @@ func (c *Cleaner) tryDelete(state State, file Deletion) (retired bool, err error
 		return false, nil
 	}
 	if c.WaitForReaders {
-		// Withdraw rejects new readers, and reports whether earlier ones still hold the file.
+		// The result says whether earlier readers still hold the file.
 		c.blockedByReaders = c.Log.CloseOldestToReaders(state.Now, c.ReaderGrace)
 		if c.blockedByReaders {
 			return false, nil
 		}
 	}
-	retired, err = c.Log.DeleteOldest(file.Base, state.Now)
-	if !retired {
+	deleted, err = c.Log.DeleteOldest(file.Base, state.Now)
+	if !deleted {
 		if !fsutil.IsShortage(err) { // a lack of descriptors or memory is retried without delay
 			c.deleteFailedAt = state.Now
 		}

@@ -43,12 +43,12 @@ func (c *Cleaner) MakeRoom(now time.Time, limit int64) {
 		if usedPercent <= policy.DiskMaxUsedPercent || file == nil {
 			return
 		}
-		retired, err := c.tryDelete(state, *file)
+		deleted, err := c.tryDelete(state, *file)
 		if err != nil {
 			c.Logger.Warn("disk usage is above diskMaxUsedPercent, and an expired commit log file cannot be deleted; "+
 				"the store opens anyway", "percent", usedPercent, "err", err)
 		}
-		if !retired {
+		if !deleted {
 			return
 		}
 		c.reportDeleted(*file)

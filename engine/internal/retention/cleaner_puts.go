@@ -4,8 +4,8 @@ import "commitlab/engine/internal/segment"
 
 // MustWait reports whether a put must wait for retention. It never blocks.
 //
-// Each decision of the Cleaner lets the log grow only up to the offset PutsWaitOffset. MustWait wakes the
-// Cleaner for the next decision before the log gets there, so every put must call it.
+// Each decision of the Cleaner lets the log grow only up to the offset PutsWaitOffset. MustWait
+// wakes the Cleaner for the next decision before the log gets there, so every put must call it.
 func (c *Cleaner) MustWait() bool {
 	if !c.needsNewDecision() {
 		return false
@@ -35,8 +35,8 @@ func (c *Cleaner) outOfSpace() bool {
 }
 
 // ReportNoSpace is called by a put that has found the disk full. If retention may be able to free
-// space, it sets c.putFoundNoSpace, which makes puts wait. The Cleaner clears the flag as soon as it
-// expects no more space to be freed.
+// space, it sets c.putFoundNoSpace, which makes puts wait. The Cleaner clears the flag as soon as
+// it expects no more space to be freed.
 func (c *Cleaner) ReportNoSpace() {
 	disks, _ := c.Disk.measure() // the disk watch logs measurement errors
 	c.markFullIfNoFileFits(disks)
@@ -47,8 +47,8 @@ func (c *Cleaner) ReportNoSpace() {
 	}
 }
 
-// markFullIfNoFileFits sets the usage of the log's disk to 100 % if the next log file does not fit on it.
-// A large file may not fit even though the real usage is below all configured thresholds.
+// markFullIfNoFileFits sets the usage of the log's disk to 100 % if the next log file does not fit
+// on it. A large file may not fit even though the real usage is below all configured thresholds.
 func (c *Cleaner) markFullIfNoFileFits(disks []Disk) {
 	for i, disk := range disks {
 		if disk.Path != c.PreallocatedDir { // "" unless new log files take all their blocks at once

@@ -38,8 +38,8 @@ const maxCleanTime = 20 * time.Millisecond
 // cleanQueues deletes consume queue files whose records have all been deleted. It takes the queues
 // from c.toClean, and leaves the rest there for a later call. The caller holds the lock.
 //
-// It stops after deleting files from Policy.FilesPerPass queues, or after maxCleanTime, so that cleaning
-// thousands of queues does not monopolize the disk.
+// It stops after deleting files from Policy.FilesPerPass queues, or after maxCleanTime, so that
+// cleaning thousands of queues does not monopolize the disk.
 func (c *Cleaner) cleanQueues(now time.Time) error {
 	pending := &c.toClean
 	if len(pending.queues) == 0 || c.closing() {
@@ -89,8 +89,8 @@ func (c *Cleaner) finishTopicDeletions(now time.Time) error {
 // forgetDeletedTopics forgets the deleted topics that have no records left in the log. The caller
 // holds the lock.
 func (c *Cleaner) forgetDeletedTopics() error {
-	// First remove the queues of deleted topics from c.QueueEnds. Once a deletion is forgotten, recovery
-	// would recreate any of the topic's queues that c.QueueEnds still lists.
+	// First remove the queues of deleted topics from c.QueueEnds. Once a deletion is forgotten,
+	// recovery would recreate any of the topic's queues that c.QueueEnds still lists.
 	if err := c.QueueEnds.Prune(); err != nil {
 		return err
 	}

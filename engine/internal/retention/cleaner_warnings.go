@@ -16,9 +16,9 @@ func (c *Cleaner) reportDeleted(file Deletion) {
 		"file", file.Path, "reason", file.Reason)
 }
 
-// reportKeptForDelayed counts the files that are kept only because they hold or follow undelivered delayed
-// messages. It warns about them once, and warns again only after the count has returned to zero.
-// The caller holds the lock.
+// reportKeptForDelayed counts the files that are kept only because they hold or follow undelivered
+// delayed messages. It warns about them once, and warns again only after the count has returned to
+// zero. The caller holds the lock.
 func (c *Cleaner) reportKeptForDelayed(state State) {
 	keptFiles := c.keptForDelayed(state)
 	c.keptFiles.Store(int64(len(keptFiles)))
@@ -40,16 +40,16 @@ func (c *Cleaner) reportKeptForDelayed(state State) {
 }
 
 // keptForDelayed returns the files that would be deleted if no delayed message were waiting. It
-// finds them by planning the deletions with and without Policy.KeepDelayed. It returns nil while
+// finds them by listing the due files with and without Policy.KeepDelayed. It returns nil while
 // the real policy still has files to delete.
 func (c *Cleaner) keptForDelayed(state State) []Deletion {
 	ignoringDelayed := c.Policy
 	ignoringDelayed.KeepDelayed = false
-	ignoringDelayed.FilesPerPass = math.MaxInt // plan all due files, not only one batch
+	ignoringDelayed.FilesPerPass = math.MaxInt // list all due files
 	if len(c.Policy.DueFiles(state)) > 0 || len(ignoringDelayed.DueFiles(state)) == 0 {
 		return nil
 	}
-	// So far, state has listed only the oldest few files. Plan again with all of them.
+	// So far, state has listed only the oldest few files. Repeat with all of them.
 	state.Files = c.Log.FileStates(math.MaxInt)
 	return ignoringDelayed.DueFiles(state)
 }
@@ -83,8 +83,8 @@ func (c *Cleaner) warnFilling(disk Disk) {
 	c.warnedFilling = filling
 }
 
-// reportKeptAfterDowntime logs, once, that files which expired while the store was closed or idle are being
-// kept. The caller holds the lock.
+// reportKeptAfterDowntime logs, once, that files which expired while the store was closed or idle
+// are being kept. The caller holds the lock.
 //
 // A long gap between the last record and Open may mean that the system clock is wrong. That gap,
 // state.UntrustedJump, therefore does not count toward the age of a file for the first hour.

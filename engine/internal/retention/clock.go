@@ -41,12 +41,12 @@ func (c *Clock) Start(lastStoreTime, wall time.Time, elapsed time.Duration) (jum
 	return c.untrustedJump > 0
 }
 
-// TrustedTime returns the time to use for computing file ages, given readings of the wall clock and of a
-// monotonic clock (elapsed). It also reports whether the wall clock has jumped forward since the
-// last call.
+// TrustedTime returns the time to use for computing file ages, given readings of the wall clock and
+// of a monotonic clock (elapsed). It also reports whether the wall clock has jumped forward since
+// the last call.
 //
-// A forward jump may be a mistake. Such jumps add up in c.untrustedJump, which is subtracted from the
-// wall clock until trustJumpAfter has passed since the last one.
+// A forward jump may be a mistake. Such jumps add up in c.untrustedJump, which is subtracted from
+// the wall clock until trustJumpAfter has passed since the last one.
 func (c *Clock) TrustedTime(wall time.Time, elapsed time.Duration) (now time.Time, jumped bool) {
 	wall = wall.Round(0) // drops the monotonic reading
 	if c.hasReading {

@@ -11,17 +11,19 @@ type Decision struct {
 	FileToDelete *Deletion
 	// Urgent means that a file is due and space is short. Its deletion waits for no pass or pause.
 	Urgent bool
-	// FreesSpaceSoon means that space is about to be freed, by an urgent deletion or by an earlier one.
+	// FreesSpaceSoon means that space is about to be freed, by an urgent deletion or by an earlier
+	// one.
 	FreesSpaceSoon bool
-	// MinFreeRate is the least speed, in bytes per second, at which deleted files must be freed. It is
-	// infinite while puts wait.
+	// MinFreeRate is the minimum speed, in bytes per second, at which deleted files must be freed.
+	// It is infinite while puts wait.
 	MinFreeRate float64
 
 	// NextDecisionOffset is the log offset at which the next decision is needed.
 	NextDecisionOffset int64
 	// PutsWaitOffset is the log offset from which puts wait for the next decision.
 	PutsWaitOffset int64
-	// RejectPuts means that puts must fail, because a disk is full and no space is about to be freed.
+	// RejectPuts means that puts must fail, because a disk is full and no space is about to be
+	// freed.
 	RejectPuts bool
 }
 
@@ -140,13 +142,13 @@ func (p Policy) urgentPercent() int {
 // left below the usage at which puts wait. allowedGrowth is how much the log may grow before the
 // disks must be checked again.
 //
-// spaceComing means that space is about to be freed. Only then does a disk without room stop all
-// growth, because otherwise puts would wait in vain.
-func (p Policy) diskRoom(disks []Disk, spaceComing bool) (room, allowedGrowth int64) {
+// A disk without room stops all growth only if freesSpaceSoon is true, because otherwise
+// puts would wait in vain.
+func (p Policy) diskRoom(disks []Disk, freesSpaceSoon bool) (room, allowedGrowth int64) {
 	room, allowedGrowth = unlimitedBytes, unlimitedBytes
 	for _, disk := range disks {
 		bytesLeft := disk.RoomBelow(p.waitPercent())
-		if bytesLeft == 0 && spaceComing {
+		if bytesLeft == 0 && freesSpaceSoon {
 			return 0, 0
 		}
 		room = min(room, bytesLeft)
@@ -160,9 +162,9 @@ func (p Policy) diskRoom(disks []Disk, spaceComing bool) (room, allowedGrowth in
 }
 
 // freeRate returns the speed, in bytes per second, at which deleted files must be freed. That speed
-// keeps up with the growth of the log. It also clears the backlog within freeWithin, or before the
+// keeps up with the growth of the log. It also frees unfreedBytes within freeWithin, or before the
 // log has used half of its room if that is sooner.
-func freeRate(backlogBytes, roomBytes int64, growthRate float64) float64 {
+func freeRate(unfreedBytes, roomBytes int64, growthRate float64) float64 {
 	if roomBytes == 0 {
 		return math.Inf(1) // no room is left, so free the files as fast as possible
 	}
@@ -171,5 +173,5 @@ func freeRate(backlogBytes, roomBytes int64, growthRate float64) float64 {
 		secondsToHalfRoom := float64(roomBytes) / 2 / growthRate
 		secondsToFree = min(secondsToFree, secondsToHalfRoom)
 	}
-	return growthRate + float64(backlogBytes)/secondsToFree
+	return growthRate + float64(unfreedBytes)/secondsToFree
 }

@@ -15,15 +15,15 @@ func OldestDelayedPlusOne(delivery *schedule.Service, logStart int64) int64 {
 
 // waitingDelayed returns the number of undelivered delayed messages in the log range [from, to),
 // and the earliest time at which one is due. The parameter "delivery" may be nil.
-func waitingDelayed(delivery *schedule.Service, from, to int64) (messages, firstDueMs int64) {
+func waitingDelayed(delivery *schedule.Service, from, to int64) (messages, earliestDueMs int64) {
 	if delivery == nil {
 		return 0, 0
 	}
 	for i, w := range delivery.Waiting(from, to) {
 		messages += w.Messages
-		if i == 0 || w.EarliestDueMs < firstDueMs {
-			firstDueMs = w.EarliestDueMs
+		if i == 0 || w.EarliestDueMs < earliestDueMs {
+			earliestDueMs = w.EarliestDueMs
 		}
 	}
-	return messages, firstDueMs
+	return messages, earliestDueMs
 }

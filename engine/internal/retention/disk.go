@@ -10,9 +10,9 @@ import (
 // A Disk describes how full the file system that contains Path is.
 type Disk struct {
 	Path        string
-	UsedPercent int // used space, rounded up as df does
+	UsedPercent int // rounded up as df does
 
-	UsedBytes, CapacityBytes int64 // bytes, without the free blocks that are reserved for root
+	UsedBytes, CapacityBytes int64 // without the free blocks that are reserved for root
 }
 
 // NewDisk converts a measurement of the file system that contains path. It fails if the measurement
@@ -25,7 +25,8 @@ func NewDisk(path string, usage fsutil.DiskUsage) (Disk, error) {
 	// Cap both values, so that they and their sum fit in an int64.
 	used := int64(min(usage.Total-usage.Free, unlimitedBytes))
 	available := int64(min(usage.Available, unlimitedBytes))
-	return Disk{Path: path, UsedPercent: int(math.Round(ratio * 100)), UsedBytes: used, CapacityBytes: used + available}, nil
+	percent := int(math.Round(ratio * 100))
+	return Disk{Path: path, UsedPercent: percent, UsedBytes: used, CapacityBytes: used + available}, nil
 }
 
 // BytesAt returns the bytes in use at a usage of percent.

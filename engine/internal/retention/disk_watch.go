@@ -24,7 +24,7 @@ type DiskWatch struct {
 	warningPercent, resumePercent int
 
 	mu         sync.Mutex
-	fullByPath map[string]Disk // guarded by mu; the disks that are too full, by path
+	fullByPath map[string]Disk // guarded by mu; the disks that are too full
 
 	usedPercent atomic.Int64          // last measured usage of the fullest disk
 	rejection   atomic.Pointer[error] // the error for puts; nil unless a disk is too full
@@ -83,8 +83,8 @@ func (d *DiskWatch) measurePath(path string) (Disk, error) {
 // UsedPercent returns the last measured usage of the fullest disk.
 func (d *DiskWatch) UsedPercent() int { return int(d.usedPercent.Load()) }
 
-// updateRejection updates the set of disks that are too full, and with it the error for puts. The caller
-// holds mu.
+// updateRejection updates the set of disks that are too full, and with it the error for puts. The
+// caller holds mu.
 func (d *DiskWatch) updateRejection(disks []Disk) {
 	for _, disk := range disks {
 		_, wasFull := d.fullByPath[disk.Path]

@@ -22,7 +22,8 @@ func (g *growth) observe(logEnd int64, now time.Time) {
 		return
 	}
 	latestRate := float64(logEnd-g.logEnd) / seconds
-	// Calls are irregular, so a longer interval gets more weight: 0.63 if it equals growthTimeConstant.
+	// Calls are irregular, so a longer interval gets more weight: 0.63 if it equals
+	// growthTimeConstant.
 	weight := 1 - math.Exp(-seconds/growthTimeConstant.Seconds())
 	g.bytesPerSecond += weight * (latestRate - g.bytesPerSecond)
 	g.logEnd = logEnd

@@ -26,7 +26,7 @@ type Policy struct {
 	DiskWarningPercent       int
 	CleanFileForcibly        bool
 	KeepDelayed              bool
-	FilesPerPass             int // maximum number of files in one plan or pass
+	FilesPerPass             int // maximum number of files that one pass deletes
 }
 
 // A State describes the commit log and its disks at the moment when a Policy is applied.
@@ -42,19 +42,19 @@ type State struct {
 	GrowthRate       float64 // recent growth of the log, in bytes per second
 	UnfreedFiles     int     // deleted commit log files that wait to be freed
 
-	// DeletionBlocked means that the oldest file cannot be deleted soon. The last attempt failed or met
-	// readers, or its dispatch waits for a repair or for replication.
+	// DeletionBlocked means that the oldest file cannot be deleted soon. The last attempt failed or
+	// met readers, or its dispatch waits for a repair or for replication.
 	DeletionBlocked bool
-	// DeletableBelow is the log offset below which records are flushed and dispatched. A file that ends past
-	// it is kept.
+	// DeletableBelow is the log offset below which records are flushed and dispatched. A file that
+	// ends past it is kept.
 	DeletableBelow int64
-	// OldestDelayedPlusOne is the log offset of the first undelivered delayed message plus one, or 0 if there is
-	// none.
+	// OldestDelayedPlusOne is the log offset of the first undelivered delayed message plus one, or
+	// 0 if there is none.
 	OldestDelayedPlusOne int64
 	// Request is what the user has asked to delete.
 	Request Request
-	// FreeingSpace means that files deleted earlier have not released their blocks yet, so disk usage is
-	// about to drop without further deletions.
+	// FreeingSpace means that files deleted earlier have not released their blocks yet, so disk
+	// usage is about to drop without further deletions.
 	FreeingSpace bool
 }
 

@@ -43,7 +43,7 @@ var defaults = Policy{
 	CleanFileForcibly: true, KeepDelayed: true, FilesPerPass: 10, DiskWarningPercent: 90, FileBytes: planFile,
 }
 
-func TestPlan_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
+func TestDueFiles_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 	noon := four.Add(8 * hour)
 	with := func(change func(p *Policy)) Policy {
 		p := defaults
@@ -252,7 +252,7 @@ func TestPlan_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 			}
 			for i, r := range due {
 				if r.Base != int64(i)*planFile {
-					t.Errorf("file %d of the plan starts at offset %d", i, r.Base)
+					t.Errorf("due file %d starts at offset %d", i, r.Base)
 				}
 			}
 			if c.deleted > 0 && (!strings.Contains(due[0].Reason, c.reason) || due[0].Forced != c.forced) {
@@ -270,7 +270,7 @@ func undeletable(files []commitlog.FileState) []commitlog.FileState {
 // On some systems a file's modification time does not change when it is written through a mapping,
 // and it does change when the file is copied (apache/rocketmq#1948). Retention must use the store
 // times of the records, whether the file looks older or younger.
-func TestPlan_UsesStoreTimesRatherThanFileTimes(t *testing.T) {
+func TestDueFiles_UsesStoreTimesRatherThanFileTimes(t *testing.T) {
 	for _, c := range []struct {
 		records, file time.Duration
 		deleted       int
@@ -289,7 +289,7 @@ func TestPlan_UsesStoreTimesRatherThanFileTimes(t *testing.T) {
 // A single store time far in the future must not stop deletion forever, as it did in
 // redpanda-data/redpanda#9820. Retention uses a later record instead, or the file's modification
 // time if there is none.
-func TestPlan_IgnoresStoreTimesInTheFuture(t *testing.T) {
+func TestDueFiles_IgnoresStoreTimesInTheFuture(t *testing.T) {
 	policy := defaults
 	policy.FileReserved = hour
 	tenYears := 10 * 365 * 24 * hour

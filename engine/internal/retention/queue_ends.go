@@ -105,8 +105,12 @@ func (q *QueueEnds) save(logStart int64) error {
 			maxRecordEnd = max(maxRecordEnd, lastRecordEnd)
 			entryUnsynced := q.durableBelow < lastRecordEnd
 			if entryUnsynced && lastRecordEnd <= logStart {
-				end := storedir.QueueEnd{Topic: queue.Topic, ID: queue.ID, NextOffset: nextOffset, LogEnd: lastRecordEnd}
-				ends = append(ends, end)
+				ends = append(ends, storedir.QueueEnd{
+					Topic:      queue.Topic,
+					ID:         queue.ID,
+					NextOffset: nextOffset,
+					LogEnd:     lastRecordEnd,
+				})
 			}
 		}
 		if maxRecordEnd > q.log.Flushed() {

@@ -9,8 +9,8 @@ import (
 const (
 	// StandardFileBytes is RocketMQ's size of a commit log file.
 	StandardFileBytes = 1 << 30
-	// MinLogFiles is the number of commit log files for which a limit or a disk must have room. Only
-	// a full file can be deleted, and the next one is being written by then.
+	// MinLogFiles is the number of commit log files for which a limit or a disk must have room.
+	// Only a full file can be deleted, and the next one is being written by then.
 	MinLogFiles = 2
 )
 

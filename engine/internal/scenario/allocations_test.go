@@ -26,7 +26,7 @@ func TestReads_DoNotAllocate(t *testing.T) {
 	var result GetResult
 	var filter Filter = Tags("tag")
 	var found QueryResult
-	batch := slices.Repeat([]Query{{Topic: "topic", Key: "U40", Limit: 1}}, queriesAtOnce+1)
+	batch := slices.Repeat([]Query{{Topic: "topic", Key: "U40", Limit: 1}}, queryGroupSize+1)
 	query := func(want int, queries ...Query) {
 		if err := s.Query(&found, queries...); err != nil || len(found.Messages) != want {
 			failed++

@@ -843,7 +843,8 @@ func TestRetention_WaitsForDispatchAndFlush(t *testing.T) {
 				first, logOf(s).Flushed(), s.Dispatched())
 		}
 	}
-	eventually(t, "the log meets its limit", func() bool { return logOf(s).Appended()-logOf(s).MinOffset() <= 5*size/2 })
+	withinLimit := func() bool { return logOf(s).Appended()-logOf(s).MinOffset() <= 5*size/2 }
+	eventually(t, "the log meets its limit", withinLimit)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -319,7 +319,8 @@ func TestCorruption_InATrustedFileIsDetectedOnRead(t *testing.T) {
 	dir, all, _ := corruptStore(t, o, false, 2)
 	s := openUnaudited(t, dir, o, "its log is corrupt")
 	if r := s.Snapshot().Recovery; r.FilesScanned != recovery.CleanVerifyFiles || r.StartOffset <= all[2].offset {
-		t.Errorf("%d files were read from %d on, want the last %d", r.FilesScanned, r.StartOffset, recovery.CleanVerifyFiles)
+		t.Errorf("%d files were read from %d on, want the last %d",
+			r.FilesScanned, r.StartOffset, recovery.CleanVerifyFiles)
 	}
 	for i, r := range all {
 		if i != 2 && read(t, s, r.offset) != r {
@@ -486,7 +487,9 @@ func TestRebuild_ReadsTrustedFilesWhenNeeded(t *testing.T) {
 	})
 	for name, lose := range map[string]func(t *testing.T, dir storedir.Layout){
 		"nothing": func(*testing.T, storedir.Layout) {},
-		"a queue": func(t *testing.T, dir storedir.Layout) { remove(t, filepath.Join(dir.ConsumeQueueDir(), "t", "1")) },
+		"a queue": func(t *testing.T, dir storedir.Layout) {
+			remove(t, filepath.Join(dir.ConsumeQueueDir(), "t", "1"))
+		},
 		"a topic": func(t *testing.T, dir storedir.Layout) { remove(t, filepath.Join(dir.ConsumeQueueDir(), "t")) },
 		"queues":  func(t *testing.T, dir storedir.Layout) { remove(t, dir.ConsumeQueueDir()) },
 		"index":   func(t *testing.T, dir storedir.Layout) { remove(t, dir.IndexDir()) },

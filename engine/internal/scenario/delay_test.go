@@ -278,7 +278,8 @@ func TestPowerCut_KeepsDelayedMessages(t *testing.T) {
 			}
 			due := time.Now().UnixMilli() + 2*time.Hour.Milliseconds()
 			if rng.IntN(3) > 0 {
-				eventually(t, "dispatch", func() bool { return partsOf(s).Dispatcher.CompleteBelow() == logOf(s).Appended() })
+				caughtUp := func() bool { return partsOf(s).Dispatcher.CompleteBelow() == logOf(s).Appended() }
+				eventually(t, "dispatch", caughtUp)
 				for range 1 + rng.IntN(2) {
 					if _, err := partsOf(s).Delivery.Step(time.UnixMilli(due)); err != nil {
 						t.Fatal(err)
@@ -676,7 +677,8 @@ func TestDelay_KeepsDueTimesInARepairedQueue(t *testing.T) {
 	s = openByHand(t, dirOf(s), Options{DelayLevels: "2h"})
 	put(t, s, delayedMessage("t", 0, 1, "new"))
 	dispatched(t, s)
-	err := os.Truncate(filepath.Join(layoutOf(s).ConsumeQueueDir(), message.ScheduleTopic, "0", segment.FileName(0)), 30)
+	queueFile := filepath.Join(layoutOf(s).ConsumeQueueDir(), message.ScheduleTopic, "0", segment.FileName(0))
+	err := os.Truncate(queueFile, 30)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -844,7 +846,8 @@ func TestDelay_UsesTheRecordIfTheEntryHasNoDueTime(t *testing.T) {
 // closed.
 func clearDueTime(t *testing.T, s *Store, level int) {
 	t.Helper()
-	path := filepath.Join(layoutOf(s).ConsumeQueueDir(), message.ScheduleTopic, strconv.Itoa(level-1), segment.FileName(0))
+	queueID := strconv.Itoa(level - 1)
+	path := filepath.Join(layoutOf(s).ConsumeQueueDir(), message.ScheduleTopic, queueID, segment.FileName(0))
 	b, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)

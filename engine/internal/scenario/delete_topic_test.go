@@ -163,7 +163,7 @@ func TestDeleteTopic_IsForgottenWithTheLastRecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, err := layoutOf(s).LoadDeletedTopics()
-	if err != nil || got["gone"].BeforeOffset == 0 || got["gone"].BeforeOffset > logOf(s).Flushed() {
+	if err != nil || got["gone"].Before == 0 || got["gone"].Before > logOf(s).Flushed() {
 		t.Fatalf("recorded deletions: %v, %v; the log is durable up to %d", got, err, logOf(s).Flushed())
 	}
 	for i := range 200 {
@@ -198,8 +198,8 @@ func TestDeleteTopic_SparesMessagesPutAfterAPowerCut(t *testing.T) {
 		t.Fatal(err)
 	}
 	again := openUnaudited(t, dir, o, "a power cut left a gap in a topic's queue offsets")
-	if p := put(t, again, newMessage("gone", 0, "after")); p.PhysicalOffset >= deleted["gone"].BeforeOffset {
-		t.Fatalf("put at %d, want an offset below %d", p.PhysicalOffset, deleted["gone"].BeforeOffset)
+	if p := put(t, again, newMessage("gone", 0, "after")); p.PhysicalOffset >= deleted["gone"].Before {
+		t.Fatalf("put at %d, want an offset below %d", p.PhysicalOffset, deleted["gone"].Before)
 	}
 	for range 2 {
 		dispatched(t, again)
@@ -252,9 +252,10 @@ func TestDeleteTopic_DoesNotMakeOpenReadMore(t *testing.T) {
 				t.Fatal(err)
 			}
 			s = openStore(t, dir, o)
-			if r := s.Snapshot().Recovery; r.FilesScanned > recovery.CleanVerifyFiles || r.Files <= 2*recovery.CleanVerifyFiles {
+			const maxScanned = recovery.CleanVerifyFiles
+			if r := s.Snapshot().Recovery; r.FilesScanned > maxScanned || r.Files <= 2*maxScanned {
 				t.Errorf("%d files of %d were read (%s), want at most %d",
-					r.FilesScanned, r.Files, r.Reason, recovery.CleanVerifyFiles)
+					r.FilesScanned, r.Files, r.Reason, maxScanned)
 			}
 			for id := range int32(2) {
 				if p := put(t, s, newMessage("gone", id, "after")); p.QueueOffset != 30 {
@@ -311,13 +312,13 @@ func TestDeleteTopic_RecordsConsistentQueueOffsets(t *testing.T) {
 	for _, deletion := range remembered {
 		want := make(map[int32]int64)
 		for _, r := range records {
-			if r.offset < deletion.BeforeOffset {
+			if r.offset < deletion.Before {
 				want[r.id] = r.queueOffset + 1
 			}
 		}
-		if !maps.Equal(deletion.NextQueueOffsets, want) {
+		if !maps.Equal(deletion.Next, want) {
 			t.Errorf("at log offset %d the next queue offsets are %v, but %v were recorded",
-				deletion.BeforeOffset, want, deletion.NextQueueOffsets)
+				deletion.Before, want, deletion.Next)
 		}
 	}
 }
@@ -358,7 +359,7 @@ func TestOpen_RemovesDeletedMessagesThatRocketMQRestored(t *testing.T) {
 	o := small(Options{})
 	newer := newMessage("t", 0, "new")
 	dir, records := written(t, o, false, newMessage("t", 0, body(0)), newMessage("t", 0, body(1)), newer)
-	deleted := storedir.DeletedTopics{"t": {BeforeOffset: records[2].offset, NextQueueOffsets: map[int32]int64{0: 2}}}
+	deleted := storedir.DeletedTopics{"t": {Before: records[2].offset, Next: map[int32]int64{0: 2}}}
 	if err := storedir.Layout(dir).SaveDeletedTopics(deleted); err != nil {
 		t.Fatal(err)
 	}

@@ -274,7 +274,8 @@ func TestDirectRead_ConsumersShareOnePass(t *testing.T) {
 // cachedLogBytes returns how much of the commit log is in the page cache.
 func cachedLogBytes(t *testing.T, s *Store) (n int64) {
 	t.Helper()
-	for base, size := logOf(s).MinOffset(), s.Options().CommitLogFileBytes; base < logOf(s).LastFileEnd(); base += size {
+	size := s.Options().CommitLogFileBytes
+	for base := logOf(s).MinOffset(); base < logOf(s).LastFileEnd(); base += size {
 		f, err := os.Open(filepath.Join(dirOf(s), "commitlog", segment.FileName(base)))
 		if err != nil {
 			t.Fatal(err)

@@ -108,7 +108,8 @@ func TestDiskWatch_ReportsTheFullestDisk(t *testing.T) {
 		if _, err := d.Step(time.Time{}); err != nil && !errors.Is(err, errNoDisk) {
 			t.Fatal(err)
 		}
-		if err := d.FullError(); (err != nil) != (c.named != "") || err != nil && !strings.Contains(err.Error(), c.named) {
+		wantErr := c.named != ""
+		if err := d.FullError(); (err != nil) != wantErr || err != nil && !strings.Contains(err.Error(), c.named) {
 			t.Errorf("%d: with %d and %d %%: %v, want %q", i, c.log, c.queue, err, c.named)
 		}
 	}

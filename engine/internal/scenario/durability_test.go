@@ -58,7 +58,8 @@ func TestPut_SyncsANewFileBeforeAcknowledging(t *testing.T) {
 				}
 				files := s.Snapshot().CommitLog.Rolls
 				for i := range files {
-					file := filepath.Join(layoutOf(s).CommitLogDir(), segment.FileName(i*s.Options().CommitLogFileBytes))
+					fileName := segment.FileName(i * s.Options().CommitLogFileBytes)
+					file := filepath.Join(layoutOf(s).CommitLogDir(), fileName)
 					at := 0
 					for _, step := range []struct {
 						op   mmaptest.Op

@@ -107,7 +107,8 @@ func TestGoldenStores_MatchRocketMQ(t *testing.T) {
 
 // checkLog compares every record byte for byte.
 func (g *golden) checkLog(t *testing.T, s *Store) {
-	if first, end := logOf(s).MinOffset(), logOf(s).Appended(); first != g.meta.MinPhyOffset || end != g.meta.MaxPhyOffset {
+	first, end := logOf(s).MinOffset(), logOf(s).Appended()
+	if first != g.meta.MinPhyOffset || end != g.meta.MaxPhyOffset {
 		t.Errorf("log is [%d, %d), want [%d, %d)", first, end, g.meta.MinPhyOffset, g.meta.MaxPhyOffset)
 	}
 	for _, r := range g.records {

@@ -128,8 +128,8 @@ func openUnaudited(t testing.TB, dir string, o Options, reason string) *Store {
 }
 
 // auditStore checks an open or closed store:
-//   - Its watermarks are ordered, and every record from Min to Committed is at its own offset,
-//     with contiguous offsets in each queue.
+//   - Its watermarks are ordered, and every record from MinOffset to Committed is at its own
+//     offset, with contiguous offsets in each queue.
 //   - Close makes everything durable and removes the abort marker.
 //   - The directory has no stray file, and no log file is missing.
 //   - A reopened copy has the same records and continues the queue offsets.
@@ -267,9 +267,9 @@ type stored struct {
 	queued              bool // false for prepared and rolled-back transactions
 }
 
-// scan reads every record from MinOffset to Committed. It validates each with message.Check, through At,
-// and against its neighbours in its queue. If the store deletes a file meanwhile, scan continues
-// after that file.
+// scan reads every record from MinOffset to Committed. It validates each with message.Check,
+// through At, and against its neighbours in its queue. If the store deletes a file meanwhile, scan
+// continues after that file.
 func scan(t testing.TB, s *Store) []stored {
 	t.Helper()
 	if err := s.Snapshot().CommitLog.CheckWatermarks(); err != nil {
@@ -543,8 +543,8 @@ func verified(t testing.TB, s *Store) {
 // archives is the directory of the stores that RocketMQ wrote.
 const archives = "../../testdata"
 
-// queriesAtOnce is the number of queries that Query searches together. Tests exceed it.
-const queriesAtOnce = 16
+// queryGroupSize is the number of queries that Query searches together. Tests exceed it.
+const queryGroupSize = 16
 
 func isCorruption(err error) bool {
 	_, ok := errors.AsType[*CorruptionError](err)

@@ -32,11 +32,13 @@ func TestMaxLogBytes_HoldsAtAnyPutRate(t *testing.T) {
 		}, disk)))
 		for logOf(s).LastFileEnd() < 60*fileBytes {
 			put(t, s, newMessage("t", 0, text("filler", 4000)))
-			if got := logOf(s).LastFileEnd() - logOf(s).MinOffset(); got > (files+2)*fileBytes { // one more is preallocated
+			// One more file is preallocated.
+			if got := logOf(s).LastFileEnd() - logOf(s).MinOffset(); got > (files+2)*fileBytes {
 				t.Fatalf("%s: the log has %d bytes, and the limit is %d", flush, got, files*fileBytes)
 			}
 		}
-		eventually(t, "the last deletion", func() bool { return logOf(s).Appended()-logOf(s).MinOffset() <= files*fileBytes })
+		withinLimit := func() bool { return logOf(s).Appended()-logOf(s).MinOffset() <= files*fileBytes }
+		eventually(t, "the last deletion", withinLimit)
 	}
 }
 

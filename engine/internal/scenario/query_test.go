@@ -55,7 +55,7 @@ func query(t testing.TB, s *Store, topic, key string, limit int, beginMs, endMs 
 func TestQuery_SeveralQueriesMatchSingleOnes(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 7, IndexItems: 20}))
 	keys := colliding(3)
-	for i := range 2 * queriesAtOnce {
+	for i := range 2 * queryGroupSize {
 		keys = append(keys, fmt.Sprint("k", i))
 	}
 	batch := []Query{{Topic: "t", Key: "missing"}, {Topic: "other", Key: "k1"}}
@@ -254,7 +254,8 @@ func reopenWithTimes(t testing.TB, s *Store, times map[int64]int64) *Store {
 // removeQueuesAndIndex removes the consume queues and the index of a closed store.
 func removeQueuesAndIndex(t testing.TB, s *Store) {
 	t.Helper()
-	if err := errors.Join(os.RemoveAll(layoutOf(s).ConsumeQueueDir()), os.RemoveAll(layoutOf(s).IndexDir())); err != nil {
+	dir := layoutOf(s)
+	if err := errors.Join(os.RemoveAll(dir.ConsumeQueueDir()), os.RemoveAll(dir.IndexDir())); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -50,8 +50,9 @@ func TestRetention_DistrustsTheClockForAnHourAfterOpen(t *testing.T) {
 	if n := pass(t, s, now.Add(30*time.Minute)); n != 0 {
 		t.Errorf("after half an hour, %d files were deleted", n)
 	}
-	if n := pass(t, s, now.Add(61*time.Minute)); n < 4 || logOf(s).LastFileEnd()-logOf(s).MinOffset() != o.CommitLogFileBytes {
-		t.Errorf("after an hour, %d files were deleted and the log has %d bytes", n, logOf(s).LastFileEnd()-logOf(s).MinOffset())
+	deletedFiles := pass(t, s, now.Add(61*time.Minute))
+	if logBytes := logOf(s).LastFileEnd() - logOf(s).MinOffset(); deletedFiles < 4 || logBytes != o.CommitLogFileBytes {
+		t.Errorf("after an hour, %d files were deleted and the log has %d bytes", deletedFiles, logBytes)
 	}
 	disk.set(75, nil)
 	full := aged(t, o)

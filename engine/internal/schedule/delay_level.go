@@ -17,9 +17,10 @@ type level struct {
 
 	mu          sync.Mutex
 	waitingRuns []run // in queue order, never empty; guarded by mu and written only by Step
-	// alreadyDelivered lists the commit log offsets of messages that were delivered before the store was
-	// opened, but that the saved progress still shows as waiting. searchOffset is the queue offset
-	// up to which skipDelivered has looked for these messages. Only Step uses the two fields.
+	// alreadyDelivered lists the commit log offsets of messages that were delivered before the
+	// store was opened, but that the saved progress still shows as waiting. searchOffset is the
+	// queue offset up to which skipDelivered has looked for these messages. Only Step uses the two
+	// fields.
 	alreadyDelivered []int64
 	searchOffset     int64
 	// nextWorkMs is the time at which deliverDue has more work, as of its last call; guarded by mu.
@@ -72,10 +73,10 @@ func newLevel(store Store, number int, savedOffset int64, deliveredLogOffsets []
 	return l
 }
 
-// skipDelivered prevents a second delivery after a restart. l.alreadyDelivered holds the log offsets of
-// the messages that recovery found to be delivered. skipDelivered looks for them at the queue
-// offsets [first, next), and removes them from the waiting messages. Each call resumes where the
-// last one stopped, at l.searchOffset.
+// skipDelivered prevents a second delivery after a restart. l.alreadyDelivered holds the log
+// offsets of the messages that recovery found to be delivered. skipDelivered looks for them at the
+// queue offsets [first, next), and removes them from the waiting messages. Each call resumes where
+// the last one stopped, at l.searchOffset.
 //
 // It returns the queue offset up to which delivery is safe. That is next, unless the search stopped
 // at a missing queue entry, which recovery or a rebuild has yet to restore.
@@ -87,7 +88,8 @@ func (l *level) skipDelivered(first, next int64) (safeEnd int64) {
 		if !ok {
 			return offset
 		}
-		// Log offsets ascend in both l.alreadyDelivered and the queue, so lower ones can no longer match.
+		// Log offsets ascend in both l.alreadyDelivered and the queue, so lower ones can no longer
+		// match.
 		for len(l.alreadyDelivered) > 0 && l.alreadyDelivered[0] < entry.PhysicalOffset {
 			l.alreadyDelivered = l.alreadyDelivered[1:]
 		}
@@ -104,9 +106,9 @@ func (l *level) stillSearching() bool {
 	return len(l.alreadyDelivered) > 0 && l.searchOffset < l.store.End(l.number)
 }
 
-// markDelivered marks the message at a queue offset as delivered. The offset must lie in the last of
-// l.waitingRuns, the ranges of undelivered messages. For example, marking 7 turns [5, openEnd) into
-// [5, 7) and [8, openEnd).
+// markDelivered marks the message at a queue offset as delivered. The offset must lie in the last
+// of l.waitingRuns, the ranges of undelivered messages. For example, marking 7 turns [5, openEnd)
+// into [5, 7) and [8, openEnd).
 func (l *level) markDelivered(offset int64) {
 	last := &l.waitingRuns[len(l.waitingRuns)-1]
 	rest := newRun(offset+1, openEnd)
@@ -121,8 +123,8 @@ func (l *level) markDelivered(offset int64) {
 // firstUndelivered returns the queue offset of the level's first undelivered message.
 func (l *level) firstUndelivered() int64 { return l.waitingRuns[0].start }
 
-// deliveredOutOfOrder reports whether a message has been delivered while an earlier one in the same queue is
-// still waiting.
+// deliveredOutOfOrder reports whether a message has been delivered while an earlier one in the same
+// queue is still waiting.
 func (l *level) deliveredOutOfOrder() bool {
 	// The messages in a gap between two runs were delivered.
 	for i := 1; i < len(l.waitingRuns); i++ {
@@ -133,8 +135,8 @@ func (l *level) deliveredOutOfOrder() bool {
 	return false
 }
 
-// deliverDue delivers up to maxStepDeliveries due messages of one delay level and returns their number.
-// It also sets l.nextWorkMs to the time at which the next call is needed.
+// deliverDue delivers up to maxStepDeliveries due messages of one delay level and returns their
+// number. It also sets l.nextWorkMs to the time at which the next call is needed.
 //
 // The waiting messages are divided into runs: ranges of the queue that are sorted by delivery time.
 // Each run is delivered from its start. If a delivery fails, the rest of that run waits for the
@@ -160,12 +162,12 @@ func (l *level) deliverDue(nowMs int64) (total int, err error) {
 // maxEntriesPerSplit is the maximum number of queue entries that splitUnsorted examines per call.
 const maxEntriesPerSplit = 1 << 16
 
-// splitUnsorted keeps l.waitingRuns[i], a range of undelivered messages, sorted by delivery time. If a message is
-// due earlier than the one before it, the range is divided at that message. For example, the
-// times 10, 20, 15, 30 become the ranges 10, 20 and 15, 30.
+// splitUnsorted keeps l.waitingRuns[i], a range of undelivered messages, sorted by delivery time.
+// If a message is due earlier than the one before it, the range is divided at that message. For
+// example, the times 10, 20, 15, 30 become the ranges 10, 20 and 15, 30.
 //
-// Each call examines up to maxEntriesPerSplit entries. It resumes at the queue offset sortedEnd, where
-// the last call stopped.
+// Each call examines up to maxEntriesPerSplit entries. It resumes at the queue offset sortedEnd,
+// where the last call stopped.
 func (l *level) splitUnsorted(i int, queueEnd int64) {
 	r := &l.waitingRuns[i]
 	if r.sortedEnd < r.start { // all examined messages are delivered or deleted
@@ -215,8 +217,8 @@ func (l *level) isDue(r *run, e Entry, nowMs int64) bool {
 	return e.DeliverAtMs <= nowMs || l.storedInFuture(r, e, nowMs)
 }
 
-// clockSetBackTolerance is how far the system clock must be set back before waiting messages are delivered
-// immediately. After a smaller change they are merely late by that amount.
+// clockSetBackTolerance is how far the system clock must be set back before waiting messages are
+// delivered immediately. After a smaller change they are merely late by that amount.
 const clockSetBackTolerance = time.Minute
 
 // storedInFuture reports whether e, the first message in the range r, appears to have been stored
@@ -230,10 +232,10 @@ func (l *level) storedInFuture(r *run, e Entry, nowMs int64) bool {
 	return r.cachedStoredMs > nowMs+clockSetBackTolerance.Milliseconds()
 }
 
-// oldestLogOffset returns the log offset of the level's oldest undelivered message that is still in the log.
-// ok is false if there is none. If a queue entry cannot be read, its message may be anywhere, so
-// the result is logStart.
-func (l *level) oldestLogOffset(logStart int64) (physical int64, ok bool) {
+// oldestLogOffset returns the log offset of the level's oldest undelivered message that is still in
+// the log. ok is false if there is none. If a queue entry cannot be read, its message may be
+// anywhere, so the result is logStart.
+func (l *level) oldestLogOffset(logStart int64) (logOffset int64, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	first, next := l.store.Bounds(l.number)
@@ -276,8 +278,8 @@ func (l *level) waiting(logFrom, logTo int64) Waiting {
 	return summary
 }
 
-// queueOffsetAt returns the first queue offset in [start, end) whose message is at or after logOffset in
-// the commit log, or end if there is none.
+// queueOffsetAt returns the first queue offset in [start, end) whose message is at or after
+// logOffset in the commit log, or end if there is none.
 func (l *level) queueOffsetAt(start, end, logOffset int64) int64 {
 	count := int(max(end-start, 0))
 	index := sort.Search(count, func(i int) bool {
@@ -291,7 +293,7 @@ func (l *level) queueOffsetAt(start, end, logOffset int64) int64 {
 
 // lastLogOffset returns the log offset of the last message among the queue offsets [first, last].
 // It ignores unreadable entries and lost messages. ok is false if no message remains.
-func (l *level) lastLogOffset(first, last int64) (physical int64, ok bool) {
+func (l *level) lastLogOffset(first, last int64) (logOffset int64, ok bool) {
 	for offset := last; offset >= first; offset-- {
 		entry, readable := l.store.Entry(l.number, offset)
 		lost := entry.PhysicalOffset < 0

@@ -60,8 +60,8 @@ const (
 	saveIntervalBytes = 64 << 20
 )
 
-// maxStepDeliveries is the maximum number of messages per level that one Step delivers. All deliveries
-// of a Step share one sync.
+// maxStepDeliveries is the maximum number of messages per level that one Step delivers. All
+// deliveries of a Step share one sync.
 const maxStepDeliveries = 256
 
 // A Service is the background service that delivers delayed messages when they are due. Step and
@@ -177,9 +177,9 @@ func (s *Service) Covered() *Covered {
 	return &c.Covered
 }
 
-// OldestUndelivered returns the log offset of the oldest undelivered message, from which the commit log must
-// be kept. ok is false if there is none. If a level's queue cannot be read, the result is logStart,
-// the start of the log. It is safe for concurrent use.
+// OldestUndelivered returns the log offset of the oldest undelivered message, from which the commit
+// log must be kept. ok is false if there is none. If a level's queue cannot be read, the result is
+// logStart, the start of the log. It is safe for concurrent use.
 func (s *Service) OldestUndelivered(logStart int64) (logOffset int64, ok bool) {
 	for _, l := range s.levels {
 		levelOldest, hasUndelivered := l.oldestLogOffset(logStart)

@@ -38,7 +38,8 @@ func (f *File) adviseWriting(o *Options) {
 	}
 }
 
-// advisePageSize selects the size of the pages that will be faulted into a file that is being written.
+// advisePageSize selects the size of the pages that will be faulted into a file that is being
+// written.
 func (f *File) advisePageSize(huge bool) {
 	if huge {
 		f.advise(AdviseHugePage, f.opt)
@@ -47,11 +48,11 @@ func (f *File) advisePageSize(huge bool) {
 	}
 }
 
-// endWriteAdvice restores the default madvise advice once a file is no longer being written. It ignores
-// errors, because advice is only a hint and the file may already have been unmapped.
+// endWriteAdvice restores the default madvise advice once a file is no longer being written. It
+// ignores errors, because advice is only a hint and the file may already have been unmapped.
 func (f *File) endWriteAdvice() {
-	wasWriting := f.hasWriteAdvice.Swap(false)
-	if wasWriting {
+	hadWriteAdvice := f.hasWriteAdvice.Swap(false)
+	if hadWriteAdvice {
 		_ = f.region.Advise(0, f.size, mmap.SmallPage)
 		_ = f.region.Advise(0, f.size, mmap.Normal)
 	}

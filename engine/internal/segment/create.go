@@ -49,8 +49,8 @@ func CreateWith(path string, base int64, head []byte, o *Options) (*File, error)
 	return file, nil
 }
 
-// allocateAndLink allocates disk space for a new file, writes its initial bytes and links it into its
-// directory. It syncs the file and the directory unless Options.DeferMetadataSync is set.
+// allocateAndLink allocates disk space for a new file, writes its initial bytes and links it into
+// its directory. It syncs the file and the directory unless Options.DeferMetadataSync is set.
 func allocateAndLink(diskFile *fsutil.NewFile, file *File, head []byte) error {
 	o := file.opt
 	// The length is set first, so that a crash leaves either an empty file or one of full length.
@@ -117,9 +117,9 @@ func (f *File) touchAndLock(o *Options) (touched bool, err error) {
 	return o.WarmUp || locked, nil
 }
 
-// lockPages locks the file's pages in memory. It returns an error instead if two such files, the current
-// and the next, would take more than 90% of memory. The check is needed because the kernel would
-// kill a privileged process rather than fail its mlock call.
+// lockPages locks the file's pages in memory. It returns an error instead if two such files, the
+// current and the next, would take more than 90% of memory. The check is needed because the kernel
+// would kill a privileged process rather than fail its mlock call.
 func (f *File) lockPages() error {
 	memoryBytes, limitSource := mmap.Memory()
 	lockableBytes := memoryBytes / 10 * 9

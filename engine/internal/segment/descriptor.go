@@ -12,16 +12,16 @@ import (
 // descriptor once it is full. This keeps a long commit log or queue from using up the descriptors
 // needed for other queues, the index and connections.
 
-// withDescriptor calls the given function with an open descriptor for the file. If the file's descriptor
-// has been closed, the file is reopened for the duration of the call. Region methods that need a
-// descriptor also work during the call.
+// withDescriptor calls the given function with an open descriptor for the file. If the file's
+// descriptor has been closed, the file is reopened for the duration of the call. Region methods
+// that need a descriptor also work during the call.
 func (f *File) withDescriptor(do func(*os.File) error) error {
 	return f.withDescriptorFlags(os.O_RDWR, do)
 }
 
-// withDescriptorFlags calls do with an open descriptor for the file. If the file's own descriptor is closed,
-// it opens a temporary one with the given flags. If the descriptor is closed during the call, do
-// may run a second time.
+// withDescriptorFlags calls do with an open descriptor for the file. If the file's own descriptor
+// is closed, it opens a temporary one with the given flags. If the descriptor is closed during the
+// call, do may run a second time.
 func (f *File) withDescriptorFlags(flags int, do func(*os.File) error) error {
 	if file := f.descriptor.Load(); file != nil {
 		// If closeDescriptor ran concurrently, fall through and reopen the file.

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// UnlimitedGrace is an unlimited grace period for File.Destroy. Readers may then keep a deleted file mapped
+// UnlimitedGrace is the grace period for File.Destroy that lets readers keep a deleted file mapped
 // for as long as they like.
 const UnlimitedGrace = time.Duration(math.MaxInt64)
 
@@ -69,10 +69,10 @@ func (f *File) unlinkAndRelease() error {
 func (t *teardown) requestDestroy(now time.Time, grace time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	firstCall := t.markDestroying(now)
+	firstRequest := t.markDestroying(now)
 	// The state unnamed normally means that the file is unlinked. Shutdown also sets that state,
 	// but leaves the file on disk.
-	shutDownButOnDisk := firstCall && t.state == unnamed
+	shutDownButOnDisk := firstRequest && t.state == unnamed
 	if t.state == serving || shutDownButOnDisk {
 		t.state = unlinkPending
 	} else if now.Sub(t.firstRequest.callerTime) >= grace {
@@ -86,8 +86,8 @@ func (t *teardown) requestDestroy(now time.Time, grace time.Duration) {
 // The background Reaper normally unmaps and closes the file afterwards. With Options.FreeInDestroy,
 // releaseOwner does that itself, unless the file has readers or is to be truncated gradually.
 func (f *File) releaseOwner() (releasedNow bool) {
-	callerFrees := f.opt.FreeInDestroy && f.opt.Reaper != nil && !f.freesGradually()
-	if !callerFrees || !f.Available() {
+	freeInDestroy := f.opt.FreeInDestroy && f.opt.Reaper != nil && !f.freesGradually()
+	if !freeInDestroy || !f.Available() {
 		return f.refs.shutdown()
 	}
 	f.teardown.setDestroyWillFree(true) // keeps shutdown from passing the file to the Reaper
@@ -98,17 +98,17 @@ func (f *File) releaseOwner() (releasedNow bool) {
 	return releasedNow
 }
 
-// setDestroyWillFree records whether Destroy is about to unmap and close the file itself. While that is
-// true, scheduleTeardown does nothing.
-func (t *teardown) setDestroyWillFree(freeing bool) {
+// setDestroyWillFree records whether Destroy is about to unmap and close the file itself. While
+// that is true, scheduleTeardown does nothing.
+func (t *teardown) setDestroyWillFree(willFree bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.destroyWillFree = freeing
+	t.destroyWillFree = willFree
 }
 
-// RejectReaders rejects new readers of the file without deleting it yet. The caller must call Destroy
-// later. RejectReaders returns true while existing readers still hold the file, until the grace
-// period expires. That period starts at the first call.
+// RejectReaders rejects new readers of the file without deleting it yet. The caller must call
+// Destroy later. RejectReaders returns true while existing readers still hold the file, until the
+// grace period expires. That period starts at the first call.
 func (f *File) RejectReaders(now time.Time, grace time.Duration) (held bool) {
 	t := &f.teardown
 	t.mu.Lock()
@@ -153,8 +153,8 @@ func (f *File) Destroying() bool { return f.teardown.destroyRequested.Load() }
 // Held reports whether the file's owner or any reader still holds a reference to it.
 func (f *File) Held() bool { return !f.refs.allReleased() }
 
-// AwaitsReaper reports whether the file has no references left and is waiting for the reaper to unmap
-// and close it.
+// AwaitsReaper reports whether the file has no references left and is waiting for the reaper to
+// unmap and close it.
 func (f *File) AwaitsReaper() bool {
 	f.teardown.mu.Lock()
 	defer f.teardown.mu.Unlock()

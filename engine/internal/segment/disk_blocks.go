@@ -270,9 +270,9 @@ func (o *Options) roundUpToBlocks(end int64) int64 {
 	return min(alignUp(end, increment), o.FileBytes)
 }
 
-// FreeUnusedBlocks frees the disk blocks that were allocated ahead of the writer but not used. It applies only
-// to files whose blocks are allocated incrementally (Incremental), and does nothing if the file
-// system cannot punch holes. It must not run concurrently with an append.
+// FreeUnusedBlocks frees the disk blocks that were allocated ahead of the writer but not used. It
+// applies only to files whose blocks are allocated incrementally (Incremental), and does nothing if
+// the file system cannot punch holes. It must not run concurrently with an append.
 func (f *File) FreeUnusedBlocks() error {
 	unusedFrom := min(alignUp(f.WritePosition(), pageBytes), f.size)
 	// An earlier FreeUnusedBlocks may have freed the same range, with nothing allocated since.
@@ -280,7 +280,8 @@ func (f *File) FreeUnusedBlocks() error {
 	if f.opt.Allocate != Incremental || unusedFrom == f.size || alreadyTrimmed {
 		return nil
 	}
-	err := f.withDescriptor(func(file *os.File) error { return f.opt.Disk.PunchHole(file, unusedFrom, f.size-unusedFrom) })
+	punchHole := func(file *os.File) error { return f.opt.Disk.PunchHole(file, unusedFrom, f.size-unusedFrom) }
+	err := f.withDescriptor(punchHole)
 	cannotPunch := errors.Is(err, errors.ErrUnsupported) || fsutil.IsDiskFull(err)
 	if err != nil && !cannotPunch {
 		return fmt.Errorf("free the blocks of %s after byte %d: %w", f.Path(), unusedFrom, err)

@@ -19,8 +19,9 @@
 //	create ─► allocate ─► sync file and directory ─► map ─► advise ─► touch ─► lock
 //	   ─► append ─► full ─► unlock ─► read only ─► Destroy
 //
-// Existing files are mapped when their queue is opened or, with Options.LazyOpen, on first use. A file
-// that is missing from the middle of a queue is represented by a placeholder that reads as zeros.
+// Existing files are mapped when their queue is opened or, with Options.LazyOpen, on first use. A
+// file that is missing from the middle of a queue is represented by a placeholder that reads as
+// zeros.
 //
 // # Deleting files
 //

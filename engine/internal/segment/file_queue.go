@@ -229,8 +229,8 @@ func (f *File) recoverTo(pos int64) error {
 	return nil
 }
 
-// TruncateInMemory makes the log end at the given offset in memory only, without changing anything on disk.
-// Later files are closed rather than deleted. The queue is read-only afterwards.
+// TruncateInMemory makes the log end at the given offset in memory only, without changing anything
+// on disk. Later files are closed rather than deleted. The queue is read-only afterwards.
 func (q *Queue) TruncateInMemory(end int64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

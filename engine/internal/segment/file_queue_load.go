@@ -16,8 +16,8 @@ import (
 // Every file is treated as full, so the caller must find the real end of the log and call Truncate.
 //
 // A file of the wrong size is an error, with two exceptions. An empty last file, left by a crash
-// during its creation, is ignored and later deleted by Truncate. With Options.LazyOpen, a short file is
-// accepted and reads as zeros past its end.
+// during its creation, is ignored and later deleted by Truncate. With Options.LazyOpen, a short
+// file is accepted and reads as zeros past its end.
 //
 // The offsets in the file names must differ by multiples of the file size. Files missing from the
 // middle of the log get placeholders; see File.Missing.

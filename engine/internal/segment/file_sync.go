@@ -70,13 +70,13 @@ func (f *File) syncTo(pos int64, sync func(r mmap.Region, off, n int64) error) e
 		return err
 	}
 	f.modTimeStale.Store(true)
-	syncDataAndName := func() error {
+	syncDataAndMetadata := func() error {
 		if err := f.withDescriptor(func(*os.File) error { return asSyncError(sync(f.region, 0, pos)) }); err != nil {
 			return err
 		}
 		return f.syncAndCheckMetadata()
 	}
-	if err := syncDataAndName(); err != nil && !errors.Is(err, ErrClosed) {
+	if err := syncDataAndMetadata(); err != nil && !errors.Is(err, ErrClosed) {
 		return fmt.Errorf("sync %s up to byte %d: %w", f.Path(), pos, err)
 	}
 	return nil

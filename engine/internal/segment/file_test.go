@@ -34,7 +34,8 @@ func TestCreate_SyncsBeforeMapping(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", allocate, got, want)
 		}
 		if f.WritePosition() != 0 || f.ReadPosition() != 0 || f.FlushedPosition() != 0 || f.Full() {
-			t.Errorf("%s: positions of a new file: %d, %d, %d", allocate, f.WritePosition(), f.ReadPosition(), f.FlushedPosition())
+			t.Errorf("%s: positions of a new file: %d, %d, %d",
+				allocate, f.WritePosition(), f.ReadPosition(), f.FlushedPosition())
 		}
 	}
 }

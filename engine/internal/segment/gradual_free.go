@@ -32,8 +32,8 @@ func pieceBytes(remainingBytes int64, minBytesPerSecond float64) int64 {
 }
 
 // pauseAfter returns how long to leave the disk to other work after a truncation that freed
-// freedBytes in the time elapsed. The pause is maxPauseFactor times elapsed. It is shortened if space
-// would otherwise be freed more slowly than minBytesPerSecond.
+// freedBytes in the time elapsed. The pause is maxPauseFactor times elapsed. It is shortened if
+// space would otherwise be freed more slowly than minBytesPerSecond.
 func pauseAfter(freedBytes int64, elapsed time.Duration, minBytesPerSecond float64) time.Duration {
 	// The budget covers the truncation and the pause: 40 ms for 4 MiB at 100 MiB/s.
 	budgetNs := float64(freedBytes) / minBytesPerSecond * float64(time.Second)
@@ -107,9 +107,9 @@ func (f *File) truncateGradually(file *os.File) (actualPause time.Duration) {
 	return actualPause
 }
 
-// minFreeRate returns the minimum rate, in bytes per second, at which f must be freed. Only the file
-// that Step is working on may be freed slowly. For other files, and after StopPacing, the rate is
-// infinite.
+// minFreeRate returns the minimum rate, in bytes per second, at which f must be freed. Only the
+// file that Step is working on may be freed slowly. For other files, and after StopPacing, the rate
+// is infinite.
 func (r *Reaper) minFreeRate(f *File) float64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -129,8 +129,8 @@ func (r *Reaper) SetMinFreeRate(rate float64) {
 	r.minBytesPerSecond = rate
 }
 
-// StopPacing makes the Reaper free all files at once from now on, so that closing the store does not
-// wait for the pauses between pieces.
+// StopPacing makes the Reaper free all files at once from now on, so that closing the store does
+// not wait for the pauses between pieces.
 func (r *Reaper) StopPacing() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -10,9 +10,9 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// With Options.LazyOpen, an existing file is not opened or mapped until its contents are first needed,
-// for example by View, Reserve or Sync. ReadWithoutMapping, Destroy and the position getters do not
-// map it.
+// With Options.LazyOpen, an existing file is not opened or mapped until its contents are first
+// needed, for example by View, Reserve or Sync. ReadWithoutMapping, Destroy and the position
+// getters do not map it.
 //
 // Opening can then fail, because the process has run out of descriptors or mappings or because
 // another process changed the file. The caller gets the error, and the next access tries again.
@@ -21,7 +21,8 @@ import (
 // is treated as completely written and flushed.
 func existingFile(path string, base int64, o *Options) *File {
 	f := newFile(path, base, o)
-	f.metadata.needsSync.Store(o.DeferMetadataSync && o.UncleanShutdown) // a crash may have prevented the deferred sync
+	// A crash may have prevented the deferred sync.
+	f.metadata.needsSync.Store(o.DeferMetadataSync && o.UncleanShutdown)
 	f.setPositions(f.size)
 	return f
 }
@@ -117,9 +118,10 @@ func (f *File) adopt(file *os.File, region mmap.Region) {
 	f.opened.Store(true)
 }
 
-// ReadWithoutMapping reads len(p) bytes at byte pos without mapping the file. Recovery uses it, so it may read
-// past the end of the appended data. Reading past the end of the file is an error, unless the file
-// was already truncated when it was loaded. In that case the rest of p is filled with zeros.
+// ReadWithoutMapping reads len(p) bytes at byte pos without mapping the file. Recovery uses it, so
+// it may read past the end of the appended data. Reading past the end of the file is an error,
+// unless the file was already truncated when it was loaded. In that case the rest of p is filled
+// with zeros.
 func (f *File) ReadWithoutMapping(p []byte, pos int64) (int, error) {
 	if f.opened.Load() {
 		return f.ReadAt(p, pos)

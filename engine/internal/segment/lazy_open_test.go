@@ -44,20 +44,22 @@ func wantView(t *testing.T, f *File, fill byte) {
 	}
 }
 
-func TestLazy_MapsOnlyUsedFiles(t *testing.T) {
+func TestLazyOpen_MapsOnlyUsedFiles(t *testing.T) {
 	o, heap := newOptions()
 	q := newLazyQueue(t, o, 3)
 	mapped := count(heap, mmaptest.OpMap)
 	for i, f := range q.Files() {
 		got := make([]byte, 50)
-		if n, err := f.ReadWithoutMapping(got, 7); n != 50 || err != nil || !bytes.Equal(got, bytes.Repeat([]byte{byte(i + 1)}, 50)) {
+		wantBytes := bytes.Repeat([]byte{byte(i + 1)}, 50)
+		if n, err := f.ReadWithoutMapping(got, 7); n != 50 || err != nil || !bytes.Equal(got, wantBytes) {
 			t.Errorf("peek: %v, %d, %v", got, n, err)
 		}
 		if n, err := f.ReadWithoutMapping(got, f.Size()-10); n != 10 || err == nil {
 			t.Errorf("peek beyond the end: %d, %v", n, err)
 		}
 		if !f.Full() || f.FlushedPosition() != f.Size() || f.Opened() {
-			t.Errorf("%s: written to %d, flushed to %d, opened %v", f.Path(), f.WritePosition(), f.FlushedPosition(), f.Opened())
+			t.Errorf("%s: written to %d, flushed to %d, opened %v",
+				f.Path(), f.WritePosition(), f.FlushedPosition(), f.Opened())
 		}
 		if n, err := f.Sync(SyncMsync); n != 0 || err != nil {
 			t.Errorf("sync: %d, %v", n, err)
@@ -78,7 +80,7 @@ func TestLazy_MapsOnlyUsedFiles(t *testing.T) {
 }
 
 // Data marked with MarkUnsynced is synced, whether or not its file was opened before.
-func TestLazy_SyncsDataMarkedUnsynced(t *testing.T) {
+func TestLazyOpen_SyncsDataMarkedUnsynced(t *testing.T) {
 	o, _ := newOptions()
 	q := newLazyQueue(t, o, 2)
 	q.MarkUnsynced(testFileBytes + 100)
@@ -90,7 +92,7 @@ func TestLazy_SyncsDataMarkedUnsynced(t *testing.T) {
 	}
 }
 
-func TestLazy_ConcurrentFirstUsesMapOnce(t *testing.T) {
+func TestLazyOpen_ConcurrentFirstUsesMapOnce(t *testing.T) {
 	o, heap := newOptions()
 	q := newLazyQueue(t, o, 4)
 	mapped := count(heap, mmaptest.OpMap)
@@ -108,7 +110,7 @@ func TestLazy_ConcurrentFirstUsesMapOnce(t *testing.T) {
 	}
 }
 
-func TestLazy_RetriesAFailedOpen(t *testing.T) {
+func TestLazyOpen_RetriesAFailedOpen(t *testing.T) {
 	o, heap := newOptions()
 	q := newLazyQueue(t, o, 1)
 	f := q.Last()
@@ -127,7 +129,7 @@ func TestLazy_RetriesAFailedOpen(t *testing.T) {
 }
 
 // First use fails if the file on disk has changed since the queue was loaded.
-func TestLazy_RejectsAChangedFile(t *testing.T) {
+func TestLazyOpen_RejectsAChangedFile(t *testing.T) {
 	o, _ := newOptions()
 	q := newLazyQueue(t, o, 2)
 	if err := os.Truncate(q.Files()[0].Path(), 100); err != nil {
@@ -144,7 +146,7 @@ func TestLazy_RejectsAChangedFile(t *testing.T) {
 }
 
 // In every destroy mode, a file that was never opened only needs to be unlinked.
-func TestLazy_OnlyUnlinksAnUnusedFile(t *testing.T) {
+func TestLazyOpen_OnlyUnlinksAnUnusedFile(t *testing.T) {
 	for _, way := range []Destruction{DestroyBlocking, DestroyBackground} {
 		t.Run(string(way), func(t *testing.T) {
 			d := newDestroying(t, way)
@@ -175,7 +177,7 @@ func TestLazy_OnlyUnlinksAnUnusedFile(t *testing.T) {
 
 // A reader that found a file just before it was destroyed must never see a newer file of the same
 // name. The test takes the reference first and opens the file only after the replacement.
-func TestLazy_NeverOpensANewerFileOfTheSameName(t *testing.T) {
+func TestLazyOpen_NeverOpensANewerFileOfTheSameName(t *testing.T) {
 	o, heap := newOptions()
 	q := newLazyQueue(t, o, 1)
 	f := q.Last()
@@ -205,7 +207,7 @@ func TestLazy_NeverOpensANewerFileOfTheSameName(t *testing.T) {
 }
 
 // Errors in a directory are detected when the queue is loaded, with or without LazyOpen.
-func TestLazy_ValidatesTheDirectoryOnLoad(t *testing.T) {
+func TestLazyOpen_ValidatesTheDirectoryOnLoad(t *testing.T) {
 	for name, change := range map[string]func(dir string) error{
 		"name": func(dir string) error {
 			return os.Rename(filepath.Join(dir, FileName(testFileBytes)), filepath.Join(dir, FileName(testFileBytes+1)))
@@ -247,7 +249,7 @@ func TestLazy_ValidatesTheDirectoryOnLoad(t *testing.T) {
 }
 
 // PrefetchLines never opens a file, whatever range it is given.
-func TestLazy_PrefetchDoesNotOpenAFile(t *testing.T) {
+func TestLazyOpen_PrefetchDoesNotOpenAFile(t *testing.T) {
 	o, heap := newOptions()
 	q := newLazyQueue(t, o, 1)
 	mapped := count(heap, mmaptest.OpMap)

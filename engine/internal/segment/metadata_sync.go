@@ -18,9 +18,9 @@ type nameState struct {
 	syncErr atomic.Pointer[error] // first failed fsync; stored under mu before needsSync is cleared
 }
 
-// SyncMetadata performs the metadata sync that Options.DeferMetadataSync deferred when the file was created. It
-// makes the file's blocks, length and directory entry durable. It does nothing if they already are,
-// or if the file is closed.
+// SyncMetadata performs the metadata sync that Options.DeferMetadataSync deferred when the file was
+// created. It makes the file's blocks, length and directory entry durable. It does nothing if they
+// already are, or if the file is closed.
 //
 // Call it before creating the next file of the log, or a crash could leave a gap between files. It
 // may run concurrently with Sync.
@@ -34,8 +34,8 @@ func (f *File) SyncMetadata() error {
 // MetadataSynced reports whether the file's blocks, length and directory entry are durable.
 func (f *File) MetadataSynced() bool { return !f.metadata.needsSync.Load() }
 
-// syncMetadata syncs the file and its directory, if Options.DeferMetadataSync deferred those syncs. It returns
-// ErrClosed for a closed file.
+// syncMetadata syncs the file and its directory, if Options.DeferMetadataSync deferred those syncs.
+// It returns ErrClosed for a closed file.
 func (f *File) syncMetadata() error {
 	if !f.metadata.needsSync.Load() {
 		return nil
@@ -52,7 +52,8 @@ func (f *File) syncMetadata() error {
 	if err := f.ensureOpen(); err != nil {
 		return err
 	}
-	if err := f.withDescriptor(func(file *os.File) error { return asSyncError(f.opt.Disk.SyncFile(file)) }); err != nil {
+	syncFile := func(file *os.File) error { return asSyncError(f.opt.Disk.SyncFile(file)) }
+	if err := f.withDescriptor(syncFile); err != nil {
 		if WritesLost(err) {
 			f.metadata.syncErr.CompareAndSwap(nil, &err) // later data syncs must fail too
 		}
@@ -81,7 +82,8 @@ func (f *File) syncDirectories() error {
 	return nil
 }
 
-// syncAndCheckMetadata completes a data sync by making the file's metadata and directory entry durable too.
+// syncAndCheckMetadata completes a data sync by making the file's metadata and directory entry
+// durable too.
 func (f *File) syncAndCheckMetadata() error {
 	if err := f.syncMetadata(); err != nil {
 		return err

@@ -16,7 +16,7 @@ func nameSyncs(h *mmaptest.Heap) [2]int {
 // A dispatcher that created a queue file once waited 136 ms for its two syncs, which were queued
 // after a commit log flush. DeferMetadataSync defers them. The first sync of a queue also makes its
 // directory durable.
-func TestSyncLater_DefersMetadataToTheFirstSync(t *testing.T) {
+func TestDeferMetadataSync_WaitsForTheFirstSync(t *testing.T) {
 	o, heap := newOptions()
 	o.DeferMetadataSync = true
 	before := nameSyncs(heap)
@@ -42,7 +42,7 @@ func TestSyncLater_DefersMetadataToTheFirstSync(t *testing.T) {
 
 // A file must not be created until the name of the previous one is durable, or a crash could leave
 // a gap.
-func TestSyncLater_SyncsANameBeforeCreatingTheNextFile(t *testing.T) {
+func TestDeferMetadataSync_SyncsANameBeforeCreatingTheNextFile(t *testing.T) {
 	o, heap := newOptions()
 	o.DeferMetadataSync = true
 	q := newQueue(t, o, 0, 1)
@@ -66,7 +66,7 @@ func TestSyncLater_SyncsANameBeforeCreatingTheNextFile(t *testing.T) {
 
 // A killed process may have created the last file without syncing its name, so the next process
 // must sync it.
-func TestSyncLater_SyncsNamesAfterACrash(t *testing.T) {
+func TestDeferMetadataSync_SyncsNamesAfterACrash(t *testing.T) {
 	for _, unclean := range []bool{false, true} {
 		o, heap := newOptions()
 		o.DeferMetadataSync = true

@@ -4,8 +4,8 @@ package segment
 // see fsutil.ModTimes. It acts only if the file was synced, or written with a system call, since
 // the last call. Shutdown and the final sync of a full file call it automatically.
 func (f *File) AdvanceModTime() {
-	changed := f.modTimeStale.Swap(false)
-	if changed && f.opt.ModTimes != nil && !f.Destroying() {
+	wasStale := f.modTimeStale.Swap(false)
+	if wasStale && f.opt.ModTimes != nil && !f.Destroying() {
 		f.opt.OptionalCalls.RecordModTime(f.opt.ModTimes.Advance(f.Path()))
 	}
 }

@@ -99,28 +99,30 @@ type Options struct {
 	// takes effect only while a Window finds the writer fast enough, unless WarmUp or MemoryLock is
 	// set.
 	WriteAdvice Advice
-	// DeferMetadataSync defers syncing the metadata of a new file or directory until the file's first Sync,
-	// so that the writer does not wait for the disk. Use it for files that can be rebuilt.
+	// DeferMetadataSync defers syncing the metadata of a new file or directory until the file's
+	// first Sync, so that the writer does not wait for the disk. Use it for files that can be
+	// rebuilt.
 	DeferMetadataSync bool
 	// CloseFullFiles closes the descriptors of files that are full, but keeps their mappings. A
 	// file must also be durable, unless Queue.Create has made its successor.
 	CloseFullFiles bool
-	// UncleanShutdown means that the previous process did not shut down cleanly, so the metadata of files
-	// that it created may not be durable.
+	// UncleanShutdown means that the previous process did not shut down cleanly, so the metadata of
+	// files that it created may not be durable.
 	UncleanShutdown bool
-	// LazyOpen defers opening and mapping each existing file until its first use. It cannot be combined
-	// with transient write buffers, background prefaulting or background file creation.
+	// LazyOpen defers opening and mapping each existing file until its first use. It cannot be
+	// combined with transient write buffers, background prefaulting or background file creation.
 	LazyOpen bool
 	// EntryBytes is the size of the entries in a LazyOpen queue, if they all have the same.
 	EntryBytes int64
-	// TransientPool, if not nil, provides the buffers that hold appended data until it is committed.
+	// TransientPool, if not nil, provides the buffers that hold appended data until it is
+	// committed.
 	TransientPool *Pool
 	// Reaper is the background service that unmaps and closes deleted files. If it is nil, the
 	// goroutine that releases a file last does that work.
 	Reaper *Reaper
-	// FreeInDestroy makes Destroy itself unmap and close a file that no reader holds, unless it is to
-	// be freed gradually. The Reaper's calls would run into the sync of the directory, and wait for
-	// it.
+	// FreeInDestroy makes Destroy itself unmap and close a file that no reader holds, unless it is
+	// to be freed gradually. The Reaper's calls would run into the sync of the directory, and wait
+	// for it.
 	FreeInDestroy bool
 	// ModTimes, if not nil, advances the modification times of files that have changed.
 	ModTimes *fsutil.ModTimes

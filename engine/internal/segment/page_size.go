@@ -48,12 +48,12 @@ func (p *pageSize) choose(rate *writeRate) (changed bool) {
 	return p.huge != wasHuge
 }
 
-// UsesHugePages reports whether the writer is fast enough to get huge pages. It is safe for concurrent
-// use.
+// UsesHugePages reports whether the writer is fast enough to get huge pages. It is safe for
+// concurrent use.
 func (w *Window) UsesHugePages() bool { return w.pages.sharedHuge.Load() }
 
-// ShouldBypassMapping reports whether size bytes at a log offset should be written with pwrite instead of
-// through the mapping. It never blocks. Only the writer may call it, once per write.
+// ShouldBypassMapping reports whether size bytes at a log offset should be written with pwrite
+// instead of through the mapping. It never blocks. Only the writer may call it, once per write.
 //
 // It returns true for a writer that has slowed down but is still within huge pages. A write through
 // the mapping would make the next flush write a whole huge page. pwrite dirties only the changed
@@ -70,9 +70,9 @@ func (w *Window) ShouldBypassMapping(offset, size int64) bool {
 	return w.bypassRate.slow()
 }
 
-// updateAdvice keeps the madvise advice up to date for tail, the file being written, and for the next
-// file. Each file is advised once, and again whenever the write rate calls for another page size.
-// It returns true if huge pages are configured but the writer is too slow for them.
+// updateAdvice keeps the madvise advice up to date for tail, the file being written, and for the
+// next file. Each file is advised once, and again whenever the write rate calls for another page
+// size. It returns true if huge pages are configured but the writer is too slow for them.
 func (w *Window) updateAdvice(tail *File) (tooSlowForHugePages bool) {
 	o := w.queue.opt
 	sizeFollowsRate := o.WriteAdvice == AdviseHugePage && !o.preparesWholeFile()

@@ -134,9 +134,9 @@ func (p *Prealloc) allocateAhead() error {
 	return err
 }
 
-// justRolledTo reports whether the log has only just moved on from a full file to f. The oldest file
-// is often deleted at that moment. Creating the next file should then wait, because its syncs would
-// delay the deletion. The result is always false for a small file.
+// justRolledTo reports whether the log has only just moved on from a full file to f. The oldest
+// file is often deleted at that moment. Creating the next file should then wait, because its syncs
+// would delay the deletion. The result is always false for a small file.
 func (f *File) justRolledTo() bool {
 	const largeFileBytes = 8 * StrideBytes
 	hasPredecessor := f.base > 0
@@ -184,8 +184,8 @@ func (p *Prealloc) peekReady() *File {
 	return p.readyFile
 }
 
-// ReservedBytes returns the bytes of disk space that are allocated but not yet written in tail and in
-// the next file. tail may be nil.
+// ReservedBytes returns the bytes of disk space that are allocated but not yet written in tail and
+// in the next file. tail may be nil.
 func (p *Prealloc) ReservedBytes(tail *File) int64 {
 	return tail.unusedBytes() + p.peekReady().unusedBytes()
 }
@@ -257,7 +257,8 @@ func (p *Prealloc) takeOrRequest(
 	return nil, p.attemptDone, nil
 }
 
-// UnlockFullFile releases the memory lock of a file that the writer has left, normally in the background.
+// UnlockFullFile releases the memory lock of a file that the writer has left, normally in the
+// background.
 func (p *Prealloc) UnlockFullFile(f *File) {
 	if !p.opt.MemoryLock {
 		return

@@ -87,8 +87,8 @@ func (w *Window) Step(now time.Time) (int, error) {
 
 func (w *Window) endOffset() int64 { return w.writer.offset + w.sizeBytes }
 
-// resizeForWriter updates the write rate for a writer that has reached the given log offset. From that
-// rate it sets w.sizeBytes, the distance ahead of the writer in which pages are prefaulted.
+// resizeForWriter updates the write rate for a writer that has reached the given log offset. From
+// that rate it sets w.sizeBytes, the distance ahead of the writer in which pages are prefaulted.
 func (w *Window) resizeForWriter(writerOffset int64, now time.Time) {
 	o := w.queue.opt
 	if w.writer.seenAt.IsZero() { // the first call
@@ -108,9 +108,9 @@ func (w *Window) resizeForWriter(writerOffset int64, now time.Time) {
 	w.sizeBytes = min(wantedBytes, o.PopulateWindowBytes, diskLimitBytes)
 }
 
-// populateNextStride prefaults the next stride, up to StrideBytes from w.populatedTo, and advances that
-// offset. It does nothing if the stride is too far ahead of the writer. With expectHugePage, it
-// also records whether the kernel provided a huge page.
+// populateNextStride prefaults the next stride, up to StrideBytes from w.populatedTo, and advances
+// that offset. It does nothing if the stride is too far ahead of the writer. With expectHugePage,
+// it also records whether the kernel provided a huge page.
 func (w *Window) populateNextStride(expectHugePage bool) (populatedBytes int64) {
 	o := w.queue.opt
 	f := w.findFile(w.populatedTo)
@@ -138,8 +138,8 @@ func (w *Window) populateNextStride(expectHugePage bool) (populatedBytes int64) 
 	return strideLen
 }
 
-// pacedPieces paces the work on the pages in [pos, pos+n) of f, which could otherwise occupy a CPU for
-// milliseconds. It yields the position and length of one short piece at a time, and sleeps in
+// pacedPieces paces the work on the pages in [pos, pos+n) of f, which could otherwise occupy a CPU
+// for milliseconds. It yields the position and length of one short piece at a time, and sleeps in
 // between so that other threads can run. Once shouldPauseAt is false, it yields all the rest.
 func (w *Window) pacedPieces(f *File, pos, n int64) iter.Seq2[int64, int64] {
 	const (
@@ -175,7 +175,8 @@ func (w *Window) shouldPauseAt(offset int64) bool {
 	return bytesAheadOfWriter >= wellAheadBytes
 }
 
-// findFile returns the file that contains a log offset, even if the writer has not reached it, or nil.
+// findFile returns the file that contains a log offset, even if the writer has not reached it, or
+// nil.
 func (w *Window) findFile(offset int64) *File {
 	if f := w.nextFile(); f != nil && f.base <= offset && offset < f.End() {
 		return f

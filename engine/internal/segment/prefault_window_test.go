@@ -147,8 +147,10 @@ func TestWindow_IsBypassedByASlowWriterInHugePages(t *testing.T) {
 	if w.drain(t, start); w.ShouldBypassMapping(4*StrideBytes, 1) {
 		t.Error("bypassed during a burst")
 	}
-	if w.drain(t, start.Add(time.Second)); !w.ShouldBypassMapping(8*StrideBytes-1, 1) || w.ShouldBypassMapping(8*StrideBytes, 1) {
-		t.Errorf("after the burst: bypassed up to offset %d, want the end of the window", w.pages.bypassEndOffset.Load())
+	w.drain(t, start.Add(time.Second))
+	if !w.ShouldBypassMapping(8*StrideBytes-1, 1) || w.ShouldBypassMapping(8*StrideBytes, 1) {
+		t.Errorf("after the burst: bypassed up to offset %d, want the end of the window",
+			w.pages.bypassEndOffset.Load())
 	}
 }
 
@@ -163,7 +165,8 @@ func TestWindow_EndsTheBypassBeforeAStepNoticesABurst(t *testing.T) {
 			time.Sleep(time.Second)
 			return n
 		}
-		if fast, slow := bypassed(10*minPrefaultRate), bypassed(minPrefaultRate/2); fast > StrideBytes/3 || slow < StrideBytes {
+		fast, slow := bypassed(10*minPrefaultRate), bypassed(minPrefaultRate/2)
+		if fast > StrideBytes/3 || slow < StrideBytes {
 			t.Errorf("of a stride, a burst bypassed %d bytes and a slow writer %d; want at most a third, and all",
 				fast, slow)
 		}

@@ -52,9 +52,9 @@ const (
 
 // conditions holds the facts, other than its state, that determine a file's next teardown action.
 type conditions struct {
-	unreferenced bool // no references are left
+	unreferenced bool
 	opened       bool // the file is mapped; files of a LazyOpen queue may not be
-	graceExpired bool // the readers' grace period has expired
+	graceExpired bool
 }
 
 // nextAction returns the next action needed to release a file in state s, and the state that the
@@ -89,8 +89,8 @@ type teardown struct {
 
 	mu              sync.Mutex
 	state           state        // guarded by mu
-	stepRunning     bool         // guarded by mu; an action is in progress
-	graceExpired    bool         // guarded by mu; the grace period has expired
+	stepRunning     bool         // guarded by mu
+	graceExpired    bool         // guarded by mu
 	destroyWillFree bool         // guarded by mu; Destroy is about to tear the file down
 	firstRequest    *destroyCall // set once, under mu and before destroyRequested
 	err             error        // guarded by mu; errors from unmapping and closing
@@ -100,14 +100,18 @@ type teardown struct {
 // RejectReaders. The grace period for the file's readers starts at that time.
 type destroyCall struct {
 	callerTime time.Time // the time that the caller passed
-	realTime   time.Time // the real time
+	realTime   time.Time
 }
 
 // nextTeardownStep returns the file's next teardown action and the resulting state. The caller
 // holds the teardown mutex.
 func (f *File) nextTeardownStep() (step action, nextState state) {
 	t := &f.teardown
-	return nextAction(t.state, conditions{unreferenced: f.refs.allReleased(), opened: f.opened.Load(), graceExpired: t.graceExpired})
+	return nextAction(t.state, conditions{
+		unreferenced: f.refs.allReleased(),
+		opened:       f.opened.Load(),
+		graceExpired: t.graceExpired,
+	})
 }
 
 // runTeardownStep performs the next action needed to release the file, if that action belongs to
@@ -174,8 +178,8 @@ func (f *File) scheduleTeardown() {
 	}
 }
 
-// onLastRelease returns the file's transient buffers to the pool and schedules its teardown. It runs
-// once, when the last reference is released, possibly on a reader's goroutine.
+// onLastRelease returns the file's transient buffers to the pool and schedules its teardown. It
+// runs once, when the last reference is released, possibly on a reader's goroutine.
 func (f *File) onLastRelease() {
 	if f.buffers != nil {
 		f.buffers.discard()

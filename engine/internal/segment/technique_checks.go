@@ -64,8 +64,8 @@ func (o *OptionalCalls) recordEffect(technique string, worked bool) {
 	}
 }
 
-// touchAndCheckHuge calls touch, which faults in n new bytes, and returns its result. With expectHuge,
-// it also counts the page faults to record whether the kernel used huge pages.
+// touchAndCheckHuge calls touch, which faults in n new bytes, and returns its result. With
+// expectHuge, it also counts the page faults to record whether the kernel used huge pages.
 func (o *OptionalCalls) touchAndCheckHuge(expectHuge bool, n int64, touch func() bool) (touched bool) {
 	if !expectHuge || n < hugePageBytes {
 		return touch()

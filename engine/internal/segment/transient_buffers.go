@@ -63,8 +63,8 @@ func NewPool(count int, size int64, o *Options, onEmpty func()) (*Pool, error) {
 // HasWaiters reports whether an append is currently waiting for a buffer.
 func (p *Pool) HasWaiters() bool { return p.waiting.Load() > 0 }
 
-// FailWaiters makes all appends that are waiting for a buffer return err. It is called when a commit
-// fails. The buffered data is kept for the next commit.
+// FailWaiters makes all appends that are waiting for a buffer return err. It is called when a
+// commit fails. The buffered data is kept for the next commit.
 func (p *Pool) FailWaiters(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

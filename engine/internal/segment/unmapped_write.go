@@ -14,7 +14,8 @@ import (
 // with their file system. Methods that need the mapping still open the file, and Unmap closes it
 // again.
 
-// CreateUnmapped is like Create, but leaves the new file closed. It requires Options.DeferMetadataSync.
+// CreateUnmapped is like Create, but leaves the new file closed. It requires
+// Options.DeferMetadataSync.
 func (q *Queue) CreateUnmapped(base int64) (*File, error) { return q.create(base, createUnmapped) }
 
 // createUnmapped creates a file of full length at path, and closes it without mapping or syncing
@@ -25,9 +26,9 @@ func createUnmapped(path string, base int64, o *Options) (*File, error) {
 		return nil, fmt.Errorf("create log file: %w", err)
 	}
 	file := newFile(path, base, o)
-	publishErr := allocateAndLink(diskFile, file, nil) // no initial bytes
+	createErr := allocateAndLink(diskFile, file, nil) // no initial bytes
 	closeErr := diskFile.Close()
-	if err := errors.Join(publishErr, closeErr); err != nil {
+	if err := errors.Join(createErr, closeErr); err != nil {
 		if diskFile.Named() { // an unnamed file has disappeared with its descriptor
 			err = errors.Join(err, o.Disk.Remove(path))
 		}

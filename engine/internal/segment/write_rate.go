@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// rateTimeConstant is the time constant of the write rate's moving average. A short burst then causes at
-// most twice its size to be prepared.
+// rateTimeConstant is the time constant of the write rate's moving average. A short burst then
+// causes at most twice its size to be prepared.
 const rateTimeConstant = windowTime / 2
 
 // minPrefaultRate is the lowest write rate, in bytes per second, for which pages are prepared. The
@@ -25,7 +25,8 @@ type writeRate struct {
 func (r *writeRate) observe(offset int64, now time.Time) {
 	appendedBytes := float64(offset - r.offset)
 	if elapsed := now.Sub(r.seenAt).Seconds(); elapsed > 0 {
-		// The new sample's weight, 1 - e^(-elapsed/rateTimeConstant), grows with the time it covers.
+		// The new sample's weight, 1 - e^(-elapsed/rateTimeConstant), grows with the time it
+		// covers.
 		weight := -math.Expm1(-elapsed / rateTimeConstant.Seconds())
 		r.bytesPerSecond += weight * (appendedBytes/elapsed - r.bytesPerSecond)
 		r.seenAt = now

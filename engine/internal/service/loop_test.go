@@ -189,7 +189,7 @@ func TestLoop_CallsBeforeForEachStep(t *testing.T) {
 	var seen []int64
 	start(j, Options{Interval: time.Hour, BeforeStep: func() { seen = append(seen, j.steps.Load()) }}).Stop()
 	if want := []int64{0, 1, 2, 3}; !slices.Equal(seen, want) {
-		t.Errorf("Before saw %v steps done, want %v", seen, want)
+		t.Errorf("BeforeStep saw %v steps done, want %v", seen, want)
 	}
 }
 

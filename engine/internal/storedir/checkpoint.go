@@ -122,8 +122,8 @@ func decodePage(path string, b []byte) (Checkpoint, error) {
 		MasterFlushedOffset: fields.MasterFlushed,
 		ConfirmOffset:       fields.Confirm,
 	}
-	sum := int64(crc32.ChecksumIEEE(padded[positionsAt:crcAt]))
-	intact := fields.Magic == positionsMagic && fields.CRC == sum && fields.LogDurableInverse == ^fields.LogDurable
+	crc := int64(crc32.ChecksumIEEE(padded[positionsAt:crcAt]))
+	intact := fields.Magic == positionsMagic && fields.CRC == crc && fields.LogDurableInverse == ^fields.LogDurable
 	upToDate := fields.TimesCopy == fields.Times // RocketMQ updates Times, but not the copy
 	inRange := min(fields.LogDurable, fields.QueuesDurable, fields.Indexed, fields.DelaysSaved) >= 0
 	if intact && upToDate && inRange {

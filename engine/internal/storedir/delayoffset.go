@@ -23,7 +23,8 @@ type delayOffsetFile struct {
 	OffsetTable DelayOffsets `json:"offsetTable"`
 }
 
-// DelayOffsetsPath returns the path of the file that records the delivery progress of delayed messages.
+// DelayOffsetsPath returns the path of the file that records the delivery progress of delayed
+// messages.
 func (l Layout) DelayOffsetsPath() string { return l.configFile("delayOffset.json") }
 
 // LoadDelayOffsets reads the delivery progress of delayed messages. If the file cannot be read or

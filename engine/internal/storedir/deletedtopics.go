@@ -9,37 +9,41 @@ type DeletedTopics map[string]DeletedTopic
 
 // A DeletedTopic records the position in the commit log at which a topic was deleted.
 type DeletedTopic struct {
-	// BeforeOffset is the log offset below which the topic's records no longer belong to any queue.
-	BeforeOffset int64 `json:"before"`
-	// NextQueueOffsets maps each queue id to the queue's next offset at the time of the deletion. It lets the
+	// Before is the log offset below which the topic's records no longer belong to any queue.
+	Before int64 `json:"before"`
+	// Next maps each queue id to the queue's next offset at the time of the deletion. It lets the
 	// offsets continue after the queue files have been removed.
-	NextQueueOffsets map[int32]int64 `json:"next"`
+	Next map[int32]int64 `json:"next"`
 	// QueueBefore maps a queue id to the log offset below which that queue's records are deleted.
 	// It is used for topics deleted by RocketMQ, where recovery has to infer an offset for each
 	// queue.
 	QueueBefore map[int32]int64 `json:"queueBefore,omitempty"`
 }
 
-// QueueDeletedBefore returns the log offset below which the records of queue id count as deleted. A deletion
+// BeforeIn returns the log offset below which the records of queue id count as deleted. A deletion
 // may be recorded for the whole topic and for the single queue; the later one applies.
-func (t DeletedTopic) QueueDeletedBefore(id int32) int64 {
-	return max(t.BeforeOffset, t.QueueBefore[id])
+func (t DeletedTopic) BeforeIn(id int32) int64 {
+	return max(t.Before, t.QueueBefore[id])
 }
 
-// MaxDeletedBefore returns the highest log offset below which records of any of the topic's queues are deleted.
-func (t DeletedTopic) MaxDeletedBefore() int64 {
-	last := t.BeforeOffset
+// Last returns the highest log offset below which records of any of the topic's queues are deleted.
+func (t DeletedTopic) Last() int64 {
+	highest := t.Before
 	for _, before := range t.QueueBefore {
-		last = max(last, before)
+		highest = max(highest, before)
 	}
-	return last
+	return highest
 }
 
 // Clone returns a deep copy, which is never nil.
 func (d DeletedTopics) Clone() DeletedTopics {
 	clone := make(DeletedTopics, len(d))
 	for topic, t := range d {
-		clone[topic] = DeletedTopic{BeforeOffset: t.BeforeOffset, NextQueueOffsets: maps.Clone(t.NextQueueOffsets), QueueBefore: maps.Clone(t.QueueBefore)}
+		clone[topic] = DeletedTopic{
+			Before:      t.Before,
+			Next:        maps.Clone(t.Next),
+			QueueBefore: maps.Clone(t.QueueBefore),
+		}
 	}
 	return clone
 }
@@ -52,7 +56,7 @@ func (d DeletedTopics) DeleteQueue(topic string, id int32, before int64) {
 		t.QueueBefore = make(map[int32]int64)
 	}
 	t.QueueBefore[id] = before
-	delete(t.NextQueueOffsets, id)
+	delete(t.Next, id)
 	d[topic] = t
 }
 

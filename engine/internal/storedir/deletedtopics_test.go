@@ -15,8 +15,8 @@ func TestDeletedTopics_RoundTrip(t *testing.T) {
 		t.Errorf("nothing to save, nothing there: %v", err)
 	}
 	want := DeletedTopics{
-		"a":        {BeforeOffset: 1, NextQueueOffsets: map[int32]int64{0: 7, 12: 1}},
-		"%RETRY%b": {BeforeOffset: 1 << 40, NextQueueOffsets: map[int32]int64{3: 1 << 50}},
+		"a":        {Before: 1, Next: map[int32]int64{0: 7, 12: 1}},
+		"%RETRY%b": {Before: 1 << 40, Next: map[int32]int64{3: 1 << 50}},
 	}
 	if err := l.SaveDeletedTopics(want); err != nil {
 		t.Fatal(err)

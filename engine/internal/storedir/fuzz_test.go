@@ -151,7 +151,8 @@ func FuzzDeletedTopics(f *testing.F) {
 			t.Fatalf("loaded %v, then %v (%v)", topics, again, err)
 		}
 		for name, want := range topics {
-			if got := again[name]; got.BeforeOffset != want.BeforeOffset || !maps.Equal(got.NextQueueOffsets, want.NextQueueOffsets) {
+			got := again[name]
+			if got.Before != want.Before || !maps.Equal(got.Next, want.Next) {
 				t.Errorf("topic %q: %+v, then %+v", name, want, got)
 			}
 		}

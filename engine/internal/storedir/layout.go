@@ -27,9 +27,9 @@ func Pin(path string) (l Layout, unpin func()) {
 	}
 }
 
-// SeparableDirs returns the subdirectories that may be stored apart from the root directory, so that
-// the root's lock does not protect them. These are the commit log directory and every subdirectory
-// that is a symbolic link.
+// SeparableDirs returns the subdirectories that may be stored apart from the root directory, so
+// that the root's lock does not protect them. These are the commit log directory and every
+// subdirectory that is a symbolic link.
 func (l Layout) SeparableDirs() []string {
 	var dirs []string
 	for _, dir := range l.Subdirectories() {

@@ -24,7 +24,8 @@ func (l Layout) LoadQueueEnds() (ends []QueueEnd, err error) {
 	for _, e := range ends {
 		namesQueue := e.Topic != "" && e.ID >= 0
 		if !namesQueue || e.NextOffset <= 0 || e.LogEnd <= 0 {
-			err := fmt.Errorf("load %s: got %+v, expected a topic, a queue ID and positive offsets", l.QueueEndsPath(), e)
+			err := fmt.Errorf("load %s: got %+v, expected a topic, a queue ID and positive offsets",
+				l.QueueEndsPath(), e)
 			return nil, withRemedy(err, consequence)
 		}
 	}

@@ -54,8 +54,8 @@ func makeSpare(path string) error {
 	return errors.Join(f.Publish(), f.Close())
 }
 
-// retryWithSpares calls write, which must create or overwrite the file at path. If the disk is full,
-// retryWithSpares renames a spare file (see MakeSpares) to path and calls write again, so that write can
+// retryWithSpares calls write, which must create or overwrite the file at path. If the disk is
+// full, it renames a spare file (see MakeSpares) to path and calls write again, so that write can
 // reuse the space of that file. It repeats this until the disk-full error stops or no spare file is
 // left, and returns the last result of write.
 func (l Layout) retryWithSpares(path string, write func() error) error {

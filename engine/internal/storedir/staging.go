@@ -42,8 +42,8 @@ type stagingCommit struct {
 	// repaired files are installed only while the checkpoint still matches. A mismatch means that
 	// they are already installed, or that another program has used the store since.
 	OldCheckpoint []byte `json:"checkpoint"`
-	// RebuiltInodes maps the name of each rebuilt directory to its inode number. After a crash, this shows
-	// whether the directory has already been moved into place.
+	// RebuiltInodes maps the name of each rebuilt directory to its inode number. After a crash,
+	// this shows whether the directory has already been moved into place.
 	RebuiltInodes map[string]uint64 `json:"inodes"`
 }
 
@@ -69,10 +69,10 @@ func (l Layout) CheckReplaceable() error {
 	return nil
 }
 
-// CreateStaging creates the staging directory, in which an offline repair builds its files. That directory
-// is a second store: it links to the real commit log, and has copies of the queues and the
-// metadata. It must not exist yet. If a directory that the repair replaces is a symbolic link, its
-// staged version is created next to the link's target.
+// CreateStaging creates the staging directory, in which an offline repair builds its files. That
+// directory is a second store: it links to the real commit log, and has copies of the queues and
+// the metadata. It must not exist yet. If a directory that the repair replaces is a symbolic link,
+// its staged version is created next to the link's target.
 //
 // The caller must hold the store's lock and must call FinishStaging afterward, even on failure.
 func (l Layout) CreateStaging() error {
@@ -250,9 +250,9 @@ func (l Layout) removeStaged() (err error) {
 	return err
 }
 
-// installStaged exchanges the store's directories with the rebuilt ones of a committed repair, and then
-// installs the repair's metadata files and checkpoint. It is safe to repeat after a crash. If it
-// fails, rolledBack reports whether the old state was restored.
+// installStaged exchanges the store's directories with the rebuilt ones of a committed repair, and
+// then installs the repair's metadata files and checkpoint. It is safe to repeat after a crash. If
+// it fails, rolledBack reports whether the old state was restored.
 func (l Layout) installStaged(syncDir func(dir string) error) (rolledBack bool, err error) {
 	staging := l.Staging()
 	var commit stagingCommit

@@ -16,7 +16,8 @@ import (
 func committedRepair(t *testing.T) Layout {
 	l := Layout(t.TempDir())
 	write := func(l Layout, state string) error {
-		return errors.Join(os.WriteFile(l.CheckpointPath(), encodePage(Checkpoint{CommitLogMs: int64(state[0])}), 0o644),
+		encoded := encodePage(Checkpoint{CommitLogMs: int64(state[0])})
+		return errors.Join(os.WriteFile(l.CheckpointPath(), encoded, 0o644),
 			os.WriteFile(filepath.Join(l.ConsumeQueueDir(), "state"), []byte(state), 0o644),
 			os.WriteFile(filepath.Join(l.IndexDir(), "state"), []byte(state), 0o644),
 		)
@@ -73,7 +74,8 @@ func TestFinishStaging_ResumesAfterEveryStep(t *testing.T) {
 func TestFinishStaging_DiscardsARepairThatWasOvertaken(t *testing.T) {
 	l := committedRepair(t)
 	changed := encodePage(Checkpoint{CommitLogMs: 'o', IndexMs: 1})
-	if err := errors.Join(os.WriteFile(l.CheckpointPath(), changed, 0o644), l.FinishStaging(fsutil.SyncDir)); err != nil {
+	writeErr := os.WriteFile(l.CheckpointPath(), changed, 0o644)
+	if err := errors.Join(writeErr, l.FinishStaging(fsutil.SyncDir)); err != nil {
 		t.Fatal(err)
 	}
 	wantState(t, l, "old")

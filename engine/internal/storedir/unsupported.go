@@ -47,8 +47,8 @@ func (e *UnsupportedError) Error() string {
 type rule struct {
 	pattern string
 	feature Feature
-	// findEvidence checks whether the feature is in use. It returns the path of a file that proves it, at
-	// or under path, or "" if there is none. If it is nil, the directory entry is always
+	// findEvidence checks whether the feature is in use. It returns the path of a file that proves
+	// it, at or under path, or "" if there is none. If it is nil, the directory entry is always
 	// accepted.
 	findEvidence func(l Layout, path string) (string, error)
 }
@@ -193,8 +193,8 @@ func findFile(name string) func(Layout, string) (string, error) {
 	}
 }
 
-// findDataExcept returns a function for rule.findEvidence that searches a directory tree for any non-empty
-// file. Files whose names match one of the patterns are ignored.
+// findDataExcept returns a function for rule.findEvidence that searches a directory tree for any
+// non-empty file. Files whose names match one of the patterns are ignored.
 func findDataExcept(patterns ...string) func(Layout, string) (string, error) {
 	return func(_ Layout, path string) (string, error) { return findNonEmptyFile(path, patterns) }
 }

@@ -78,8 +78,9 @@ func (c *crash) visitEntry(path string, entry fs.DirEntry, err error) error {
 	return err
 }
 
-// copyEntry reproduces one file or directory in c.dstDir, as it would be after the simulated crash. A file
-// that the Heap tracks gets only the contents that survive. Any other file is copied unchanged.
+// copyEntry reproduces one file or directory in c.dstDir, as it would be after the simulated crash.
+// A file that the Heap tracks gets only the contents that survive. Any other file is copied
+// unchanged.
 func (c *crash) copyEntry(path string, entry fs.DirEntry) error {
 	target, err := c.pathInClone(path)
 	if err != nil {
@@ -143,7 +144,8 @@ func (c *crash) pathInClone(path string) (string, error) {
 	return filepath.Join(c.dstDir, relative), nil
 }
 
-// writeSurviving creates the file at the target path, with the contents that survive the simulated crash.
+// writeSurviving creates the file at the target path, with the contents that survive the simulated
+// crash.
 func (c *crash) writeSurviving(targetPath string, tracked *file) error {
 	content, err := c.survivingContent(tracked)
 	if err != nil {
@@ -152,8 +154,9 @@ func (c *crash) writeSurviving(targetPath string, tracked *file) error {
 	return os.WriteFile(targetPath, content, 0o644)
 }
 
-// survivingContent returns the bytes that a file holds after the simulated crash. It starts from the synced
-// contents. If the crash has a random source, it adds a random subset of the unsynced sectors.
+// survivingContent returns the bytes that a file holds after the simulated crash. It starts from
+// the synced contents. If the crash has a random source, it adds a random subset of the unsynced
+// sectors.
 func (c *crash) survivingContent(tracked *file) ([]byte, error) {
 	latestBytes, err := tracked.readRealFile()
 	if err != nil {

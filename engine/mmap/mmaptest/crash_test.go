@@ -138,7 +138,7 @@ func TestCrashClone_LeavesEachSectorOldOrNew(t *testing.T) {
 			},
 		})
 		if got := content(t, filepath.Join(crash(t, h, dir, nil), "file")); !bytes.Equal(got, durable) {
-			rt.Fatal("the clone without an rng differs from the durable image")
+			rt.Fatal("the clone without an rng differs from the synced data")
 		}
 		seed := rapid.Uint64().Draw(rt, "seed")
 		got := content(t, filepath.Join(crash(t, h, dir, rand.New(rand.NewPCG(seed, 0))), "file"))

@@ -133,8 +133,8 @@ func (m *memory) SyncDir(dir string) error {
 	return nil
 }
 
-// withTrackedFile passes the simulated state of f to the given function while holding mu. It creates that
-// state if f has not been seen before.
+// withTrackedFile passes the simulated state of f to the given function while holding mu. It
+// creates that state if f has not been seen before.
 func (m *memory) withTrackedFile(f *os.File, call func(tracked *file) error) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

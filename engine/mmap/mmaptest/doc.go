@@ -5,15 +5,15 @@
 //
 // A [Heap] keeps three copies of each file:
 //
-//	live bytes      The buffer that Region.Bytes returns, shared by all Regions of the
+//	mapped data     The buffer that Region.Bytes returns, shared by all Regions of the
 //	                file and monitored by the race detector.
 //	page cache      The real file. Sync, SyncData and WriteAt update it, and so does
 //	                unmapping the last Region of the file.
-//	durable image   Exactly the bytes that a sync has covered. If Map or WriteAt is the
-//	                first call on a file, the image starts as the file's contents.
+//	synced data     Exactly the bytes that a sync has covered. If Map or WriteAt is the
+//	                first call on a file, this copy starts as the file's contents.
 //
 // [Heap.CrashClone] copies a directory as it would be after a power failure: each tracked file is
-// reduced to its durable image, optionally with a random subset of its unsynced changes. A Heap
+// reduced to its synced data, optionally with a random subset of its unsynced changes. A Heap
 // also simulates file and directory operations, so a name becomes durable only after SyncDir.
 //
 // [Faults] wraps a Heap or the operating system. It records all calls in order and submits each to

@@ -66,8 +66,8 @@ func (f *Faults) Fail(err error, times int64, ops ...Op) {
 	})
 }
 
-// intercept adds the event e to the trace and performs the operation if the current fault injection rule
-// allows it. Errors are prefixed with a description of the event.
+// intercept adds the event e to the trace and performs the operation if the current fault injection
+// rule allows it. Errors are prefixed with a description of the event.
 func (f *Faults) intercept(e Event, do func() error) error {
 	f.Record(e)
 	err := f.doIfAllowed(e, do)
@@ -146,7 +146,8 @@ type faultyRegion struct {
 	path   string
 }
 
-// intercept traces the operation op on a range of the region, and runs do if the current Rule allows it.
+// intercept traces the operation op on a range of the region, and runs do if the current Rule
+// allows it.
 func (r *faultyRegion) intercept(op Op, off, n int64, do func(off, n int64) error) error {
 	return r.faults.intercept(Event{op, r.path, off, n}, func() error { return do(off, n) })
 }
@@ -180,7 +181,8 @@ func (r *faultyRegion) Lock(off, n int64) error {
 }
 
 func (r *faultyRegion) ReplaceWithZeros() error {
-	return r.intercept(OpReplace, 0, int64(len(r.Bytes())), func(int64, int64) error { return r.Region.ReplaceWithZeros() })
+	length := int64(len(r.Bytes()))
+	return r.intercept(OpReplace, 0, length, func(int64, int64) error { return r.Region.ReplaceWithZeros() })
 }
 
 func (r *faultyRegion) Unmap() error {

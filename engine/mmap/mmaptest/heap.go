@@ -46,11 +46,11 @@ type file struct {
 
 	osFile          *os.File    // private descriptor, which also prevents reuse of the inode
 	info            os.FileInfo // for os.SameFile
-	mappedData      []byte      // mapped contents; nil while no Region is mapped
+	mappedData      []byte      // nil while no Region is mapped
 	mappingCount    int         // number of Regions not yet unmapped or replaced
 	mayBeModified   bool        // mappedData has had a writable mapping
 	hasStaleReaders bool        // readers of a replaced Region may still use mappedData
-	syncedData      []byte      // synced contents; bytes past the end of the slice are zero
+	syncedData      []byte      // bytes past the end of the slice are zero
 	lengthSynced    bool        // whether the length of the file is durable
 }
 
@@ -90,7 +90,8 @@ func (m *memory) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error)
 	if p == mmap.ReadWrite {
 		tracked.mayBeModified = true
 	}
-	return &region{memory: m, file: tracked, bytes: tracked.mappedData[:length:length], writable: p == mmap.ReadWrite}, nil
+	mapped := tracked.mappedData[:length:length]
+	return &region{memory: m, file: tracked, bytes: mapped, writable: p == mmap.ReadWrite}, nil
 }
 
 // track returns the state of f, and starts tracking the file if necessary. A newly tracked file has

@@ -49,9 +49,9 @@ func (r *region) Sync(off, n int64) error {
 func (r *region) SyncData(off, n int64) error { return r.Sync(off, n) }
 
 func (r *region) WriteAt(p []byte, off int64) (written int, err error) {
-	err = r.withRange(off, int64(len(p)), func(live []byte) (err error) {
+	err = r.withRange(off, int64(len(p)), func(mapped []byte) (err error) {
 		written, err = r.file.osFile.WriteAt(p, off)
-		copy(live, p[:written])
+		copy(mapped, p[:written])
 		return err
 	})
 	return written, err
@@ -59,8 +59,8 @@ func (r *region) WriteAt(p []byte, off int64) (written int, err error) {
 
 // ReadAt reads from the mapped memory, because a real mapping shares its pages with the page cache.
 func (r *region) ReadAt(p []byte, off int64) (read int, err error) {
-	err = r.withRange(off, int64(len(p)), func(live []byte) error {
-		read = copy(p, live)
+	err = r.withRange(off, int64(len(p)), func(mapped []byte) error {
+		read = copy(p, mapped)
 		return nil
 	})
 	return read, err
@@ -162,7 +162,7 @@ func (r *region) detach() error {
 
 // withRange validates a byte range of the simulated mapping and passes its bytes to the given
 // function.
-func (r *region) withRange(off, n int64, call func(live []byte) error) error {
+func (r *region) withRange(off, n int64, call func(mapped []byte) error) error {
 	r.memory.mu.Lock()
 	defer r.memory.mu.Unlock()
 	if r.closedErr != nil {

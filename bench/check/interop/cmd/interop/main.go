@@ -227,7 +227,8 @@ func (c *compare) Run() error {
 	}
 	fmt.Printf("%d lines match\n", result.Lines)
 	if result.MissingDeliveryTimes > 0 {
-		fmt.Printf("%d queue entries of delayed messages have a delivery time in only one dump\n", result.MissingDeliveryTimes)
+		fmt.Printf("%d queue entries of delayed messages have a delivery time in only one dump\n",
+			result.MissingDeliveryTimes)
 	}
 	return nil
 }
