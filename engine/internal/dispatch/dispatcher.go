@@ -333,7 +333,10 @@ func (d *Dispatcher) Progress() consumequeue.Dispatched {
 
 // CompleteBelow returns the log offset below which every record is in its consume queue.
 func (d *Dispatcher) CompleteBelow() int64 {
-	return min(d.quarantine.completeBelow.Load(), d.nextOffset.Load())
+	// The dispatcher quarantines a queue before it advances nextOffset. Reading in the opposite
+	// order ensures that a quarantine below next is seen.
+	next := d.nextOffset.Load()
+	return min(next, d.quarantine.completeBelow.Load())
 }
 
 // NextOffset returns the log offset of the next record to dispatch. It can be beyond CompleteBelow
