@@ -67,8 +67,9 @@ func (r *recorder) record(m metric, d time.Duration) {
 	}
 	r.intervalValues[m].Record(int64(d), 1)
 	r.stepValues[m].Record(int64(d), 1)
-	margin := d / 100 // a slow latency must exceed the limit even after a histogram has rounded it
-	if d-margin > r.slowLimits[m] {
+	// The count must agree with the histograms, which may round a latency by up to 1 %.
+	roundedDown := d - d/100
+	if roundedDown > r.slowLimits[m] {
 		r.slowCounts[m]++
 	}
 }

@@ -44,7 +44,8 @@ func MemoryLimit(w workload.Spec, v host.Volume) (limit int64, missing []result.
 // requiredTechniques returns the techniques, such as locking memory, without which a measurement of
 // c would be misleading.
 func requiredTechniques(c result.Config) []string {
-	if c.Set["warmMapedFileEnable"] == "true" { // RocketMQ then locks its files too
+	isRocketMQWithLockedFiles := c.Set["warmMapedFileEnable"] == "true"
+	if isRocketMQWithLockedFiles {
 		return []string{enginestore.MemoryLock}
 	}
 	return enginestore.RequestedTechniques(c.Base, c.Set)

@@ -13,8 +13,8 @@ import (
 // has been deleted. An empty queue starts at the offset of its first Put. After an error no entry
 // has been added, and the call may be retried; see [ConflictError] and [GapError].
 //
-// An existing entry may hold an extension file address instead of a tags code. It then counts as
-// the same entry if it points to the same record.
+// If the offset already has an entry, Put compares it with e, and reports a difference as a
+// conflict. It ignores the field TagsCode if the existing entry keeps it in an extension file.
 func (q *Queue) Put(offset int64, e Entry) error { return q.put(offset, e, nil) }
 
 // put appends the entry for a queue offset. If the queue is already past that offset, it only

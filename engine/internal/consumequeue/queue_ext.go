@@ -164,22 +164,25 @@ func (q *Queue) destroyExt(now time.Time) error {
 
 // resumeAfter prepares the extension files for appending. It removes the entries after lastAddress,
 // the highest address that the queue refers to. If the queue refers to none, lastAddress is 0, and
-// all entries are removed.
+// all entries are removed. They are also removed if the entry at lastAddress is lost.
 func (x *extFiles) resumeAfter(lastAddress int64) error {
 	_, found := x.Get(lastAddress, nil)
-	lastEntryLost := IsExtAddress(lastAddress) && !found
-	if !lastEntryLost {
-		return x.TruncateAfter(lastAddress)
+	if IsExtAddress(lastAddress) && !found {
+		return x.restartAfterLoss(lastAddress)
 	}
-	// The queue still refers to the lost entry, so no new entry may get its address. Delete all
-	// files, and continue at the first file boundary after that address.
+	return x.TruncateAfter(lastAddress)
+}
+
+// restartAfterLoss deletes all extension files, and continues at the first file boundary after a
+// lost entry. The queue still refers to that entry, so no new one may get its address.
+func (x *extFiles) restartAfterLoss(lostAddress int64) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	const beforeAllFiles = -1
 	if err := x.files.Truncate(beforeAllFiles); err != nil {
 		return fmt.Errorf("discard consume queue extension %s: %w", x.files.Dir(), err)
 	}
-	nextFileIndex := ExtOffset(lastAddress)/x.opt.Files.FileBytes + 1
+	nextFileIndex := ExtOffset(lostAddress)/x.opt.Files.FileBytes + 1
 	x.end.Store(nextFileIndex * x.opt.Files.FileBytes)
 	return nil
 }
