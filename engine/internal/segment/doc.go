@@ -25,7 +25,7 @@
 //
 // # Deleting files
 //
-//	serving ──Destroy──► unlinkPending ──deleted─────────────────────────────► unnamed
+//	serving ──Destroy──► unlinkPending ──deleted───────────────────────► unnamed
 //	   └──Shutdown: the file stays on disk─────────────────────────────────────┘ │
 //	                                                                             │
 //	   ┌──last Release───────────────────────────────────────────────────────────┤

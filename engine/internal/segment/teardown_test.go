@@ -14,10 +14,10 @@ import (
 
 var stateNames = map[state]string{
 	serving:       "serving",
-	unlinkPending: "retired",
+	unlinkPending: "unlinkPending",
 	unnamed:       "unnamed",
 	revoked:       "revoked",
-	blocksFreed:   "emptied",
+	blocksFreed:   "blocksFreed",
 	unmapped:      "unmapped",
 	closed:        "closed",
 }
@@ -70,17 +70,20 @@ func TestTeardown_FollowsTheStateDiagram(t *testing.T) {
 		failed bool // the last Destroy returns an error
 	}{
 		{"no reader", "destroy destroy", "closed closed", "", false},
-		{"the name cannot be removed", "fail:remove destroy destroy", "retired closed", "", false},
+		{"the name cannot be removed", "fail:remove destroy destroy", "unlinkPending closed", "", false},
 		{"the directory cannot be synced", "fail:syncdir destroy destroy", "closed closed", "", false},
 		{
 			"no name can be removed under a reader",
-			"hold fail:remove destroy release destroy", "retired retired closed", "", false,
+			"hold fail:remove destroy release destroy", "unlinkPending unlinkPending closed", "", false,
 		},
 		{"a reader", "hold destroy release", "unnamed closed", "", false},
-		{"a reader is revoked", "hold destroy destroy destroy release", "unnamed emptied emptied closed", "", false},
+		{
+			"a reader is revoked",
+			"hold destroy destroy destroy release", "unnamed blocksFreed blocksFreed closed", "", false,
+		},
 		{
 			"the pages cannot be replaced",
-			"hold destroy fail:replace destroy destroy release", "unnamed unnamed emptied closed", "", false,
+			"hold destroy fail:replace destroy destroy release", "unnamed unnamed blocksFreed closed", "", false,
 		},
 		{
 			"the pages cannot be replaced, and the reader finishes",
@@ -90,7 +93,7 @@ func TestTeardown_FollowsTheStateDiagram(t *testing.T) {
 		{"close fails", "close destroy destroy", "closed closed", "", true},
 		{
 			"close fails under a revoked reader",
-			"hold close destroy destroy release destroy", "unnamed emptied closed closed", "", true,
+			"hold close destroy destroy release destroy", "unnamed blocksFreed closed closed", "", true,
 		},
 		{"withdrawn", "withdraw destroy", "serving closed", "", false},
 		{
@@ -99,7 +102,7 @@ func TestTeardown_FollowsTheStateDiagram(t *testing.T) {
 		},
 		{
 			"withdrawn from a reader, who is revoked",
-			"hold withdraw destroy destroy release", "serving unnamed emptied closed", "", false,
+			"hold withdraw destroy destroy release", "serving unnamed blocksFreed closed", "", false,
 		},
 		{
 			"withdrawn under a reader, then shutdown",
@@ -111,7 +114,10 @@ func TestTeardown_FollowsTheStateDiagram(t *testing.T) {
 			"shutdown under a reader, then destroyed",
 			"hold shutdown destroy release", "unnamed unnamed closed", "", false,
 		},
-		{"shutdown after the name could not be removed", "fail:remove destroy shutdown", "retired closed", "log", true},
+		{
+			"shutdown after the name could not be removed",
+			"fail:remove destroy shutdown", "unlinkPending closed", "log", true,
+		},
 		{
 			"shutdown of a destroyed file under its reader",
 			"hold destroy shutdown release", "unnamed unnamed closed", "", false,
