@@ -14,7 +14,7 @@ import (
 type storeDumpCommand struct {
 	Dir    string   `arg:"" help:"Store directory."`
 	What   []string `default:"records" enum:"records,entries,index,checkpoint" help:"Comma-separated parts to print: records, entries, index, checkpoint."`
-	From   int64    `help:"Skip records before this commit log offset, and entries that refer to them."`
+	From   int64    `placeholder:"OFFSET" help:"Skip records before this commit log offset, and entries that refer to them."`
 	Limit  int      `help:"Maximum number of lines for each part; 0 for no limit."`
 	Format string   `default:"text" enum:"text,json" help:"Output format: text, or json with one object per line."`
 }

@@ -18,7 +18,7 @@ type storeQueryCommand struct {
 	Key    *string `xor:"by" required:"" placeholder:"KEY" help:"Find messages with this key or unique key, newest first."`
 	Offset *int64  `xor:"by" required:"" placeholder:"N" help:"List the messages of a queue, starting at this queue offset."`
 	Time   string  `xor:"by" required:"" help:"List the messages of a queue stored at or after this time, given as epoch milliseconds or as 2026-01-31T12:00:00Z."`
-	Queue  int32   `help:"Queue ID for --offset and --time."`
+	Queue  int32   `placeholder:"ID" help:"Queue ID for --offset and --time."`
 	Limit  int     `default:"32" help:"Maximum number of messages; 0 for no limit."`
 	Format string  `default:"text" enum:"text,json" help:"Output format: text, or json with one object per line."`
 }
