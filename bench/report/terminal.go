@@ -121,14 +121,15 @@ func (out Terminal) rowsAsLists(g *grid) (lines []string) {
 }
 
 // listWidths returns the widths with which rowsAsLists aligns its lines: that of the longest column
-// name, and that of the widest column of numbers. It skips the first column, which becomes the
-// headings.
+// name, and that of the widest number. It skips the first column, which becomes the headings.
 func (g *grid) listWidths() (nameWidth, numberWidth int) {
-	widths := g.widths()
 	for i := 1; i < len(g.Columns); i++ {
 		nameWidth = max(nameWidth, textWidth(g.Columns[i].Name))
-		if !g.Columns[i].Left { // numbers are right-aligned
-			numberWidth = max(numberWidth, widths[i])
+		if g.Columns[i].Left { // text; numbers are right-aligned
+			continue
+		}
+		for _, row := range g.Rows {
+			numberWidth = max(numberWidth, textWidth(row[i].Text))
 		}
 	}
 	return nameWidth, numberWidth

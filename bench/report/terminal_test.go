@@ -52,6 +52,17 @@ func TestText_ShowsThreeConfigurationsSideBySideIn80Columns(t *testing.T) {
 	}
 }
 
+func TestText_KeepsAVerdictNextToItsValueDespiteALongName(t *testing.T) {
+	const value, verdict = "52.7 ms", "(2.1× slower)"
+	g := newGrid(unnamedColumn, "broker.conf", strings.Repeat("x", 32), unnamedColumn)
+	g.repeatedColumns = 2
+	g.addRow("append service p99.9", "25.4 ms", value, verdict)
+	text := strings.Join(Terminal{Columns: 80}.tableLines(g), "\n")
+	if !strings.Contains(text, value+"  "+verdict) {
+		t.Errorf("the value and its verdict are not on one line:\n%s", text)
+	}
+}
+
 func TestText_ColorKeepsTheLayout(t *testing.T) {
 	tables := analyze(t, oneLoad(synthetic(6, threeStores...)))
 	for _, width := range []int{50, 80} {
