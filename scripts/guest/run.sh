@@ -8,11 +8,15 @@
 # network and an emulated CPU, so only behaviour can be checked. Its image is built once, in
 # $GUEST_DIR, from the machine's own Debian mirror, and every boot starts from it afresh.
 #
+# A guest that prints no line for $GUEST_SILENCE_SECONDS (default 600) counts as hung, and is ended.
+# The whole run has no time limit, because the speed of the emulated CPU depends on the machine.
+#
 # It needs root, an x86-64 machine, and the packages qemu-system-x86, debootstrap and e2fsprogs.
 set -euo pipefail
 script=$(realpath "${1:-$(dirname "$0")/checks.sh}")
 cd "$(dirname "$0")/../.."
 dir=${GUEST_DIR:-/var/cache/commitlab-guest}
+silence_seconds=${GUEST_SILENCE_SECONDS:-600}
 for tool in qemu-system-x86_64 debootstrap mkfs.ext4; do
   [ "$(id -u)" = 0 ] && command -v $tool > /dev/null || { echo "$0 needs root and $tool" >&2; exit 2; }
 done
@@ -73,13 +77,23 @@ tar --mode=a+rX -cf "$share/files.tar" engine bench -C "$share" bin
 touch "$share/output"
 chmod -R a+rX "$share"
 
-TMPDIR=$dir timeout "${GUEST_TIMEOUT:-15m}" qemu-system-x86_64 -accel tcg -cpu max -smp 2 -m 3G -nic none -display none -no-reboot \
+TMPDIR=$dir qemu-system-x86_64 -accel tcg -cpu max -smp 2 -m 3G -nic none -display none -no-reboot \
   -serial "file:$dir/console.log" -kernel "$dir/vmlinuz" -initrd "$dir/initrd" \
   -append "root=/dev/vda rw console=ttyS0 quiet panic=-1 tsc=reliable mitigations=off" \
   -drive "file=$dir/image,format=raw,if=virtio,snapshot=on" \
   -virtfs "local,path=$share,mount_tag=share,security_model=none" < /dev/null &
 qemu=$!
-tail -n +1 -f --pid=$qemu "$share/output"
+while IFS= read -r -t "$silence_seconds" line; do
+  printf '%s\n' "$line"
+done < <(tail -n +1 -f --pid=$qemu "$share/output")
+printf '%s' "$line" # a last line without a newline
+if kill "$qemu" 2> /dev/null; then
+  echo "the guest printed no line for $silence_seconds s, and was ended" >&2
+fi
 qemu=
-[ -s "$share/status" ] || { echo "the guest did not finish; see $dir/console.log" >&2; exit 1; }
+if [ ! -s "$share/status" ]; then
+  echo "the guest did not finish; $dir/console.log ends with:" >&2
+  tail -n 60 "$dir/console.log" >&2
+  exit 1
+fi
 exit "$(cat "$share/status")"
