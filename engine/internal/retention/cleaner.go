@@ -181,14 +181,15 @@ func (c *Cleaner) continuePass(state State, file *Deletion) (deleted bool, err e
 	deleted, err = c.deleteOrReport(state, file)
 	c.Schedule.PausedUntil = state.Now.Add(c.Pause)
 	c.Schedule.FilesLeft--
-	if !deleted || c.Schedule.FilesLeft == 0 {
-		c.Schedule.FilesLeft = 0 // marks the pass as ended
-		err = errors.Join(err, c.finishPass(state.Now), c.finishTopicDeletions(state.Now))
+	if deleted && c.Schedule.FilesLeft > 0 {
+		return true, err
 	}
-	if errors.Is(err, commitlog.ErrClosing) { // being interrupted by Close is not a failure
-		return false, nil
+	c.Schedule.FilesLeft = 0 // marks the pass as ended
+	finishErr := c.finishPass(state.Now)
+	if errors.Is(finishErr, commitlog.ErrClosing) { // being interrupted by Close is not a failure
+		return deleted, err
 	}
-	return deleted, err
+	return deleted, errors.Join(err, finishErr, c.finishTopicDeletions(state.Now))
 }
 
 // updateDecision applies the policy to the current state. It publishes the decision for puts to

@@ -183,6 +183,38 @@ func TestOpen_SucceedsIfAnExpiredFileCannotBeDeleted(t *testing.T) {
 	}
 }
 
+func TestRetention_ReportsADeletionThatFailsWhileTheStoreCloses(t *testing.T) {
+	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+	s, _ := storeForRetention(t, withDisk(thresholds(Options{}, &fakeDisk{percent: 80}), disk), 3)
+	cleaner := partsOf(s).Cleaner
+	closed := make(chan error, 1)
+	disk.SetRule(func(op mmaptest.Op, path string) error {
+		err := keepsFirstFile(op, path)
+		if err != nil {
+			disk.SetRule(nil)
+			go func() { closed <- s.Close() }()
+			<-cleaner.Closing
+		}
+		return err
+	})
+	cleaner.Lock()
+	cleaner.Schedule = retention.Schedule{} // a pass is due
+	cleaner.Unlock()
+	later := time.Now().Add(100 * hour)
+	_, err := cleaner.Step(later)
+	if !errors.Is(err, os.ErrPermission) || errors.Is(err, ErrClosing) {
+		t.Fatalf("got %v, want only the error of the deletion", err)
+	}
+	noErrors(t, <-closed)
+
+	again := openStore(t, dirOf(s), s.Options())
+	stopService(again, "clean")
+	pass(t, again, later)
+	if logOf(again).MinOffset() == 0 {
+		t.Error("the file was not deleted after the next Open")
+	}
+}
+
 // In OpenHFT/Chronicle-Queue#457 files waiting to be unmapped in the background piled up, each with
 // a mapping and a descriptor. Here deletion pauses at a limit, however full the disk is, and
 // resumes once the files are unmapped.
