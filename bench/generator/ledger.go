@@ -2,6 +2,7 @@ package generator
 
 import (
 	"fmt"
+	"slices"
 	"sort"
 	"time"
 
@@ -25,9 +26,19 @@ type queue struct {
 	uncertainMessages int64 // messages that may have been stored, although their put failed or had no reply
 
 	visibleEnd       int64        // offset below which the store has said that messages can be read
-	visibleAtNs      int64        // when it said so, on its own clock
 	readEnd          int64        // offset below which a group has read the messages
 	awaitingDispatch []waitingPut // acknowledged, but not yet visible
+
+	// The reply to a put can follow several events, so the events are kept until their puts have
+	// been acknowledged.
+	arrivals []arrival // sorted by offset
+	ackedEnd int64     // offset below which every message is acknowledged or forgotten
+}
+
+// An arrival is the store's event that the messages below endOffset can be read.
+type arrival struct {
+	endOffset int64
+	timeNs    int64 // on the store's clock
 }
 
 // Entries are kept in small chunks, so that a long queue is never copied.
@@ -157,12 +168,30 @@ func (s *Session) handleArrived(event *target.Frame, now time.Duration) error {
 	}
 	s.lastProgressAt = now
 	s.ledger.setVisibleEnd(int(event.Queue), event.Offset)
-	q.visibleAtNs = event.TimeNs
-	s.recordDispatched(q)
+	q.arrivals = append(q.arrivals, arrival{endOffset: event.Offset, timeNs: event.TimeNs})
+	q.dropAckedArrivals()
+	s.recordDispatched(q, event.TimeNs)
 	for _, g := range s.groups {
 		g.scheduleIfUnread(int(event.Queue))
 	}
 	return nil
+}
+
+// dropAckedArrivals drops the oldest arrivals, up to the first that a reply may still need. A
+// message that is never acknowledged at its offset, such as a delayed one, keeps the later arrivals
+// until it is deleted.
+func (q *queue) dropAckedArrivals() {
+	q.ackedEnd = max(q.ackedEnd, q.firstOffset)
+	for q.entryAt(q.ackedEnd).hasPosition() {
+		q.ackedEnd++
+	}
+	q.arrivals = slices.Delete(q.arrivals, 0, q.arrivalIndex(q.ackedEnd))
+}
+
+// arrivalIndex returns the index of the arrival that made an offset readable, or len(q.arrivals) if
+// there is none.
+func (q *queue) arrivalIndex(offset int64) int {
+	return sort.Search(len(q.arrivals), func(i int) bool { return q.arrivals[i].endOffset > offset })
 }
 
 // setVisibleEnd sets the offset below which a queue can be read, and updates the sum of all queues.
@@ -175,13 +204,13 @@ func (l *ledger) setVisibleEnd(queue int, end int64) {
 // recordDispatched removes from q.awaitingDispatch the puts whose messages have become readable.
 // For each, it records the dispatch latency: the time from the put's return until the store
 // announced the messages. Both times are on the store's clock.
-func (s *Session) recordDispatched(q *queue) {
+func (s *Session) recordDispatched(q *queue, arrivedNs int64) {
 	dispatchedPuts := 0
 	for _, put := range q.awaitingDispatch {
 		if put.endOffset > q.visibleEnd {
 			break
 		}
-		s.recorder.record(dispatch, time.Duration(q.visibleAtNs-put.returnedNs))
+		s.recorder.record(dispatch, time.Duration(arrivedNs-put.returnedNs))
 		dispatchedPuts++
 	}
 	s.ledger.undispatchedPuts -= dispatchedPuts
@@ -205,6 +234,7 @@ func (q *queue) addWaiting(p waitingPut) {
 func (l *ledger) forgetUndispatched() {
 	for i := range l.queues {
 		l.queues[i].awaitingDispatch = nil
+		l.queues[i].arrivals = nil
 	}
 	l.undispatchedPuts = 0
 }

@@ -220,12 +220,18 @@ func (p *producer) awaitDispatch(queue int, put waitingPut) error {
 		return p.markVisible(queue, put.endOffset, put.answeredAt)
 	}
 	q := &p.ledger.queues[queue]
-	if put.endOffset <= q.visibleEnd { // the event came before the reply, so the latency is known
-		p.recorder.record(dispatch, time.Duration(q.visibleAtNs-put.returnedNs))
-	} else {
+	if put.endOffset > q.visibleEnd {
 		q.addWaiting(put)
 		p.ledger.undispatchedPuts++
+		return nil
 	}
+	// The event came before the reply. The ledger still has it, unless the messages have already
+	// been deleted.
+	var latency time.Duration
+	if i := q.arrivalIndex(put.endOffset - 1); i < len(q.arrivals) {
+		latency = time.Duration(q.arrivals[i].timeNs - put.returnedNs)
+	}
+	p.recorder.record(dispatch, latency)
 	return nil
 }
 
