@@ -38,15 +38,16 @@ func TestOpen_AfterAKillReadsFromTheCheckpoint(t *testing.T) {
 					put(t, s, unwaited("t", 0, text("x", 700)))
 				}
 				end := logOf(s).Appended()
-				eventually(t, "a checkpoint that covers the whole log", func() bool {
+				eventually(t, "a checkpoint within one file of the end", func() bool {
 					p := checkpointNow(t, s).Positions
-					slowest := min(p.LogDurable, p.Indexed, p.DelaysSaved)
-					return slowest >= end-fileBytes && p.QueuesDurable >= end-2*fileBytes
+					slowest := min(p.LogDurable, p.QueuesDurable, p.Indexed, p.DelaysSaved)
+					return slowest >= end-fileBytes
 				})
 				put(t, s, unwaited("t", 0, text("last", 700)))
 				again := openStore(t, kill(t, s), o)
 				r := again.Snapshot().Recovery
-				if r.Clean || r.Files < 30 || r.FilesScanned > 3 {
+				const maxScanned = 3 // the last two files with records, and the preallocated one
+				if r.Clean || r.Files < 30 || r.FilesScanned > maxScanned {
 					t.Errorf("%d of %d files were read (%s)", r.FilesScanned, r.Files, r.Reason)
 				}
 				checkDerived(t, again)
