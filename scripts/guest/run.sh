@@ -83,13 +83,17 @@ TMPDIR=$dir qemu-system-x86_64 -accel tcg -cpu max -smp 2 -m 3G -nic none -displ
   -drive "file=$dir/image,format=raw,if=virtio,snapshot=on" \
   -virtfs "local,path=$share,mount_tag=share,security_model=none" < /dev/null &
 qemu=$!
-while IFS= read -r -t "$silence_seconds" line; do
-  printf '%s\n' "$line"
-done < <(tail -n +1 -f --pid=$qemu "$share/output")
-printf '%s' "$line" # a last line without a newline
-if kill "$qemu" 2> /dev/null; then
-  echo "the guest printed no line for $silence_seconds s, and was ended" >&2
-fi
+# The loop needs a subshell: during read -t, this shell would not reap QEMU, and tail would not end.
+tail -n +1 -f --pid=$qemu "$share/output" | (
+  while IFS= read -r -t "$silence_seconds" line; do
+    printf '%s\n' "$line"
+  done
+  printf '%s' "$line" # a last line without a newline
+  if kill "$qemu" 2> /dev/null; then
+    echo "the guest printed no line for $silence_seconds s, and was ended" >&2
+    cat # until tail ends, which would otherwise fail with SIGPIPE
+  fi
+)
 qemu=
 if [ ! -s "$share/status" ]; then
   echo "the guest did not finish; $dir/console.log ends with:" >&2
