@@ -82,8 +82,8 @@
 //   - Files older than 72 hours (FileReserved) are deleted between 04:00 and 05:00 (DeleteWhen), or
 //     at any time if the disk is more than 75% full. [Store.DeleteExpired] deletes them at once.
 //     [Store.DeleteOldest] deletes a file whatever its age.
-//   - If the disk is more than 85% full, unexpired files are deleted too, even if other programs
-//     have filled it. Set DisableCleanFileForcibly to keep them.
+//   - If the disk is more than 85% full, unexpired files are deleted too, provided that this can
+//     bring it back to 85%. Set DisableCleanFileForcibly to keep them.
 //   - If the disk is more than 90% full (DiskWarningPercent), Put waits for a deletion. It fails
 //     with [ErrDiskFull] if no file may be deleted.
 //   - The size of the log is not limited unless MaxLogBytes is set.

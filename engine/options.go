@@ -213,18 +213,21 @@ type Options struct {
 	// the amount that is really free. Default: 75. RocketMQ: diskMaxUsedSpaceRatio.
 	DiskMaxUsedPercent int
 	// DiskCleanForciblyPercent is the disk usage above which the oldest files are deleted even if
-	// they have not expired. Default: 85. RocketMQ: diskSpaceCleanForciblyRatio.
+	// they have not expired. They are kept if deleting all full files would not bring the disk
+	// down to this usage, or if files of the size of the excess were deleted and usage has not
+	// fallen. The newest full file is kept up to DiskWarningPercent. Default: 85.
+	// RocketMQ: diskSpaceCleanForciblyRatio.
 	DiskCleanForciblyPercent int
 	// DiskWarningPercent is the disk usage above which puts wait for the deletion of a file. If no
-	// file may be deleted, they are rejected until usage falls to DiskCleanForciblyPercent.
+	// file may be deleted, they are rejected until usage is back at this level.
 	// Default: 90. RocketMQ: diskSpaceWarningLevelRatio.
 	DiskWarningPercent int
-	// DisableCleanFileForcibly keeps unexpired files even above DiskCleanForciblyPercent.
-	// RocketMQ: cleanFileForciblyEnable.
+	// DisableCleanFileForcibly keeps unexpired files and undelivered delayed messages, however full
+	// the disk is. RocketMQ: cleanFileForciblyEnable.
 	DisableCleanFileForcibly bool
 	// DisableKeepDelayed lets retention delete files that hold undelivered delayed messages, which
 	// are then lost. By default such a file and all later ones are kept, regardless of FileReserved
-	// and MaxLogBytes, until disk usage exceeds DiskCleanForciblyPercent.
+	// and MaxLogBytes, unless they are deleted by force; see DiskCleanForciblyPercent.
 	DisableKeepDelayed bool
 	// CleanInterval is the time between retention passes and between checks of disk usage. A pass
 	// deletes at most 10 commit log files. The store also checks as the log grows. Above

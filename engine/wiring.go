@@ -217,17 +217,15 @@ func (s *Store) newReaper() *segment.Reaper {
 
 // newDiskWatch returns the service that measures the disks of the log and the consume queues.
 func (s *Store) newDiskWatch() *retention.DiskWatch {
-	usage := s.opt.diskUsage
-	if usage == nil { // only tests set it
-		usage = func(path string) (fsutil.DiskUsage, error) {
-			return retention.UsageWithoutReserve(s.log, s.dir, path)
-		}
+	usage, reservedBytes := fsutil.Usage, s.log.ReservedBytes
+	if s.opt.diskUsage != nil { // only tests set it
+		usage, reservedBytes = s.opt.diskUsage, func() int64 { return 0 }
 	}
 	paths := []string{s.dir.CommitLogDir()}
 	if !s.opt.DisableDispatch {
 		paths = append(paths, s.dir.ConsumeQueueDir())
 	}
-	return retention.NewDiskWatch(s.opt.retentionPolicy(), usage, paths...)
+	return retention.NewDiskWatch(s.opt.retentionPolicy(), usage, reservedBytes, paths...)
 }
 
 // newCleaner creates the cleaner for the log, the queues and the index, which must be loaded.

@@ -150,6 +150,15 @@ func (q *Queue) Files() int {
 	return n
 }
 
+// FullFileBytes returns the size of all files of the queue but the last.
+func (q *Queue) FullFileBytes() int64 {
+	files := q.files.Files()
+	if len(files) == 0 {
+		return 0
+	}
+	return files[len(files)-1].Base() - files[0].Base()
+}
+
 // raiseMin sets Min to offset unless Min is already greater.
 func (q *Queue) raiseMin(offset int64) {
 	for {

@@ -225,6 +225,9 @@ func (s *Set) setFiles(files []*File) { s.files.Store(&files) }
 // Files returns the current index files, oldest first. The caller must not modify the slice.
 func (s *Set) Files() []*File { return *s.files.Load() }
 
+// FullFileBytes returns the size of all index files but the last.
+func (s *Set) FullFileBytes() int64 { return int64(max(len(s.Files())-1, 0)) * s.layout.FileBytes() }
+
 // EndPhysical returns the log offset of the last indexed record, or -1 if the index is empty. All
 // earlier records have been indexed. After Recover, the caller resumes indexing at the returned
 // offset.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"commitlab/engine/fsutil"
+	"commitlab/engine/message"
 )
 
 // claimDirectory makes the first changes to a store directory, after Inspect has found it
@@ -57,18 +58,29 @@ func (o *Opener) makeRoom() error {
 //
 // Normally, all records from which the queues will be rebuilt are kept. A full disk needs more
 // space, so only the last such record of each queue is kept, which is enough to find the queue's
-// next offset. In that case deletionLimit also syncs the log.
+// next offset. Delayed messages are kept too, because the cleaner sees only those in the queues.
+//
+// deletionLimit syncs the log if that is needed before a deletion.
 func (o *Opener) deletionLimit() (int64, error) {
 	limit := o.End.Offset
 	if o.Queues == nil { // dispatch is disabled, so nothing is rebuilt
 		return limit, nil
 	}
 	rebuildFrom := min(limit, o.start.QueuesFrom)
+	if len(o.Delivered()) > 0 { // the copies must be durable before their originals are deleted
+		if err := o.Log.SyncRange(o.LoadedCheckpoint.Positions.LogDurable, o.End.Offset); err != nil {
+			return 0, err
+		}
+	}
 	if !o.diskFull {
 		return rebuildFrom, nil
 	}
-	for _, span := range o.End.QueueSpans {
-		if span.To > rebuildFrom {
+	for queue, span := range o.End.QueueSpans {
+		switch {
+		case span.To <= rebuildFrom: // the queue is complete
+		case queue.Topic == message.ScheduleTopic:
+			limit = min(limit, max(span.From, rebuildFrom))
+		default:
 			lastByte := span.To - 1 // of the queue's last record, so that its file is kept
 			limit = min(limit, lastByte)
 		}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"log/slog"
 	"math"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -66,6 +67,7 @@ type Cleaner struct {
 	Schedule           Schedule
 	clock              Clock
 	growth             growth
+	unreclaimed        Unreclaimed
 	logEndAtLastFree   int64 // see State.LogEndAtLastFree
 	freedBelow         int64 // log offset below which the files had been freed at the last decision
 	decisionMayChange  bool  // even without a put
@@ -199,13 +201,14 @@ func (c *Cleaner) updateDecision(now time.Time) (State, Decision) {
 	noSpace := c.putFoundNoSpace.Load()
 	state := c.measureState(now)
 	if noSpace {
+		state.PutFoundNoSpace = true
 		c.markFullIfNoFileFits(state.Disks)
 	}
 	decision := c.Policy.Decide(state)
 	c.Reaper.SetMinFreeRate(decision.MinFreeRate)
 	if !c.Manual { // with Manual, puts must not wait for a deletion that may never be requested
 		c.decision.Store(&decision)
-		c.decisionMayChange = decision.Urgent || state.DiskFull || state.FreeingSpace
+		c.decisionMayChange = decision.Urgent || state.DiskFull || decision.FreesSpaceSoon
 	}
 	if noSpace && !decision.FreesSpaceSoon {
 		c.putFoundNoSpace.Store(false)
@@ -247,7 +250,36 @@ func (c *Cleaner) measureState(now time.Time) State {
 	if len(state.Files) > 0 && c.Dispatch != nil && c.Dispatch.BlockedBefore(state.Files[0].End) {
 		state.DeletionBlocked = true // dispatch of the oldest file waits for a repair or replication
 	}
+	if c.putFoundNoSpace.Load() || c.isFull(Fullest(state.Disks).UsedPercent) {
+		c.setDeletableBytes(state.Disks)
+	}
+	c.unreclaimed = c.unreclaimed.observe(state, c.Policy.FileBytes)
+	state.Unreclaimed = c.unreclaimed
 	return state
+}
+
+// setDeletableBytes sets the field DeletableBytes of each disk. The index is assumed to be on the
+// disk of the log.
+func (c *Cleaner) setDeletableBytes(disks []Disk) {
+	var queueBytes int64
+	if c.Queues != nil {
+		for _, q := range c.Queues.All() {
+			queueBytes += q.FullFileBytes()
+		}
+	}
+	onLogDisk := max(c.Log.LastFileEnd()-c.Policy.FileBytes-c.Log.MinOffset(), 0)
+	if c.Index != nil {
+		onLogDisk += c.Index.FullFileBytes()
+	}
+	if !slices.ContainsFunc(disks, func(d Disk) bool { return d.QueuesOnly }) {
+		onLogDisk += queueBytes
+	}
+	for i, disk := range disks {
+		disks[i].DeletableBytes = onLogDisk
+		if disk.QueuesOnly {
+			disks[i].DeletableBytes = queueBytes
+		}
+	}
 }
 
 // trackFreedFiles remembers logEnd if the space of a deleted file has been freed since the last

@@ -30,13 +30,16 @@ func (c *Cleaner) deleteOrReport(state State, file *Deletion) (deleted bool, err
 		c.stallReason.Store(nil)
 		c.reportKeptForDelayed(state)
 		c.reportKeptAfterDowntime(state)
-		c.warnFilling(Fullest(state.Disks))
+		c.warnFilling(state)
 		return false, nil
 	}
 	deleted, err = c.tryDelete(state, *file)
 	c.lastDeleteFailed = !deleted
 	if deleted {
 		c.reportDeleted(*file)
+		if file.Forced {
+			c.unreclaimed = c.unreclaimed.add(state, c.Policy.FileBytes)
+		}
 	}
 	c.updateDecision(state.Now) // also after a failure, so that puts stop waiting for this deletion
 	return deleted, err
@@ -54,6 +57,9 @@ func (c *Cleaner) tryDelete(state State, file Deletion) (deleted bool, err error
 		preserved, err := c.preserveOffsets(file, state)
 		if err != nil || !preserved {
 			return false, err
+		}
+		if err := c.flushDeliveries(); err != nil {
+			return false, fmt.Errorf("keep %s until the delivered delayed messages are on disk: %w", file.Path, err)
 		}
 		c.reportLostDelayed(file)
 	} else if state.Now.Sub(c.deleteFailedAt) < retryDeleteInterval {
@@ -79,6 +85,15 @@ func (c *Cleaner) tryDelete(state State, file Deletion) (deleted bool, err error
 	}
 	c.deleteFailedAt = time.Time{} // no failure delays the next deletion
 	return true, nil
+}
+
+// flushDeliveries makes the delivered copies of delayed messages durable, so that their originals
+// can be deleted.
+func (c *Cleaner) flushDeliveries() error {
+	if c.Delivery == nil || c.Delivery.DeliveredBelow() <= c.Log.Flushed() {
+		return nil
+	}
+	return c.Log.Flush()
 }
 
 // preserveOffsets prepares the deletion of a commit log file by making the next offset of every

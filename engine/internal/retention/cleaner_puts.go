@@ -1,6 +1,10 @@
 package retention
 
-import "commitlab/engine/internal/segment"
+import (
+	"fmt"
+
+	"commitlab/engine/internal/segment"
+)
 
 // MustWait reports whether a put must wait for retention. It never blocks.
 //
@@ -19,10 +23,15 @@ func (c *Cleaner) MustWait() bool {
 
 // Rejection returns an error that wraps ErrDiskFull while puts must fail. It never blocks.
 func (c *Cleaner) Rejection() error {
-	if c.decision.Load().RejectPuts {
-		return c.Disk.FullError()
+	decision := c.decision.Load()
+	if !decision.RejectPuts {
+		return nil
 	}
-	return nil
+	err := c.Disk.FullError()
+	if err != nil && decision.Usage != "" {
+		return fmt.Errorf("%w; %s", err, decision.Usage)
+	}
+	return err
 }
 
 func (c *Cleaner) needsNewDecision() bool {

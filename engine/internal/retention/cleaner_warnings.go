@@ -69,16 +69,17 @@ func (c *Cleaner) reportLostDelayed(file Deletion) {
 
 // warnFilling logs a warning when a pass finds nothing to delete although disk usage is above
 // DiskMaxUsedPercent. It does not warn again until usage has dropped. The caller holds the lock.
-func (c *Cleaner) warnFilling(disk Disk) {
+func (c *Cleaner) warnFilling(state State) {
+	disk := Fullest(state.Disks)
 	p := &c.Policy
 	filling := disk.UsedPercent > p.DiskMaxUsedPercent
 	if filling && c.Reaper.Backlog() > 0 {
 		return // deleted files are about to free space
 	}
 	if filling && !c.warnedFilling {
-		c.Logger.Warn("the disk is filling up, but no commit log file can be deleted because none has expired or only the last one is left; puts are rejected above diskWarningPercent",
+		c.Logger.Warn("the disk is filling up, but no commit log file is due for deletion; puts are rejected above diskWarningPercent",
 			"disk", disk.Path, "percent", disk.UsedPercent, "diskMaxUsedPercent", p.DiskMaxUsedPercent,
-			"fileReserved", p.FileReserved, "diskWarningPercent", c.Disk.warningPercent)
+			"fileReserved", p.FileReserved, "diskWarningPercent", c.Disk.warningPercent, "logBytes", state.logBytes())
 	}
 	c.warnedFilling = filling
 }

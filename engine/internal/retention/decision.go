@@ -25,6 +25,8 @@ type Decision struct {
 	// RejectPuts means that puts must fail, because a disk is full and no space is about to be
 	// freed.
 	RejectPuts bool
+	// Usage says who holds the space, for the error of a rejected put. It may be empty.
+	Usage string
 }
 
 const (
@@ -65,8 +67,12 @@ func (p Policy) Decide(s State) Decision {
 	d.Urgent = due && spaceIsShort
 
 	deletesSoon := d.Urgent && !s.DeletionBlocked
-	d.FreesSpaceSoon = s.FreeingSpace || deletesSoon
+	awaitsFileSystem := Fullest(s.Disks).UsedPercent > p.waitPercent() && s.Unreclaimed.expected(s.Now)
+	d.FreesSpaceSoon = s.FreeingSpace || deletesSoon || awaitsFileSystem
 	d.RejectPuts = s.DiskFull && !d.FreesSpaceSoon
+	if d.RejectPuts {
+		d.Usage = p.describeUsage(s)
+	}
 
 	logRoom := p.logRoom(s, deletesSoon)
 	diskRoom, growthOnDisks := p.diskRoom(s.Disks, d.FreesSpaceSoon)
@@ -110,12 +116,8 @@ func (p Policy) oldestDue(s State) (oldest Deletion, due bool) {
 // bytesUntilOversize returns by how many bytes the log must grow to exceed its size limit. The
 // result is 0 or negative if it already does.
 func (p Policy) bytesUntilOversize(s State) int64 {
-	logBytes := int64(0)
-	if len(s.Files) > 0 {
-		logBytes = s.LogEnd - s.Files[0].Base
-	}
 	smallestOversize := p.logSizeLimit() + 1
-	return smallestOversize - logBytes
+	return smallestOversize - s.logBytes()
 }
 
 // logSizeLimit returns the log size above which the oldest file is deleted. This is normally

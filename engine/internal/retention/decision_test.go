@@ -3,6 +3,7 @@ package retention
 import (
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -19,9 +20,22 @@ type simulation struct {
 	freeRate      float64 // bytes per second, without pauses
 	reaction      float64 // seconds that the cleaner takes to wake up
 
+	others      int64         // bytes that other programs use
+	linkedBelow int64         // deleting a file below this log offset frees nothing
+	freeDelay   time.Duration // how late the file system reports freed space
+
+	elapsed                  time.Duration
 	start, appended, freedAt int64 // log offsets
 	limit                    int64 // flushed and dispatched; lags by one decision
 	unfreed                  int64 // bytes of deleted files
+	lateFrees                []lateFree
+	unreclaimed              Unreclaimed
+}
+
+// A lateFree is freed space that the file system reports as used until a later time.
+type lateFree struct {
+	bytes int64
+	until time.Duration
 }
 
 func drawSimulation(seed uint64) *simulation {
@@ -46,13 +60,22 @@ func drawSimulation(seed uint64) *simulation {
 	}
 	if random.IntN(4) == 0 { // only expired files may be deleted
 		m.policy.CleanFileForcibly, m.policy.FileReserved = false, 0
+	} else if m.policy.MaxLogBytes == 0 && random.IntN(2) == 0 {
+		m.freeDelay = time.Duration(draw(1e6, 2000))
+	}
+	if spare := m.capacity/100*85 - 3*m.policy.FileBytes; spare > 0 && random.IntN(2) == 0 {
+		m.others = random.Int64N(spare)
 	}
 	return m
 }
 
 func (m *simulation) state() State {
-	now, file := four.Add(8*time.Hour), m.policy.FileBytes
-	used := int64(float64(m.appended-m.start)*m.amplification) + m.unfreed
+	now, file := four.Add(8*time.Hour+m.elapsed), m.policy.FileBytes
+	used := m.others + int64(float64(m.appended-m.start)*m.amplification) + m.unfreed
+	m.lateFrees = slices.DeleteFunc(m.lateFrees, func(f lateFree) bool { return f.until <= m.elapsed })
+	for _, f := range m.lateFrees {
+		used += f.bytes
+	}
 	percent := int((100*used + m.capacity - 1) / m.capacity)
 	s := State{
 		Now:              now,
@@ -65,10 +88,27 @@ func (m *simulation) state() State {
 		UnfreedFiles:     m.backlog(),
 		FreeingSpace:     m.unfreed > 0,
 	}
-	for base := m.start; base <= m.appended && len(s.Files) < 2; base += file {
+	fullFiles := (m.appended - m.start) / file
+	s.Disks[0].DeletableBytes = int64(float64(fullFiles*file) * m.amplification)
+	for base := m.start; base <= m.appended && len(s.Files) < 3; base += file {
 		s.Files = append(s.Files, commitlog.FileState{Base: base, End: base + file, FirstMs: now.UnixMilli()})
 	}
+	m.unreclaimed = m.unreclaimed.observe(s, file)
+	s.Unreclaimed = m.unreclaimed
 	return s
+}
+
+// delete deletes the oldest file, which was chosen in the state s.
+func (m *simulation) delete(s State, file *Deletion) {
+	if file.Base < m.linkedBelow {
+		m.others += int64(float64(m.policy.FileBytes) * m.amplification)
+	} else {
+		m.unfreed += m.policy.FileBytes
+	}
+	m.start = file.End
+	if file.Forced {
+		m.unreclaimed = m.unreclaimed.add(s, m.policy.FileBytes)
+	}
 }
 
 // advance lets the writer and the reaper work until the cleaner makes its next decision.
@@ -76,12 +116,16 @@ func (m *simulation) advance(d Decision) {
 	freeRate := min(max(d.MinFreeRate, m.freeRate/3), m.freeRate)
 	seconds := float64(d.NextDecisionOffset-m.appended)/m.putRate + m.reaction
 	if d.PutsWaitOffset == m.appended { // nothing changes until a file has been freed
-		seconds += float64(m.policy.FileBytes) / freeRate
+		seconds += max(float64(m.policy.FileBytes)/freeRate, 0.01)
 	}
 	m.limit = m.appended
 	m.appended = min(m.appended+int64(seconds*m.putRate), d.PutsWaitOffset)
 	before := m.backlog()
-	m.unfreed = max(m.unfreed-int64(seconds*freeRate), 0)
+	if freed := min(int64(seconds*freeRate), m.unfreed); freed > 0 {
+		m.unfreed -= freed
+		m.lateFrees = append(m.lateFrees, lateFree{freed, m.elapsed + m.freeDelay})
+	}
+	m.elapsed += time.Duration(seconds * float64(time.Second))
 	if m.backlog() < before {
 		m.freedAt = m.appended
 	}
@@ -112,12 +156,55 @@ func TestDecide_NeverRejectsAPutOrDeletesTooMuch(t *testing.T) {
 				m.advance(d)
 				continue
 			}
-			m.start = d.FileToDelete.End
-			m.unfreed += file
+			m.delete(s, d.FileToDelete)
+			if d.FileToDelete.Forced && m.appended-m.start < file && !s.DiskFull {
+				t.Fatalf("seed %d: the newest full file is deleted at %d %%: %+v", seed, percent, m)
+			}
 			forLimit := percent <= m.policy.DiskCleanForciblyPercent
 			if forLimit && (limit == 0 || m.appended-m.start < limit/4*3) {
 				t.Fatalf("seed %d: too little is left: %+v", seed, m)
 			}
+		}
+	}
+}
+
+// run continues the simulation until the log reaches end, or a put is rejected.
+func (m *simulation) run(t *testing.T, end int64) (rejected bool) {
+	for decisions := 0; m.appended < end; decisions++ {
+		s := m.state()
+		switch d := m.policy.Decide(s); {
+		case decisions > 1e6:
+			t.Fatalf("puts wait forever: %+v", m)
+		case d.RejectPuts:
+			return true
+		case d.Urgent && d.FileToDelete != nil:
+			m.delete(s, d.FileToDelete)
+		default:
+			m.advance(d)
+		}
+	}
+	return false
+}
+
+func TestDecide_KeepsTheLogIfDeletingDoesNotHelp(t *testing.T) {
+	for seed := range uint64(500) {
+		m := drawSimulation(seed)
+		if m.policy.MaxLogBytes > 0 || !m.policy.CleanFileForcibly {
+			continue
+		}
+		var mayDelete int64
+		if seed%2 == 0 { // other programs use between 85 and 90 %
+			m.others = m.capacity / 10_000 * int64(8502+seed%490)
+		} else { // the excess, rounded up to a file, and one more to make sure
+			m.linkedBelow = math.MaxInt64
+			mayDelete = m.capacity/100*6 + 2*m.policy.FileBytes
+		}
+		if rejected := m.run(t, m.capacity); !rejected || m.start > mayDelete {
+			t.Fatalf("seed %d: rejected is %v, and at most %d bytes may be deleted: %+v", seed, rejected, mayDelete, m)
+		}
+		m.others, m.linkedBelow = 0, 0
+		if m.run(t, 3*m.capacity) {
+			t.Fatalf("seed %d: a put fails after the space was released: %+v", seed, m)
 		}
 	}
 }

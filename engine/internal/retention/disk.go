@@ -10,10 +10,20 @@ import (
 // A Disk describes how full the file system that contains Path is.
 type Disk struct {
 	Path        string
-	UsedPercent int // rounded up as df does
+	UsedPercent int  // rounded up as df does
+	QueuesOnly  bool // it holds the consume queues, and the commit log is elsewhere
 
 	UsedBytes, CapacityBytes int64 // without the free blocks that are reserved for root
+	ReservedBytes            int64 // allocated for future appends, and not part of UsedBytes
+
+	// DeletableBytes is the size of the store's full files on this disk. The Cleaner sets it only
+	// if the disk is short of space.
+	DeletableBytes int64
 }
+
+// allocatedBytes returns the usage as df reports it. Unlike UsedBytes, it falls only when the file
+// system frees blocks.
+func (d Disk) allocatedBytes() int64 { return d.UsedBytes + d.ReservedBytes }
 
 // NewDisk converts a measurement of the file system that contains path. It fails if the measurement
 // is inconsistent.

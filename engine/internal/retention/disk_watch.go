@@ -16,12 +16,13 @@ var ErrDiskFull = errors.New("disk is full")
 // A DiskWatch is the service that measures disk usage. It is separate from the Cleaner, so that it
 // stops puts even while a deletion hangs. It is safe for concurrent use.
 //
-// A disk is too full from the moment when its usage exceeds DiskWarningPercent, until the usage has
-// fallen to DiskCleanForciblyPercent. A disk that cannot be measured keeps its previous state.
+// A disk is too full while its usage exceeds DiskWarningPercent. A disk that cannot be measured keeps
+// its previous state.
 type DiskWatch struct {
-	paths                         []string
-	usage                         func(path string) (fsutil.DiskUsage, error)
-	warningPercent, resumePercent int
+	paths          []string
+	usage          func(path string) (fsutil.DiskUsage, error)
+	reservedBytes  func() int64
+	warningPercent int
 
 	mu         sync.Mutex
 	fullByPath map[string]Disk // guarded by mu; the disks that are too full
@@ -30,13 +31,17 @@ type DiskWatch struct {
 	rejection   atomic.Pointer[error] // the error for puts; nil unless a disk is too full
 }
 
-// NewDiskWatch returns a DiskWatch that measures the given paths with the function usage.
-func NewDiskWatch(p Policy, usage func(path string) (fsutil.DiskUsage, error), paths ...string) *DiskWatch {
+// NewDiskWatch returns a DiskWatch that measures the given paths with the function usage. The
+// first path is that of the commit log. reservedBytes returns the space that the log has allocated
+// for future appends.
+func NewDiskWatch(
+	p Policy, usage func(path string) (fsutil.DiskUsage, error), reservedBytes func() int64, paths ...string,
+) *DiskWatch {
 	return &DiskWatch{
+		reservedBytes:  reservedBytes,
 		paths:          paths,
 		usage:          usage,
 		warningPercent: p.DiskWarningPercent,
-		resumePercent:  p.DiskCleanForciblyPercent,
 		fullByPath:     make(map[string]Disk),
 	}
 }
@@ -71,13 +76,28 @@ func (d *DiskWatch) measure() (disks []Disk, err error) {
 	return disks, errors.Join(errs...)
 }
 
-// measurePath returns the usage of the disk that holds path.
+// measurePath returns the usage of the disk that holds path. Space that the log has allocated there
+// for future appends (its reserve) counts as free.
 func (d *DiskWatch) measurePath(path string) (Disk, error) {
+	reservedBefore := d.reservedBytes() // it may grow or shrink during the measurement
 	usage, err := d.usage(path)
 	if err != nil {
 		return Disk{}, err
 	}
-	return NewDisk(path, usage)
+	if !sameDevice(path, d.paths[0]) {
+		disk, err := NewDisk(path, usage)
+		disk.QueuesOnly = true
+		return disk, err
+	}
+	reserved := uint64(max(reservedBefore, d.reservedBytes()))
+	// The consume queues cannot use the reserve, so a disk with no other room must still count as
+	// full. The available space is therefore at most doubled.
+	reserved = min(reserved, usage.Available, usage.Total-usage.Free)
+	usage.Free += reserved
+	usage.Available += reserved
+	disk, err := NewDisk(path, usage)
+	disk.ReservedBytes = int64(reserved)
+	return disk, err
 }
 
 // UsedPercent returns the last measured usage of the fullest disk.
@@ -87,9 +107,7 @@ func (d *DiskWatch) UsedPercent() int { return int(d.usedPercent.Load()) }
 // caller holds mu.
 func (d *DiskWatch) updateRejection(disks []Disk) {
 	for _, disk := range disks {
-		_, wasFull := d.fullByPath[disk.Path]
-		stillFull := wasFull && disk.UsedPercent > d.resumePercent
-		if disk.UsedPercent > d.warningPercent || stillFull {
+		if disk.UsedPercent > d.warningPercent {
 			d.fullByPath[disk.Path] = disk
 		} else {
 			delete(d.fullByPath, disk.Path)
@@ -103,8 +121,8 @@ func (d *DiskWatch) updateRejection(disks []Disk) {
 	for _, path := range d.paths {
 		fullDisks = append(fullDisks, d.fullByPath[path]) // a zero Disk if it is not full
 	}
-	err := fmt.Errorf("%w: %s; puts are rejected above diskWarningPercent (%d) until usage falls to diskCleanForciblyPercent (%d)",
-		ErrDiskFull, Fullest(fullDisks), d.warningPercent, d.resumePercent)
+	err := fmt.Errorf("%w: %s; puts are rejected above diskWarningPercent (%d)",
+		ErrDiskFull, Fullest(fullDisks), d.warningPercent)
 	d.rejection.Store(&err)
 }
 

@@ -42,6 +42,9 @@ type State struct {
 	GrowthRate       float64 // recent growth of the log, in bytes per second
 	UnfreedFiles     int     // deleted commit log files that wait to be freed
 
+	Unreclaimed     Unreclaimed
+	PutFoundNoSpace bool // an append has failed with ENOSPC
+
 	// DeletionBlocked means that the oldest file cannot be deleted soon. The last attempt failed or
 	// met readers, or its dispatch waits for a repair or for replication.
 	DeletionBlocked bool
@@ -58,6 +61,24 @@ type State struct {
 	FreeingSpace bool
 }
 
+// logBytes returns the size of the commit log.
+func (s State) logBytes() int64 {
+	if len(s.Files) == 0 {
+		return 0
+	}
+	return s.LogEnd - s.Files[0].Base
+}
+
+// logDisk returns the disk of the commit log, or the zero Disk if it could not be measured.
+func (s State) logDisk() Disk {
+	for _, disk := range s.Disks {
+		if !disk.QueuesOnly {
+			return disk
+		}
+	}
+	return Disk{}
+}
+
 // A Request widens the set of files that are due. It never overrides a reason to keep a file.
 type Request int
 
@@ -71,7 +92,7 @@ const (
 type Deletion struct {
 	commitlog.FileState
 	Reason     string
-	Forced     bool   // not expired, but the disk is full
+	Forced     bool   // due only because a disk is full
 	AgeWarning string // why the file's age is uncertain; usually empty
 }
 
@@ -102,12 +123,9 @@ func (p Policy) due(s State, i int) (file Deletion, isDue bool) {
 		file.Reason = "an earlier attempt to delete the file failed or was blocked by readers"
 		return file, true
 	}
-	fullestDisk := Fullest(s.Disks)
-	// High usage is not critical while earlier deletions are still freeing space.
-	diskCritical := fullestDisk.UsedPercent > p.DiskCleanForciblyPercent && !s.FreeingSpace
 	holdsDelayed := s.OldestDelayedPlusOne > 0 && file.End >= s.OldestDelayedPlusOne
-	if p.KeepDelayed && holdsDelayed && !diskCritical {
-		return file, false
+	if p.KeepDelayed && holdsDelayed {
+		return p.dueByForce(s, i)
 	}
 	if s.Request == RequestOldest && i == 0 {
 		file.Reason = "the application asked for it"
@@ -127,18 +145,12 @@ func (p Policy) due(s State, i int) (file Deletion, isDue bool) {
 		if s.Request == RequestExpired || p.DeleteHours.Contains(s.Now) {
 			return file, true
 		}
-		if fullestDisk.UsedPercent > p.DiskMaxUsedPercent {
+		if fullestDisk := Fullest(s.Disks); fullestDisk.UsedPercent > p.DiskMaxUsedPercent {
 			file.Reason += fmt.Sprintf("; %s, diskMaxUsedPercent is %d", fullestDisk, p.DiskMaxUsedPercent)
 			return file, true
 		}
 	}
-	if p.CleanFileForcibly && diskCritical {
-		file.Forced = true
-		file.Reason = fmt.Sprintf("deleted by force: %s, diskCleanForciblyPercent is %d",
-			fullestDisk, p.DiskCleanForciblyPercent)
-		return file, true
-	}
-	return file, false
+	return p.dueByForce(s, i)
 }
 
 // maxFutureSkew is how far in the future a store time must be for retention to ignore it.

@@ -51,7 +51,10 @@ func TestDueFiles_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 		return p
 	}
 	at := func(percent int) []Disk {
-		return []Disk{{Path: "/log", UsedPercent: percent}, {Path: "/queue", UsedPercent: percent / 2}}
+		return []Disk{
+			{Path: "/log", UsedPercent: percent, UsedBytes: int64(percent) * planFile / 2, CapacityBytes: 50 * planFile},
+			{Path: "/queue", UsedPercent: percent / 2, QueuesOnly: true},
+		}
 	}
 	for name, c := range map[string]struct {
 		policy  Policy
@@ -143,7 +146,17 @@ func TestDueFiles_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 		"young, disk above": {
 			defaults,
 			State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(86)},
-			3, "by force: the disk of /log is 86 % full, diskCleanForciblyPercent is 85", true,
+			2, "by force: the disk of /log is 86 % full, diskCleanForciblyPercent is 85", true,
+		},
+		"young, no room for the newest full file": {
+			defaults,
+			State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(91)},
+			3, "by force", true,
+		},
+		"young, others hold the space": {
+			defaults,
+			State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(92)},
+			0, "", false,
 		},
 		"young, not by force": {
 			with(func(p *Policy) { p.CleanFileForcibly = false }),
@@ -203,7 +216,7 @@ func TestDueFiles_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 		"delayed message, but disk too full": {
 			with(func(p *Policy) { p.MaxLogBytes = 1 }),
 			State{Now: noon, Files: same(noon, 5, 0), OldestDelayedPlusOne: 1, Disks: at(86)},
-			4, "maxLogBytes", false,
+			3, "by force", true,
 		},
 		"delayed message, space is being freed": {
 			defaults,
@@ -238,7 +251,7 @@ func TestDueFiles_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 		"some expired, the rest by force": {
 			defaults,
 			State{Now: noon, Files: ages(noon, 99*hour, 98*hour, 97*hour, 2*hour, 1*hour), Disks: at(90)},
-			4, "expired", false,
+			3, "expired", false,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -246,6 +259,9 @@ func TestDueFiles_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 				c.s.DeletableBelow = 1 << 40
 			}
 			c.s.LogEnd = int64(len(c.s.Files)) * planFile
+			for i := range c.s.Disks {
+				c.s.Disks[i].DeletableBytes = c.s.LogEnd - planFile
+			}
 			due := c.policy.DueFiles(c.s)
 			if len(due) != c.deleted {
 				t.Fatalf("%d files are deleted, want %d: %+v", len(due), c.deleted, due)

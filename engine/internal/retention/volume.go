@@ -4,7 +4,6 @@ import (
 	"path/filepath"
 
 	"commitlab/engine/fsutil"
-	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/storedir"
 )
 
@@ -22,25 +21,10 @@ func VolumeOf(dir storedir.Layout) Disk {
 	}
 }
 
-// UsageWithoutReserve measures the disk that holds path. Space that the log has allocated there for
-// future appends (its reserve) counts as free.
-func UsageWithoutReserve(log *commitlog.Log, dir storedir.Layout, path string) (fsutil.DiskUsage, error) {
-	reservedBefore := log.ReservedBytes() // it may grow or shrink during the measurement
-	usage, err := fsutil.Usage(path)
-	if err != nil {
-		return usage, err
-	}
+// sameDevice reports whether two paths are on the same file system.
+func sameDevice(a, b string) bool {
 	// A path that cannot be examined gives device 0, which matches no real device.
-	device, _, _ := fsutil.DeviceAndSize(path)
-	logDevice, _, _ := fsutil.DeviceAndSize(dir.CommitLogDir())
-	if device == logDevice {
-		reserved := uint64(max(reservedBefore, log.ReservedBytes()))
-		used := usage.Total - usage.Free
-		// The consume queues cannot use the reserve, so a disk with no other room must still count
-		// as full. The available space is therefore at most doubled.
-		reserved = min(reserved, usage.Available, used)
-		usage.Free += reserved
-		usage.Available += reserved
-	}
-	return usage, nil
+	deviceA, _, _ := fsutil.DeviceAndSize(a)
+	deviceB, _, _ := fsutil.DeviceAndSize(b)
+	return deviceA == deviceB
 }

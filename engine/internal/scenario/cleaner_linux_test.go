@@ -17,15 +17,10 @@ import (
 // percentUsed returns the usage of the file system that holds dir, without the reservations of s.
 func percentUsed(t testing.TB, s *Store, dir string) int {
 	t.Helper()
-	usage, err := retention.UsageWithoutReserve(logOf(s), layoutOf(s), dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	ratio, err := usage.Ratio()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return int(ratio*100 + 0.5)
+	watch := retention.NewDiskWatch(retention.Policy{}, fsutil.Usage, logOf(s).ReservedBytes, layoutOf(s).CommitLogDir(), dir)
+	_, err := watch.Step(time.Now())
+	noErrors(t, err)
+	return watch.UsedPercent()
 }
 
 // fillTo grows a file until the file system of dir reaches the given usage, and returns its path.
@@ -104,12 +99,8 @@ func TestRetention_AppliesThresholdsOnARealDisk(t *testing.T) {
 			put(t, s, newMessage("t", 0, "accepted"))
 
 			tail := logOf(s).LastFileEnd() - size
-			eventually(t, "only the active log file is left", func() bool {
-				fillTo(t, s, dir, 97) // refill the disk as fast as files are deleted
-				return logOf(s).MinOffset() == logOf(s).LastFileEnd()-size
-			})
-			fillTo(t, s, dir, 92)
 			eventually(t, "puts are rejected", func() bool {
+				fillTo(t, s, dir, 97) // refill the disk for as long as deletions help
 				_, err := s.Put(newMessage("t", 0, "x"))
 				return errors.Is(err, ErrDiskFull)
 			})

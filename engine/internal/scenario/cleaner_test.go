@@ -295,6 +295,7 @@ func TestForcedDeletion_IsBoundedAndLogged(t *testing.T) {
 	o = withDiskUsage(o, disk.usage)
 	o.Logger = log.logger()
 	s, _ := storeForRetention(t, o, 16)
+	disk.shrinkTo(s)
 	now := time.Now()
 	partsOf(s).Cleaner.Lock()
 	// The cleaner's own first pass may have just finished.
@@ -323,16 +324,17 @@ func TestForcedDeletion_IsBoundedAndLogged(t *testing.T) {
 	if n := log.count("deleted by force", "88 % full", "diskCleanForciblyPercent is 85", "level=WARN"); n != 3 {
 		t.Errorf("logged %d times, want 3:\n%s", n, log)
 	}
-	disk.set(99, nil)
-	for i, want := range []int64{10, 2, 0} { // 12 files remain, and even a forced pass deletes one batch at most
+	disk.set(89, nil)
+	for i, want := range []int64{4, 0} { // four files cover the excess, and usage does not fall
 		now = now.Add(time.Hour)
 		if n := pass(t, s, now); n != want {
-			t.Errorf("pass %d at 99 %% disk usage: %d files were deleted, want %d", i, n, want)
+			t.Errorf("pass %d at 89 %% disk usage: %d files were deleted, want %d", i, n, want)
 		}
 	}
 	o.DisableCleanFileForcibly = true
-	disk.set(89, nil)
-	s, _ = storeForRetention(t, o, 12)
+	disk = &fakeDisk{percent: 89}
+	s, _ = storeForRetention(t, withDiskUsage(o, disk.usage), 12)
+	disk.shrinkTo(s)
 	if n := pass(t, s, time.Now()); n != 0 {
 		t.Errorf("with forced deletion disabled, %d files were deleted", n)
 	}
@@ -421,6 +423,7 @@ func TestRetention_KeepsOrReportsPendingDelayedMessages(t *testing.T) {
 			}
 			dispatched(t, s)
 			expire(t)
+			disk.shrinkTo(s)
 			disk.set(c.percent, nil)
 			gone := pass(t, s, time.Now())
 			if lost := s.Snapshot().Retention.LostDelayed; lost != c.lost || (gone > 0) != (c.lost > 0) {

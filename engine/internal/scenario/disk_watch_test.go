@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"errors"
 	"strings"
 	"sync"
@@ -19,6 +20,15 @@ type fakeDisk struct {
 	percent int   // guarded by mu
 	err     error // guarded by mu
 	checks  int   // guarded by mu
+
+	bytesPerPercent uint64 // guarded by mu; 0 means 1 GiB
+}
+
+// shrinkTo makes the disk so small that a log file of s takes 1 % of it.
+func (d *fakeDisk) shrinkTo(s *Store) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.bytesPerPercent = uint64(s.Options().CommitLogFileBytes)
 }
 
 func (d *fakeDisk) set(percent int, err error) {
@@ -31,8 +41,9 @@ func (d *fakeDisk) usage(string) (fsutil.DiskUsage, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.checks++
-	free := uint64(100-d.percent) << 30
-	return fsutil.DiskUsage{Total: 100 << 30, Free: free, Available: free}, d.err
+	unit := cmp.Or(d.bytesPerPercent, 1<<30)
+	free := uint64(100-d.percent) * unit
+	return fsutil.DiskUsage{Total: 100 * unit, Free: free, Available: free}, d.err
 }
 
 // waitForChecks waits until disk usage has been checked n more times.
@@ -49,19 +60,20 @@ func (d *fakeDisk) waitForChecks(t testing.TB, n int) {
 
 var errNoDisk = errors.New("no such disk")
 
-// Puts are rejected above the upper threshold and accepted again at the lower one.
-func TestDiskWatch_RejectsAndAcceptsWithHysteresis(t *testing.T) {
+func noReserve() int64 { return 0 }
+
+func TestDiskWatch_RejectsPutsOnlyAboveTheWarningLevel(t *testing.T) {
 	disk := &fakeDisk{}
 	d := retention.NewDiskWatch(retention.Policy{
 		DiskWarningPercent:       90,
 		DiskCleanForciblyPercent: 85,
-	}, disk.usage, "/log")
+	}, disk.usage, noReserve, "/log")
 	for i, c := range []struct {
 		percent int
 		err     error
 		refuses bool
 	}{
-		{84, nil, false}, {86, nil, false}, {90, nil, false}, {91, nil, true}, {90, nil, true}, {86, nil, true},
+		{84, nil, false}, {86, nil, false}, {90, nil, false}, {91, nil, true}, {90, nil, false}, {91, nil, true},
 		{0, errNoDisk, true}, // a failed measurement keeps the previous state
 		{85, nil, false}, {90, nil, false},
 		{0, errNoDisk, false},
@@ -91,7 +103,7 @@ func TestDiskWatch_ReportsTheFullestDisk(t *testing.T) {
 			}
 			free := uint64(1000 - 10*percents[path])
 			return fsutil.DiskUsage{Total: 1000, Free: free, Available: free}, nil
-		}, "/log", "/queue")
+		}, noReserve, "/log", "/queue")
 	for i, c := range []struct {
 		log, queue int
 		named      string // text expected in the error; empty if puts are accepted

@@ -25,6 +25,8 @@ type level struct {
 	searchOffset     int64
 	// nextWorkMs is the time at which deliverDue has more work, as of its last call; guarded by mu.
 	nextWorkMs int64
+	// deliveredBelow is a log offset past the last delivered copy, or 0; guarded by mu.
+	deliveredBelow int64
 }
 
 // A run is a range of consecutive undelivered messages in the queue of one delay level. Delivery
@@ -208,6 +210,7 @@ func (l *level) deliverRun(r *run, end, nowMs int64, limit int) (delivered int, 
 			return delivered, fmt.Errorf("queue offset %d: %w", r.start, err)
 		}
 		r.start++
+		l.deliveredBelow = l.store.LogEnd()
 	}
 	return delivered, nil
 }

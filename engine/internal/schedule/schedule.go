@@ -193,6 +193,17 @@ func (s *Service) OldestUndelivered(logStart int64) (logOffset int64, ok bool) {
 	return logOffset, ok
 }
 
+// DeliveredBelow returns a log offset past all copies that this Service has delivered, or 0 if there
+// are none. It is safe for concurrent use.
+func (s *Service) DeliveredBelow() (logOffset int64) {
+	for _, l := range s.levels {
+		l.mu.Lock()
+		logOffset = max(logOffset, l.deliveredBelow)
+		l.mu.Unlock()
+	}
+	return logOffset
+}
+
 // Waiting summarizes the undelivered messages of one delay level.
 type Waiting struct {
 	Level         int

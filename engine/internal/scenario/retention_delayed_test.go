@@ -1,0 +1,89 @@
+package scenario
+
+import (
+	"math"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	. "commitlab/engine"
+)
+
+// withDelayedInOldestFile returns a store whose oldest log file holds flushed delayed messages for
+// the topic "t", and their bodies. Only deliverAt delivers them.
+func withDelayedInOldestFile(t *testing.T, o Options) (s *Store, delayed []string) {
+	t.Helper()
+	o.DelayLevels = "1h"
+	s = openByHand(t, scratch(t), o)
+	stopService(s, "clean")
+	for i := range 10 {
+		delayed = append(delayed, body(i))
+		put(t, s, delayedMessage("t", 0, 1, body(i)))
+	}
+	for logOf(s).Appended() < 3*s.Options().CommitLogFileBytes {
+		put(t, s, newMessage("other", 0, text("filler", 500)))
+	}
+	dispatched(t, s)
+	noErrors(t, s.Flush())
+	return s, delayed
+}
+
+func checkDelivers(t *testing.T, s *Store, want []string) {
+	t.Helper()
+	deliverAt(t, s, time.Now().Add(2*time.Hour).UnixMilli())
+	if got := bodies(t, s, "t", 0); !slices.Equal(got, want) {
+		t.Errorf("delivered %q, want %q", got, want)
+	}
+}
+
+func TestDeleteOldest_KeepsDelayedMessagesOnAFullDiskWithoutForcedDeletion(t *testing.T) {
+	disk := &fakeDisk{}
+	s, want := withDelayedInOldestFile(t, thresholds(Options{DisableCleanFileForcibly: true}, disk))
+	disk.shrinkTo(s)
+	disk.set(87, nil)
+	if start, err := s.DeleteOldest(math.MaxInt64); start != 0 || err != nil {
+		t.Errorf("the log starts at %d, error %v", start, err)
+	}
+	checkDelivers(t, s, want)
+}
+
+func TestOpen_KeepsDelayedMessagesOnAFullDisk(t *testing.T) {
+	for _, queuesLost := range []bool{false, true} {
+		s, want := withDelayedInOldestFile(t, Options{DisableCleanFileForcibly: true})
+		put(t, s, delayedMessage("later", 0, 1, "the last message of the delay level"))
+		dir := kill(t, s)
+		if queuesLost {
+			noErrors(t, os.RemoveAll(filepath.Join(dir, "consumequeue")))
+		}
+		expire(t)
+		o := thresholds(s.Options(), &fakeDisk{percent: 87})
+		o.FileReserved = time.Millisecond
+		checkDelivers(t, openByHand(t, dir, o), want)
+	}
+}
+
+func TestPowerCut_KeepsDeliveredMessagesWhoseOriginalsWereDeleted(t *testing.T) {
+	m := newSeam()
+	o := withPreallocation(m.options(Options{FlushInterval: never, Populate: PopulateNone}), false)
+	s, want := withDelayedInOldestFile(t, o)
+	saveCheckpoint(t, s)
+
+	// A first step just before the due time keeps the second one from saving its progress.
+	due := time.Now().Add(time.Hour)
+	deliverAt(t, s, due.Add(-5*time.Second).UnixMilli())
+	_, err := partsOf(s).Delivery.Step(due)
+	noErrors(t, err)
+	eventually(t, "dispatch", func() bool { return partsOf(s).Dispatcher.CompleteBelow() == logOf(s).Appended() })
+	stopService(s, "dispatch") // nothing may write during the power cut
+	if start, err := s.DeleteOldest(math.MaxInt64); start == 0 || err != nil {
+		t.Fatalf("the log starts at %d, error %v", start, err)
+	}
+	for seed := range uint64(8) {
+		clone := scratch(t) + "/clone"
+		noErrors(t, m.CrashClone(dirOf(s), clone, rand.New(rand.NewPCG(seed, 0))))
+		checkDelivers(t, openByHand(t, clone, Options{DelayLevels: "1h"}), want)
+	}
+}
