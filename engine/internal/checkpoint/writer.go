@@ -124,6 +124,7 @@ func (w *Writer) Current() storedir.Checkpoint {
 		// they replace, so the old IndexMs could make them seem durable before they are synced.
 		next.IndexMs = w.Index.DurableMs()
 		positions.Indexed, positions.IndexEnd = w.Dispatch.Indexed()
+		positions.IndexFilesSum = w.Index.FilesSum(positions.Indexed)
 		positions.IndexSlotsSum = w.Index.SlotsSum()
 	}
 	if w.Delivery != nil {

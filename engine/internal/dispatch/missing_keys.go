@@ -8,27 +8,19 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// These limit how much of the log HasKeysBetween reads.
-const (
-	keySearchBytes   = 16 << 20
-	keySearchBatches = 256
-)
-
 // HasKeysBetween detects a missing index file. It reports whether the commit log has keys that fall
 // between two neighboring index files and are in neither. The earlier file ends with the record at
 // the log offset "from". The later file starts with the key firstHash of the record at "to".
 //
-// It examines at most a few thousand records, within keySearchBytes. If none of them has a key, a
-// file is unlikely to be missing. If one of them cannot be read, it is assumed to have keys.
-func HasKeysBetween(log *commitlog.Log, set *index.Set, indexTags bool, from, to int64, firstHash int32) bool {
+// It reads the log from the record at searchFrom, or at "from" if that is later, until it finds a
+// key. A record that cannot be read is assumed to have keys.
+func HasKeysBetween(log *commitlog.Log, set *index.Set, indexTags bool, searchFrom, from, to int64, firstHash int32) bool {
 	reader := batchReader{log: log, index: set, indexTags: indexTags, queuedBelow: skipQueues}
 	reader.readAhead = new(segment.ReadAhead)
 	// The record at "from" does not count, because it is the last one in the earlier file.
 	hasUnindexedKeys := func(j job) bool { return j.record.PhysicalOffset != from && j.keys.HasKeys() }
-	at := max(from, log.MinOffset())
-	end := min(to, at+keySearchBytes)
-	for n := 0; n < keySearchBatches && at < end; n++ {
-		b := newBatch(prefetchGroupSize)
+	b := newBatch(prefetchGroupSize)
+	for at := max(searchFrom, from, log.MinOffset()); at < to; at = b.next {
 		reader.read(b, at, to)
 		found := slices.ContainsFunc(b.jobs, hasUnindexedKeys)
 		b.view.Release()
@@ -38,14 +30,13 @@ func HasKeysBetween(log *commitlog.Log, set *index.Set, indexTags bool, from, to
 		if b.readNothing() {
 			return b.err != nil // unreadable data is assumed to hold keys
 		}
-		at = b.next
 	}
 	if to < log.MinOffset() { // the later file's first record has expired
 		return false
 	}
 	// The keys of one record can span files. If the later file does not start with the first key
 	// of the record at "to", the preceding keys were in a missing file.
-	b := newBatch(1)
+	b = newBatch(1)
 	reader.readAhead = nil             // not needed for a single record
 	reader.read(b, to, log.Appended()) // nothing is committed until recovery has truncated the log
 	defer b.view.Release()

@@ -1,8 +1,10 @@
 package index
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"log/slog"
 	"path/filepath"
 	"slices"
@@ -102,7 +104,7 @@ type Set struct {
 }
 
 // Load opens the index files in dir without changing them. The directory need not exist. The caller
-// must call Recover before any other method except RecoverableEnd and KeepsAllKeys.
+// must call Recover before any other method except FilesSum, RecoverableEnd and KeepsAllKeys.
 //
 // Load fails with errSize if a file is larger than the configured size. A file that is too short is
 // treated as lost, along with all later files. Other directory entries are ignored with a warning.
@@ -265,6 +267,18 @@ func (s *Set) BeginPhysical() int64 {
 		}
 	}
 	return -1
+}
+
+// FilesSum returns a digest of the list of files whose first record is below the given log offset.
+// It changes if such a file is lost, but not if later records are indexed. It is never 0.
+func (s *Set) FilesSum(below int64) uint32 {
+	var offsets []byte
+	for _, f := range s.Files() {
+		if f.Len() > 0 && f.beginPhysical.Load() < below {
+			offsets = binary.BigEndian.AppendUint64(offsets, uint64(f.beginPhysical.Load()))
+		}
+	}
+	return max(crc32.ChecksumIEEE(offsets), 1)
 }
 
 func (s *Set) warnCorrupt(f *File, position int, reason error) {

@@ -99,10 +99,12 @@ func (o *Opener) loadIndex() (err error) {
 	log := o.Log
 	withTags := o.cfg.Dispatch.IndexTags
 	options := o.indexOptions()
+	saved := o.LoadedCheckpoint.Positions
+	var searchFrom int64 // no missing index file begins below this log offset
 	// The index uses this callback to detect a missing index file. The callback outlives
 	// recovery, so it must not capture o, which could then never be freed.
 	options.HasKeysBetween = func(from, to int64, first int32) bool {
-		return dispatch.HasKeysBetween(log, keyIndex, withTags, from, to, first)
+		return dispatch.HasKeysBetween(log, keyIndex, withTags, searchFrom, from, to, first)
 	}
 	keyIndex, err = index.Load(o.cfg.Dir.IndexDir(), options)
 	o.Index = keyIndex
@@ -110,6 +112,9 @@ func (o *Opener) loadIndex() (err error) {
 		return err
 	}
 	o.Checkpoint.Index = keyIndex
+	if keyIndex.FilesSum(saved.Indexed) == saved.IndexFilesSum {
+		searchFrom = saved.Indexed
+	}
 
 	onDisk := &o.onDisk
 	onDisk.LastIndexedOffset, onDisk.LastFullyIndexed, err = keyIndex.RecoverableEnd()

@@ -31,7 +31,7 @@ import (
 //	336   8  CRC-32 of [256, 336)
 //	344   8  LogDurable                352  8  LogDurable with all bits inverted
 //	360   1  1 if the confirm offset applies
-//	361   4  IndexSlotsSum
+//	361   4  IndexSlotsSum             365  4  IndexFilesSum
 //
 // All fields lie in one disk sector. RocketMQ neither reads nor writes the bytes from 256 on, which
 // hold the [Positions]. It updates only the first copy of the times, so a mismatch with the second
@@ -51,11 +51,12 @@ type page struct {
 	LogDurable, LogDurableInverse int64
 	Replicated                    bool
 	IndexSlotsSum                 uint32
+	IndexFilesSum                 uint32
 }
 
 const (
 	checkpointBytes = 4096
-	pageFieldsBytes = 365
+	pageFieldsBytes = 369
 
 	minCheckpointBytes = 40 // the three times and the two replication offsets
 	positionsAt        = 256
@@ -83,6 +84,7 @@ func encodePage(c Checkpoint) []byte {
 		fields.QueuesDurable, fields.QueuesSum = p.QueuesDurable, p.QueuesSum
 		fields.Indexed, fields.IndexEnd = p.Indexed, p.IndexEnd
 		fields.IndexSlotsSum = p.IndexSlotsSum
+		fields.IndexFilesSum = p.IndexFilesSum
 		fields.DelaysSaved, fields.DelaysSum = p.DelaysSaved, p.DelaysSum
 		// LogDurable is also updated alone, so an inverted copy protects it instead of the CRC.
 		fields.LogDurable, fields.LogDurableInverse = p.LogDurable, ^p.LogDurable
@@ -138,6 +140,7 @@ func decodePage(path string, b []byte) (Checkpoint, error) {
 			DelaysSaved:   fields.DelaysSaved,
 			DelaysSum:     fields.DelaysSum,
 			IndexSlotsSum: fields.IndexSlotsSum,
+			IndexFilesSum: fields.IndexFilesSum,
 		}
 	}
 	return c, nil

@@ -19,6 +19,9 @@ type Positions struct {
 	// IndexEnd.
 	Indexed  int64
 	IndexEnd int64
+	// IndexFilesSum is a digest of the list of index files that begin below Indexed, or 0. If it
+	// does not match the files on disk, recovery searches the log for the keys of a missing file.
+	IndexFilesSum uint32
 	// IndexSlotsSum is the checksum of the slots saved in the unfinished index file, or 0. A wrong
 	// value only makes recovery read all items of that file.
 	IndexSlotsSum uint32
