@@ -1,6 +1,7 @@
 package checkpoint
 
 import (
+	"errors"
 	"time"
 
 	"commitlab/engine/fsutil"
@@ -70,11 +71,13 @@ func (w *Writer) Step(time.Time) (int, error) {
 
 // Update saves the current checkpoint. First it saves two lists that recovery also needs: the
 // corrupt log ranges to skip, and the clock jumps (log offsets at which the store time decreases).
-// It also syncs the index if that is due.
+// It also syncs the index if that is due. If the ranges cannot be saved, it returns that error, but
+// still saves the checkpoint.
 func (w *Writer) Update() error {
+	var skippedErr error
 	if len(w.unsavedSkippedRanges) > 0 {
-		if err := w.SaveSkipped(w.unsavedSkippedRanges); err != nil {
-			return err
+		if skippedErr = w.dir.SaveSkipped(w.unsavedSkippedRanges); skippedErr == nil {
+			w.unsavedSkippedRanges = nil
 		}
 	}
 	next := w.Current()
@@ -91,7 +94,7 @@ func (w *Writer) Update() error {
 		}
 	}
 	w.syncIndexIfDue(next.Positions)
-	return w.Save(next)
+	return errors.Join(skippedErr, w.Save(next))
 }
 
 // Current returns a checkpoint that describes the data currently on disk. It starts from the saved
@@ -141,6 +144,11 @@ func (w *Writer) Saved() storedir.Checkpoint { return w.saved }
 // Save writes a checkpoint to disk if it differs from the last one. It ignores a disk-full error if
 // no checkpoint has ever been saved, because recovery is safe without one.
 func (w *Writer) Save(next storedir.Checkpoint) error {
+	if len(w.unsavedSkippedRanges) > 0 {
+		// The queues omit records that nothing on disk marks as skipped. If no entry counts as
+		// durable, the next recovery verifies the whole log and finds the corruption again.
+		next.Positions.QueuesDurable, next.Positions.QueuesSum = 0, 0
+	}
 	if next == w.saved {
 		return nil
 	}
@@ -163,11 +171,7 @@ func (w *Writer) SaveSkipped(skipped commitlog.Ranges) error {
 		w.unsavedSkippedRanges = skipped
 		return nil
 	}
-	if err != nil {
-		return err
-	}
-	w.unsavedSkippedRanges = nil
-	return nil
+	return err
 }
 
 // indexSyncBytes is how much of the log recovery may have to read for lost index items.

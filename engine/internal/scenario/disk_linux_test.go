@@ -322,6 +322,46 @@ func TestFullDisk_AllowsSkippingCorruption(t *testing.T) {
 	}
 }
 
+// The corruption is in an old file, which an Open normally does not verify.
+func TestFullDisk_DoesNotForgetASkippedRangeThatCannotBeSaved(t *testing.T) {
+	if !inNamespace(t) {
+		return
+	}
+	dir := filepath.Join(mountMemory(t, "16m"), "store")
+	o := small(Options{CommitLogFileBytes: fileBytes, OnCorruption: CorruptionSkip})
+	s := openUnaudited(t, dir, o, "its log will be corrupt")
+	m := newMessage("t", 0, text("x", 700))
+	put(t, s, m)
+	corrupt := put(t, s, m)
+	for logOf(s).Appended() < 10*fileBytes {
+		put(t, s, m)
+	}
+	noErrors(t, s.Close())
+	patch(t, dir, fileBytes, corrupt.PhysicalOffset, func(b []byte) { b[200] ^= 1 })
+	spares, err := filepath.Glob(filepath.Join(layoutOf(s).ConfigDir(), ".spare*"))
+	noErrors(t, err)
+	for _, path := range spares {
+		remove(t, path)
+	}
+	fill(t, filepath.Dir(dir), 0)
+
+	fromFirst := o
+	fromFirst.RecoverFrom = RecoverFirst
+	s = openUnaudited(t, dir, fromFirst, "its log is corrupt")
+	want := s.Snapshot().Recovery.Skipped
+	noErrors(t, partsOf(s).QueueFlusher.SyncAll())
+	killed := kill(t, s)
+	if err := s.Close(); err == nil {
+		t.Error("Close did not report the unsaved range")
+	}
+	for name, dir := range map[string]string{"killed": killed, "closed": dir} {
+		got := openUnaudited(t, dir, o, "its log is corrupt").Snapshot().Recovery.Skipped
+		if len(got) != 1 || !slices.Equal(got, want) {
+			t.Errorf("%s: the next Open skips %v, want %v", name, got, want)
+		}
+	}
+}
+
 // Messages that are put on a full disk, before the light queues are rebuilt, get light queue
 // offsets after those already assigned in the log.
 func TestFullDisk_KeepsLightQueueOffsets(t *testing.T) {
