@@ -41,8 +41,9 @@ var (
 
 	// ErrClosing means that Close has been called. Reads return it too.
 	ErrClosing = commitlog.ErrClosing
-	// ErrSyncFailed means that a flush to disk has failed. The store accepts no more messages until
-	// it is opened again.
+	// ErrSyncFailed means that a flush to disk has failed, or has found that another program
+	// truncated, removed or replaced the log file being written. The store accepts no more messages
+	// until it is opened again.
 	ErrSyncFailed = commitlog.ErrSyncFailed
 )
 

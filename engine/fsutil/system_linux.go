@@ -194,3 +194,11 @@ func WriteBack(path string, off, n int64) error {
 	defer file.Close()
 	return unix.SyncFileRange(int(file.Fd()), off, n, unix.SYNC_FILE_RANGE_WRITE|unix.SYNC_FILE_RANGE_WAIT_AFTER)
 }
+
+// identify returns the identity of the file at path, relative to fd. An empty path means fd itself.
+// Unlike stat, it does not query the file's times, which would make the next write update the inode.
+func identify(fd int, path string) (fileID, error) {
+	var s unix.Statx_t
+	err := unix.Statx(fd, path, unix.AT_EMPTY_PATH|unix.AT_STATX_DONT_SYNC, unix.STATX_INO, &s)
+	return fileID{unix.Mkdev(s.Dev_major, s.Dev_minor), s.Ino}, err
+}

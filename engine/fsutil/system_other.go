@@ -58,3 +58,13 @@ func OpenUncached(path string) (f *os.File, direct bool, err error) {
 
 // WriteBack is not supported on this system.
 func WriteBack(string, int64, int64) error { return errors.ErrUnsupported }
+
+func identify(fd int, path string) (id fileID, err error) {
+	var s unix.Stat_t
+	if path == "" {
+		err = unix.Fstat(fd, &s)
+	} else {
+		err = unix.Fstatat(fd, path, &s, 0)
+	}
+	return fileID{uint64(s.Dev), s.Ino}, err
+}

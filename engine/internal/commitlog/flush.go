@@ -65,9 +65,15 @@ func (l *Log) syncAndCheckpoint(limit, durableMs int64) error {
 // after each file. The caller holds syncMu.
 func (l *Log) syncFiles(limit int64) error {
 	end := min(l.Committed(), limit) // read once, or a fast writer could keep the loop going forever
-	for l.flushedOffset.Load() < end {
+	for {
 		f := l.files.Find(l.flushedOffset.Load())
 		if f == nil {
+			break
+		}
+		if err := f.CheckPath(); err != nil { // even with nothing to sync, so that Close reports it
+			return l.handleSyncError(err)
+		}
+		if l.flushedOffset.Load() >= end {
 			break
 		}
 		began := time.Now()
@@ -96,7 +102,7 @@ func (l *Log) syncFiles(limit int64) error {
 // handleSyncError returns the error to report for a failed sync. If data may be lost, it makes all
 // later appends and flushes fail. The caller holds syncMu.
 func (l *Log) handleSyncError(err error) error {
-	dataMayBeLost := segment.WritesLost(err) || errors.Is(err, segment.ErrTruncated)
+	dataMayBeLost := segment.WritesLost(err) || errors.Is(err, segment.ErrTruncated) || errors.Is(err, segment.ErrRemoved)
 	if !dataMayBeLost {
 		return err
 	}

@@ -2,6 +2,7 @@ package segment
 
 import (
 	"errors"
+	"fmt"
 	"os"
 
 	"commitlab/engine/fsutil"
@@ -65,5 +66,19 @@ func (f *File) reopenDescriptor() error {
 	}
 	f.region.SetFile(file)
 	f.descriptor.Store(file)
+	return nil
+}
+
+// ErrRemoved means that the path of a file that is in use no longer leads to that file.
+var ErrRemoved = errors.New("removed or replaced by another process")
+
+// CheckPath returns an error that wraps ErrRemoved if another process has deleted, renamed or
+// replaced the file. Writes and syncs of such a file succeed, but the next Open does not find the
+// data. A file without an open descriptor is not being written, and is not checked.
+func (f *File) CheckPath() error {
+	file := f.descriptor.Load()
+	if file != nil && !f.missing && fsutil.Removed(file, f.Path()) && !f.Destroying() {
+		return fmt.Errorf("%s was %w", f.Path(), ErrRemoved)
+	}
 	return nil
 }

@@ -22,6 +22,18 @@ func TestCheckLength_DoesNotMakeEveryWriteChangeTheInode(t *testing.T) {
 	}
 }
 
+func TestCheckPath_DoesNotMakeEveryWriteChangeTheInode(t *testing.T) {
+	o, _ := newOptions()
+	o.Mapper = mmap.OS
+	f := newFileAt(t, o, 0)
+	if timesAreExact(t, f, func() error { return nil }) {
+		t.Skip("this file system gives every write an exact time")
+	}
+	if timesAreExact(t, f, f.CheckPath) {
+		t.Error("every write after CheckPath got a new modification time")
+	}
+}
+
 // timesAreExact reports whether nearly all writes, each after a call of before, get a modification
 // time that is no earlier than their start.
 func timesAreExact(t *testing.T, f *File, before func() error) bool {
