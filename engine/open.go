@@ -234,8 +234,8 @@ func (s *Store) warnDelayed() {
 func (s *Store) logSettings() {
 	o := &s.opt
 	if err := o.checkLogFilesFit(retention.VolumeOf(s.dir)); err != nil && s.offline == nil {
-		o.Logger.Warn("the existing commit log files are too large; the log may exceed its limit or fill the disk",
-			"store", string(s.dir), "reason", err)
+		o.Logger.Warn("the existing commit log files are too large for maxLogBytes or the volume, because the log needs room for two of them; raise the limit or enlarge the volume, or start a new directory, since the file size of this one cannot change",
+			"store", string(s.dir), "commitLogFileBytes", o.CommitLogFileBytes, "maxLogBytes", o.MaxLogBytes)
 	}
 	o.Logger.Info("commit log retention settings",
 		"store", string(s.dir),

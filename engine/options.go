@@ -28,7 +28,8 @@ type Options struct {
 	Flush FlushMode
 	// MaxLogBytes limits the size of the records in the commit log. Above it, the oldest file is
 	// deleted even if it has not expired, but only if three quarters of the limit remain. Leave
-	// CommitLogFileBytes at zero, or choose at most a quarter of the limit.
+	// CommitLogFileBytes at zero, or choose at most a quarter of the limit. An existing store keeps
+	// its file size, so its log can take two such files however low the limit is.
 	//
 	// Puts wait if they are faster than deletion. With such sizes, the log's files therefore exceed
 	// the limit by at most three files, including the preallocated one, plus the puts in progress.
@@ -41,8 +42,12 @@ type Options struct {
 	MaxLogBytes int64
 	// FileReserved is the retention time: a commit log file expires when its newest record is older
 	// than this. Downtime and forward jumps of the system clock add to a record's age only after an
-	// hour, so a clock that is briefly wrong does not expire every file. Default: 72h.
-	// RocketMQ: fileReservedTime.
+	// hour, so a clock that is briefly wrong does not expire every file.
+	//
+	// An expired file is not deleted at once. It stays until an hour in DeleteWhen, by default 04:00
+	// to 05:00, unless disk usage or MaxLogBytes requires its deletion earlier.
+	//
+	// Default: 72h. Maximum: 300,000h, about 34 years. RocketMQ: fileReservedTime.
 	FileReserved time.Duration
 	// MemoryBytes is the memory that the store and its page cache can count on. It only determines
 	// the defaults of PopulateWindowBytes and ColdAfterBytes. Default: the memory of the machine or
@@ -103,8 +108,10 @@ type Options struct {
 	// can take the last blocks from the queues, and puts then fail until the queues have caught up.
 	// RocketMQ: mappedFileSizeCommitLog.
 	CommitLogFileBytes int64
-	// MaxBodyBytes is the size of the largest message body that a put accepts. Default: 4 MiB.
-	// RocketMQ: maxMessageSize.
+	// MaxBodyBytes is the size of the largest message body that a put accepts. The message must
+	// also fit in one commit log file, or the put fails with [ErrRecordTooLarge]. Raising
+	// MaxBodyBytes does not enlarge the files of an existing store; see CommitLogFileBytes.
+	// Default: 4 MiB. RocketMQ: maxMessageSize.
 	MaxBodyBytes int64
 	// AppendCRC ends each record with a checksum of the whole record, not only of its body.
 	// RocketMQ: enabledAppendPropCRC.
