@@ -385,7 +385,9 @@ const (
 	// later, on a background goroutine. That goroutine also frees every file larger than 32 MiB. It
 	// truncates the file in pieces, so that reads and syncs never wait long for the disk. Each
 	// pause lasts up to twice as long as the last piece took, and less as space runs short or the
-	// log grows faster. Another process that still has the deleted file open sees it shrink.
+	// log grows faster. A file that anyone else has open, mapped or linked is only closed, and keeps
+	// its contents. So is every file for which the store cannot check that. The check needs Linux
+	// with ext4, XFS, Btrfs, F2FS or tmpfs, and a process that owns the file or has CAP_LEASE.
 	DestroyBackground DestroyMode = "background"
 	// DestroyBlocking unmaps and closes the file in the retention pass, as RocketMQ does. While
 	// readers hold a commit log file, new reads of it are rejected and no later file is deleted.

@@ -17,6 +17,8 @@ func fallocate(int, int64) error { return errors.ErrUnsupported }
 
 func punchHole(int, int64, int64) error { return errors.ErrUnsupported }
 
+func truncateUnshared(int, int64) error { return errors.ErrUnsupported }
+
 func syncfs(int) error { return errors.ErrUnsupported }
 
 func disableReadAhead(int) {}

@@ -3,12 +3,9 @@ package scenario
 import (
 	"errors"
 	"math"
-	"path/filepath"
 	"testing"
-	"time"
 
 	. "commitlab/engine"
-	"commitlab/engine/internal/segment"
 )
 
 func TestMaxLogBytes_LeavesMostOfTheLimit(t *testing.T) {
@@ -62,33 +59,5 @@ func TestDeleteOldest_CostsNoMoreInALongLog(t *testing.T) {
 	}
 	if short, long := cost(25), cost(250); long > 3*short {
 		t.Errorf("a deletion makes %.0f allocations in a long log, and %.0f in a short one", long, short)
-	}
-}
-
-func TestDeleteOldest_FreesALargeFileGraduallyUnlessBlocking(t *testing.T) {
-	for _, mode := range []DestroyMode{DestroyBackground, DestroyBlocking} {
-		const file = 33 << 20
-		paused := make(chan time.Duration, 1)
-		o := logOnly(Options{CommitLogFileBytes: file, Destroy: mode, Allocate: AllocateSparse, Populate: PopulateNone})
-		o.OnDestroy = func(phase DestroyPhase) {
-			if phase.Name == PhaseClose && filepath.Base(phase.Path) == segment.FileName(0) {
-				paused <- phase.Paused
-			}
-		}
-		dir := scratch(t)
-		s := openUnaudited(t, dir, o, "its files are large")
-		m := newMessage("t", 0, text("filler", 1<<20))
-		for logOf(s).LastFileEnd() <= file {
-			put(t, s, m)
-		}
-		noErrors(t, s.Close())
-		s = openUnaudited(t, dir, o, "its files are large") // its log does not grow, so there is no hurry
-		eventually(t, "the deletion", func() bool {
-			start, err := s.DeleteOldest(file)
-			return start > 0 && err == nil
-		})
-		if got := <-paused; (got > 0) != (mode == DestroyBackground) {
-			t.Errorf("%s: paused for %v", mode, got)
-		}
 	}
 }

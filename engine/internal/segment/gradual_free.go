@@ -3,7 +3,6 @@ package segment
 import (
 	"math"
 	"os"
-	"syscall"
 	"time"
 
 	"commitlab/engine/fsutil"
@@ -60,7 +59,7 @@ func (f *File) openForShrink() {
 
 // shrink frees the disk space of a deleted file by truncating it in pieces, and returns the time
 // spent in the pauses between them. It uses and then closes the descriptor from openForShrink. The
-// file must no longer be mapped.
+// file's mapping and its other descriptor must be closed, or they count as another user.
 func (f *File) shrink() (pauseTime time.Duration, err error) {
 	t := &f.teardown
 	file := t.shrinkFile
@@ -68,21 +67,13 @@ func (f *File) shrink() (pauseTime time.Duration, err error) {
 		return 0, nil
 	}
 	t.shrinkFile = nil
-	info, err := file.Stat()
-	if err != nil { // the file may still have a name, so only close it
-		return 0, file.Close()
-	}
-	// The data must survive if it has another name: a hard link, or the target of a symbolic link.
-	unlinked := info.Sys().(*syscall.Stat_t).Nlink == 0
-	if unlinked {
-		pauseTime = f.truncateGradually(file)
-	}
+	pauseTime = f.truncateGradually(file)
 	return pauseTime, file.Close()
 }
 
 // truncateGradually truncates file piece by piece, and returns the time spent in pauses. It stops
-// early if the Reaper wants the space at once or a truncation fails. Closing the file then frees
-// the rest.
+// early if the Reaper wants the space at once, if someone else may still read the file, or if a
+// truncation fails. The kernel then frees the rest when the last user closes the file.
 func (f *File) truncateGradually(file *os.File) (actualPause time.Duration) {
 	var plannedPause time.Duration // a running total, so that oversleeping shortens later pauses
 	for size := f.size; size > 0; {
@@ -94,7 +85,7 @@ func (f *File) truncateGradually(file *os.File) (actualPause time.Duration) {
 		piece := pieceBytes(size, rate)
 		size -= piece
 		start := time.Now()
-		if err := file.Truncate(size); err != nil {
+		if err := fsutil.TruncateUnshared(file, size); err != nil {
 			break
 		}
 		end := time.Now()

@@ -1,0 +1,48 @@
+package fsutil
+
+import (
+	"errors"
+
+	"golang.org/x/sys/unix"
+)
+
+// truncateUnshared truncates under a write lease, which the kernel grants only to the sole user of
+// a file. A process that opens the file meanwhile, through /proc, waits for the truncation.
+func truncateUnshared(fd int, size int64) error {
+	if !leaseDetectsAllUsers(fd) {
+		return errors.ErrUnsupported
+	}
+	var file unix.Stat_t
+	if err := unix.Fstat(fd, &file); err != nil {
+		return err
+	}
+	if file.Nlink > 0 { // a hard link, or the target of a deleted symbolic link
+		return unix.EBUSY
+	}
+	// Opening a leased file sends a signal to the holder. The default, SIGIO, could end the program.
+	// Every Go program tolerates SIGURG, because the runtime uses it for preemption.
+	if _, err := unix.FcntlInt(uintptr(fd), unix.F_SETSIG, int(unix.SIGURG)); err != nil {
+		return err
+	}
+	if _, err := unix.FcntlInt(uintptr(fd), unix.F_SETLEASE, unix.F_WRLCK); err != nil {
+		return err
+	}
+	truncateErr := retryInterrupted(func() error { return unix.Ftruncate(fd, size) })
+	_, unlockErr := unix.FcntlInt(uintptr(fd), unix.F_SETLEASE, unix.F_UNLCK)
+	return errors.Join(truncateErr, unlockErr)
+}
+
+// leaseDetectsAllUsers reports whether the file system is known to refuse a write lease for every
+// file that is in use. Overlayfs, for example, overlooks a mapping whose descriptor is closed, and
+// FUSE overlooks the users of the underlying file.
+func leaseDetectsAllUsers(fd int) bool {
+	var disk unix.Statfs_t
+	if unix.Fstatfs(fd, &disk) != nil {
+		return false
+	}
+	switch uint32(disk.Type) {
+	case unix.EXT4_SUPER_MAGIC, unix.XFS_SUPER_MAGIC, unix.BTRFS_SUPER_MAGIC, unix.F2FS_SUPER_MAGIC, unix.TMPFS_MAGIC:
+		return true
+	}
+	return false
+}
