@@ -179,7 +179,6 @@ func (s *Store) start() {
 	}
 	s.cleaner.Start(time.Now())
 	s.log.Start()
-	s.checkpoint.Lag.Start(s.log.Appended())
 	s.services = newServices(s.jobs(), s.opt.Logger)
 	s.services.start()
 }

@@ -54,10 +54,9 @@ func (r PutResult) End() int64 { return r.PhysicalOffset + int64(r.Size) }
 // message still has the property. Delete it before you forward the message, or it is delayed again.
 //
 // Put waits while too much of the log is unflushed or undispatched (32 to 128 MiB, depending on the
-// memory), for a checkpoint that lags far behind, and for retention when space is short.
-// If it cannot append in time, by default within 5 s, it fails with [ErrOverloaded]; see
-// Options.PutTimeout. Waiting puts are served roughly in order of arrival. Snapshot.PutWaits says
-// what they have waited for.
+// memory), and for retention when space is short. If it cannot append in time, by default within
+// 5 s, it fails with [ErrOverloaded]; see Options.PutTimeout. Waiting puts are served roughly in
+// order of arrival. Snapshot.PutWaits says what they have waited for.
 //
 // If Put fails and the result's Size is 0, nothing was stored. If Size is not 0, the message was
 // appended but may not be on disk. The error is then [ErrFlushTimeout], [ErrSyncFailed], or

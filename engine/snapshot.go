@@ -213,12 +213,10 @@ type Timing struct {
 // waits do not overlap. Time in the kernel, such as a page fault of the append, is not included.
 type PutWaits struct {
 	// FlushBacklog and DispatchBacklog are waits because too much of the log was unflushed or
-	// undispatched. Checkpoint is the wait for a slow sync of the queues or the checkpoint, and
-	// Retention that for the deletion of old files. If the cause changes among these four during a
-	// wait, the whole wait counts for the last one.
+	// undispatched. Retention is the wait for the deletion of old files. If the cause changes among
+	// these three during a wait, the whole wait counts for the last one.
 	FlushBacklog    Timing `json:"flushBacklog"`
 	DispatchBacklog Timing `json:"dispatchBacklog"`
-	Checkpoint      Timing `json:"checkpoint"`
 	Retention       Timing `json:"retention"`
 
 	// Lock is the wait for other appends. A put first spins briefly, which is not counted.
@@ -237,7 +235,6 @@ func putWaits(c *waits.Counters) PutWaits {
 	return PutWaits{
 		FlushBacklog:    Timing(c[waits.FlushBacklog].Timing()),
 		DispatchBacklog: Timing(c[waits.DispatchBacklog].Timing()),
-		Checkpoint:      Timing(c[waits.Checkpoint].Timing()),
 		Retention:       Timing(c[waits.Retention].Timing()),
 		Lock:            Timing(c[waits.Lock].Timing()),
 		NextFile:        Timing(c[waits.NextFile].Timing()),

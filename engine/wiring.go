@@ -260,13 +260,11 @@ func (s *Store) newCleaner() *retention.Cleaner {
 // newWriter returns the writer for puts, with its back-pressure.
 func (s *Store) newWriter() logio.Writer {
 	gate := backpressure.NewGate(backpressure.Config{
-		Log:           s.log,
-		Cleaner:       s.cleaner,
-		Dispatch:      s.dispatch,
-		CheckpointLag: &s.checkpoint.Lag,
-		QueueSyncer:   s.wakers.queues,
-		VolumeBytes:   retention.VolumeOf(s.dir).CapacityBytes,
-		Closing:       s.closing,
+		Log:         s.log,
+		Cleaner:     s.cleaner,
+		Dispatch:    s.dispatch,
+		VolumeBytes: retention.VolumeOf(s.dir).CapacityBytes,
+		Closing:     s.closing,
 	})
 	return logio.Writer{
 		Log:           s.log,
@@ -338,7 +336,6 @@ func (s *Store) newQueueSyncer() *checkpoint.QueueSyncer {
 		Flusher:     s.queueFlusher,
 		Dispatch:    s.dispatch,
 		Writer:      s.checkpoint,
-		WriterWaker: s.wakers.checkpoint,
 		Interval:    s.opt.FlushIntervalConsumeQueue,
 		UntilGrowth: s.idleUntilGrowth,
 	})

@@ -1,7 +1,7 @@
 // Package backpressure makes puts wait while the store's background work lags too far behind them.
 //
-// Four kinds of work can hold up a put: the flush of the commit log, dispatch, the checkpoint and
-// the deletion of old files. Waiting puts form a line, and only the first one polls.
+// Three kinds of work can hold up a put: the flush of the commit log, dispatch and the deletion of
+// old files. Waiting puts form a line, and only the first one polls.
 package backpressure
 
 import (
@@ -9,12 +9,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"commitlab/engine/internal/checkpoint"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/segment"
-	"commitlab/engine/internal/service"
 	"commitlab/engine/internal/waits"
 )
 
@@ -32,13 +30,11 @@ const undispatchedDivisor = 128
 
 // Config lists the parts of a store whose progress a Gate watches.
 type Config struct {
-	Log           *commitlog.Log
-	Cleaner       *retention.Cleaner
-	Dispatch      *dispatch.Dispatcher // nil if dispatch is disabled
-	CheckpointLag *checkpoint.Lag
-	QueueSyncer   *service.Waker  // woken when puts wait for the checkpoint
-	VolumeBytes   int64           // capacity of the log's volume; 0 if unknown
-	Closing       <-chan struct{} // closed when the store begins to close
+	Log         *commitlog.Log
+	Cleaner     *retention.Cleaner
+	Dispatch    *dispatch.Dispatcher // nil if dispatch is disabled
+	VolumeBytes int64                // capacity of the log's volume; 0 if unknown
+	Closing     <-chan struct{}      // closed when the store begins to close
 }
 
 // A Gate lets puts pass while every backlog is within its bound. It is safe for concurrent use.
@@ -147,9 +143,9 @@ func (g *Gate) waitCause() waits.Cause {
 	return waits.None
 }
 
-// leastRoom returns how many more bytes may be appended before puts must wait. The flush, dispatch
-// and the checkpoint may each lag behind the log by a limited amount, and cause is the one that is
-// closest to its limit. room is 0 or negative if that limit has been reached.
+// leastRoom returns how many more bytes may be appended before puts must wait. The flush and
+// dispatch may each lag behind the log by a limited amount, and cause is the one that is closer to
+// its limit. room is 0 or negative if that limit has been reached.
 func (g *Gate) leastRoom(logEnd int64) (room int64, cause waits.Cause) {
 	room, cause = g.cfg.Log.FlushRoom(logEnd), waits.FlushBacklog
 	dispatcher := g.cfg.Dispatch
@@ -161,19 +157,6 @@ func (g *Gate) leastRoom(logEnd int64) (room int64, cause waits.Cause) {
 	dispatchRoom := min(maxBacklog, g.maxUndispatchedBytes) - dispatcher.BacklogBytes()
 	if dispatchRoom < room {
 		room, cause = dispatchRoom, waits.DispatchBacklog
-	}
-
-	// Measure the checkpoint's lag from dispatchableEnd instead of logEnd. That leaves out records
-	// that wait for a queue repair or for replication, which no checkpoint can cover yet.
-	dispatchableEnd := dispatcher.CompleteBelow() + dispatcher.BacklogBytes()
-	allowedEnd := g.cfg.CheckpointLag.MaxLogEnd(maxBacklog)
-	checkpointRoom := allowedEnd - dispatchableEnd
-	if checkpointRoom < room {
-		room, cause = checkpointRoom, waits.Checkpoint
-	}
-	if checkpointRoom <= 0 {
-		// The checkpoint needs a sync of the queues, but the syncer sleeps while no put appends.
-		g.cfg.QueueSyncer.Wake()
 	}
 	return room, cause
 }

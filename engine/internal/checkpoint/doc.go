@@ -1,8 +1,7 @@
 // Package checkpoint records what is durable, and runs the syncs that advance it.
 //
 //	QueueSyncer ── syncs the consume queues ──► Writer ── saves ──► checkpoint file
-//	     └───────────────► Lag ◄──────────────────┘
 //
 // Recovery starts at the checkpoint and trusts it, so it must never cover data that has not been
-// flushed. The [Lag] bounds how much recovery has to repeat. Package storedir has the file format.
+// flushed. Package storedir has the file format.
 package checkpoint

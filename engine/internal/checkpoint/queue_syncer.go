@@ -18,7 +18,6 @@ type SyncerConfig struct {
 	Flusher     *consumequeue.Flusher
 	Dispatch    *dispatch.Dispatcher
 	Writer      *Writer
-	WriterWaker *service.Waker
 	Interval    time.Duration        // between the periodic runs of the Flusher
 	UntilGrowth func() time.Duration // for how long nothing new will be dispatched
 }
@@ -54,7 +53,6 @@ func (q *QueueSyncer) Idle() time.Duration { return min(q.cfg.UntilGrowth(), tim
 // Step syncs all queues if the log has grown enough, and runs the flusher if its interval has
 // passed.
 func (q *QueueSyncer) Step(now time.Time) (int, error) {
-	defer q.publishSyncedOffset()
 	if err := q.syncAllIfGrown(); err != nil {
 		return 0, err
 	}
@@ -82,20 +80,9 @@ func (q *QueueSyncer) syncAllIfGrown() error {
 	// bytesPerSync depends on the number of queues and is costly to compute, so the check above
 	// used the value of an earlier call. Update it and check again.
 	q.bytesPerSync = max(commitlog.MaxFlushBytes, q.cfg.Queues.LogBytesPerSync())
-	q.cfg.Writer.Lag.bytesPerSync.Store(q.bytesPerSync)
 	if unsyncedBytes < q.bytesPerSync {
 		return nil
 	}
-	q.syncedOffset = dispatched // even if the sync fails, so that puts do not wait for it
+	q.syncedOffset = dispatched // even if the sync fails, so that it is not retried at every step
 	return q.cfg.Flusher.SyncAll()
-}
-
-// publishSyncedOffset passes syncedOffset to the checkpoint writer and wakes it, if the offset has
-// advanced.
-func (q *QueueSyncer) publishSyncedOffset() {
-	synced := &q.cfg.Writer.Lag.syncedOffset
-	if q.syncedOffset > synced.Load() {
-		synced.Store(q.syncedOffset)
-		q.cfg.WriterWaker.Wake()
-	}
 }

@@ -17,7 +17,7 @@ import (
 // log, the consume queues and the index is on disk. It records this as store times, for RocketMQ,
 // and as log offsets. It runs every second and after each sync of all consume queues.
 //
-// Only Lag and NoteLogDurable are safe for concurrent use.
+// Only NoteLogDurable is safe for concurrent use.
 type Writer struct {
 	// These are the parts of the store whose progress the checkpoint records. Each is set when the
 	// part has been created, and stays nil if the options disable it.
@@ -26,8 +26,6 @@ type Writer struct {
 	QueueFlush *consumequeue.Flusher
 	Index      *index.Set
 	Delivery   *schedule.Service
-
-	Lag Lag
 
 	dir        storedir.Layout
 	replicated bool                     // also save the confirmed offset
@@ -59,15 +57,8 @@ func (w *Writer) Name() string { return "checkpoint" }
 // NoteLogDurable records the flushed offset. The commit log calls it after each flush.
 func (w *Writer) NoteLogDurable(offset int64) error { return w.file.NoteLogDurable(offset) }
 
-// Step saves the checkpoint if it has changed. It then records in Lag that the checkpoint covers
-// the last sync of the queues, which lets waiting puts continue. Lag is updated even if the save
-// fails, because further waiting would not help the puts.
-func (w *Writer) Step(time.Time) (int, error) {
-	queuesSyncedOffset := w.Lag.syncedOffset.Load() // read first, so that the checkpoint covers this sync
-	err := w.Update()
-	w.Lag.checkpointedOffset.Store(queuesSyncedOffset)
-	return 0, err
-}
+// Step saves the checkpoint if it has changed.
+func (w *Writer) Step(time.Time) (int, error) { return 0, w.Update() }
 
 // Update saves the current checkpoint. First it saves two lists that recovery also needs: the
 // corrupt log ranges to skip, and the clock jumps (log offsets at which the store time decreases).

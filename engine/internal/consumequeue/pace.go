@@ -76,7 +76,7 @@ func (t *Table) syncPaced(queues []*NamedQueue, sync func(**NamedQueue) error) e
 	return errors.Join(errs...)
 }
 
-// maxWriteBackTime ends writeBack if the log does not grow, as while puts wait for the checkpoint.
+// maxWriteBackTime ends writeBack if the log does not grow.
 const maxWriteBackTime = 500 * time.Millisecond
 
 // writeBack writes the new entries of mapped queues to the disk, to make the syncs that follow

@@ -17,7 +17,6 @@ import (
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/logging"
 	"commitlab/engine/internal/segment"
-	"commitlab/engine/internal/service"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
@@ -258,12 +257,11 @@ func TestQueueSync_WaitsForMoreDataAfterAFailedSync(t *testing.T) {
 	saved.Positions.QueuesDurable = -commitlog.MaxFlushBytes // as if that much had been written since
 	parts := partsOf(s)
 	syncer := checkpoint.NewQueueSyncer(checkpoint.SyncerConfig{
-		Queues:      parts.Queues,
-		Flusher:     parts.QueueFlusher,
-		Dispatch:    parts.Dispatcher,
-		Writer:      checkpoint.NewWriter(parts.Dir, saved, false),
-		WriterWaker: service.NewWaker(),
-		Interval:    never,
+		Queues:   parts.Queues,
+		Flusher:  parts.QueueFlusher,
+		Dispatch: parts.Dispatcher,
+		Writer:   checkpoint.NewWriter(parts.Dir, saved, false),
+		Interval: never,
 	})
 	for _, want := range []error{syscall.EMFILE, nil} {
 		if _, err := syncer.Step(time.Now()); !errors.Is(err, want) {

@@ -2,16 +2,13 @@ package scenario
 
 import (
 	"context"
-	"errors"
-	"log/slog"
 	"os"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
+	"time"
 
 	. "commitlab/engine"
-	"commitlab/engine/internal/checkpoint"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap"
@@ -74,37 +71,36 @@ func TestRecovery_RebuiltEntriesCountTowardTheNextSync(t *testing.T) {
 	eventually(t, "a sync of all queues", func() bool { return partsOf(s).QueueFlusher.Durable() != nil })
 }
 
-// A fast writer once outran a slow sync of the queues, and recovery had to read all that it wrote.
-func TestPut_WaitsForASlowSyncOfTheQueues(t *testing.T) {
+func TestPut_ContinuesWhileASyncOfTheQueuesHangs(t *testing.T) {
 	skipIfShort(t)
-	for name, outcome := range map[string]error{"succeeds": nil, "fails": syscall.EIO} {
-		t.Run(name, func(t *testing.T) {
-			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-			s, err := Open(t.TempDir(), overloadable(withMapper(Options{Logger: slog.New(slog.DiscardHandler)}, disk)))
-			noErrors(t, err)
-			defer s.Close()
-			resumed := make(chan struct{})
-			resume := sync.OnceFunc(func() { close(resumed) })
-			defer resume()
-			disk.SetRule(func(op mmaptest.Op, path string) error {
-				if !isSync(op) || !strings.Contains(path, "consumequeue") {
-					return nil
-				}
-				<-resumed
-				return outcome
-			})
+	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+	o := overloadable(withMapper(Options{}, disk))
+	o.FlushIntervalConsumeQueue, o.FlushConsumeQueueThoroughInterval = never, never
+	s := openUnaudited(t, t.TempDir(), o, "the log is large")
+	resumed := make(chan struct{})
+	resume := sync.OnceFunc(func() { close(resumed) })
+	defer resume()
+	disk.SetRule(func(op mmaptest.Op, path string) error {
+		if isSync(op) && strings.Contains(path, "consumequeue") {
+			<-resumed
+		}
+		return nil
+	})
 
-			m := newMessage("t", 0, text("large", 1<<20))
-			for s.Snapshot().PutWaits.Checkpoint.Count == 0 {
-				if end := logOf(s).Appended(); end > (checkpoint.MaxLagDistances+1)*commitlog.MaxFlushBytes {
-					t.Fatalf("the log has grown to %d bytes without a sync of the queues", end)
-				}
-				if _, err := putBriefly(s, m); err != nil && !errors.Is(err, context.DeadlineExceeded) {
-					t.Fatal(err)
-				}
-			}
-			resume()
-			put(t, s, m)
-		})
+	m := newMessage("t", 0, text("large", 1<<20))
+	for logOf(s).Appended() < 4*commitlog.MaxFlushBytes {
+		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second) // only ends a failing test
+		_, err := s.PutContext(ctx, m)
+		cancel()
+		if err != nil {
+			t.Fatal(err)
+		}
 	}
+	if durable := checkpointNow(t, s).Positions.QueuesDurable; durable != 0 {
+		t.Errorf("the checkpoint covers the queues up to %d without a sync", durable)
+	}
+	resume()
+	eventually(t, "a checkpoint near the end of the log", func() bool {
+		return logOf(s).Appended()-checkpointNow(t, s).Positions.QueuesDurable < commitlog.MaxFlushBytes
+	})
 }

@@ -47,12 +47,13 @@ func bytesRead(t *testing.T, counter string, work func()) int64 {
 }
 
 // A child process fills a store that has default options, and is killed at full speed. The test
-// opens that store, closes it and opens it again, each time with nothing in the page cache.
+// opens that store, closes it and opens it again, each time with nothing in the page cache. Apart
+// from the log after the checkpoint, what Open reads must not depend on the size of the store.
 func TestOpen_ReadsLittleOfALargeStore(t *testing.T) {
 	if *largeLogGiB == 0 {
 		t.Skip("needs -large-log")
 	}
-	const childDir, mostBytes = "COMMITLAB_LARGE_STORE", 512 << 20
+	const childDir = "COMMITLAB_LARGE_STORE"
 	for name, hasKey := range map[string]func(i int) bool{
 		"many keys":   func(int) bool { return true },
 		"one old key": func(i int) bool { return i == 0 },
@@ -71,12 +72,16 @@ func TestOpen_ReadsLittleOfALargeStore(t *testing.T) {
 				t.Fatalf("the writer was not killed: %v\n%s", err, output)
 			}
 			for _, after := range []string{"a kill", "Close"} {
+				saved := readCheckpoint(t, dir)
+				checkpointed := min(saved.Positions.LogDurable, saved.Positions.QueuesDurable)
 				evictFiles(t, dir)
 				var s *Store
 				n := bytesRead(t, fromDisk, func() { s = openWithDefaults(t, dir) })
 				r := s.Snapshot().Recovery
 				t.Logf("after %s: read %d MiB, verified %d of %d MiB (%s)",
 					after, n>>20, r.BytesScanned>>20, r.EndOffset>>20, r.Reason)
+				const fixedBytes = 512 << 20 // mainly for the last index file
+				mostBytes := fixedBytes + r.EndOffset - checkpointed
 				if n == 0 || n > mostBytes {
 					t.Errorf("after %s: read %d bytes from a disk, want 1 to %d", after, n, mostBytes)
 				}

@@ -8,7 +8,6 @@ const (
 	None Cause = iota
 	FlushBacklog
 	DispatchBacklog
-	Checkpoint
 	Retention
 	Lock
 	NextFile
@@ -22,7 +21,6 @@ var descriptions = [causeCount]string{
 	None:            "nothing",
 	FlushBacklog:    "the flush of earlier messages",
 	DispatchBacklog: "the dispatch of earlier messages",
-	Checkpoint:      "the sync of the queues and the checkpoint",
 	Retention:       "the deletion of old files",
 	Lock:            "another append",
 	NextFile:        "the next file",
