@@ -8,7 +8,9 @@
 #     fields that a script cannot control;
 #   - each store can continue a directory that the other closed cleanly or left after a kill, also
 #     with different delay levels;
-#   - after every step both stores read the same data, including every acknowledged message;
+#   - after every step both stores read the same data, including every acknowledged message,
+#     except that RocketMQ may lose keys when it is killed;
+#   - Go finds every acknowledged message under exactly the keys that were put;
 #   - after topics were deleted and recreated, `loadgen store repair` rebuilds the same queues as
 #     Java has.
 #
@@ -54,6 +56,7 @@ put() {
   [ "$code" = "$want" ] || fail "$side $verb exited with code $code, want $want" log
   [ "$end" = close ] || remove_empty_queue_files
   puts+=("$script")
+  last_put="$side $end"
   # The function same checks these results against what both sides read later.
   log_step "$side puts $(wc -l < "$script.results") operations, $end"
 }
@@ -76,7 +79,11 @@ same() {
   cp -a store copy.java
   "$interop" dump --release "$g" "${puts[0]}" copy.go > dump.go 2> log || fail "go cannot read the store" log
   timeout 180 "$rocketmq" "$g" read "$PWD/copy.java" "${puts[0]}" > dump.java 2> log || fail "java cannot read the store" log
-  "$interop" compare --release "$g" dump.java dump.go > log 2>&1 || fail "the dumps differ" log
+  # After its own kill, RocketMQ drops its unfinished index file, but may index only the end of the
+  # log again. Its queries are then no reference. The loop below checks Go's against the scripts.
+  local omit=
+  [ "$last_put" != "java kill" ] || omit='/^{"kind":"key"/d'
+  "$interop" compare --release "$g" <(sed "$omit" dump.java) <(sed "$omit" dump.go) > log 2>&1 || fail "the dumps differ" log
   local lines untimed held=0 n script
   lines=$(sed -n '1s/ .*//p' log)
   untimed=$(sed -n '2p' log)

@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
@@ -20,12 +22,12 @@ var errLost = errors.New("acknowledged message lost or changed")
 // CheckAcknowledged checks that a store dump contains every message that was acknowledged while the
 // test script s ran. The parameter "results" supplies the put results that this engine or RocketMQ
 // printed, as JSON lines. Each message must be at its acknowledged offset, with the fields and body
-// checksum that the script specifies.
+// checksum that the script specifies. Queries must find it under exactly the keys in the script.
 //
 // It returns the number of messages checked. The error identifies the first message that is missing
 // or different.
 func CheckAcknowledged(s *Script, results, dump io.Reader) (messages int, err error) {
-	records, err := readRecords(dump)
+	contents, err := readDump(dump)
 	if err != nil {
 		return 0, err
 	}
@@ -43,7 +45,7 @@ func CheckAcknowledged(s *Script, results, dump io.Reader) (messages int, err er
 			return messages, fmt.Errorf("invalid result for operation %d: status is %s; want PUT_OK and an operation number below %d",
 				r.OperationNumber, r.Status, len(s.Operations))
 		}
-		intact, err := checkPut(s.Operations[r.OperationNumber].Messages, r, records)
+		intact, err := checkPut(s.Operations[r.OperationNumber].Messages, r, contents)
 		messages += intact
 		if err != nil {
 			return messages, err
@@ -53,10 +55,10 @@ func CheckAcknowledged(s *Script, results, dump io.Reader) (messages int, err er
 
 // checkPut checks that the messages of one put or batch are stored consecutively, starting at
 // result.Offset. It returns the number of messages before the first missing or different one.
-func checkPut(messages []Message, result Result, records map[int64]recordLine) (intact int, err error) {
+func checkPut(messages []Message, result Result, contents dumpContents) (intact int, err error) {
 	offset := result.Offset
 	for i := range messages {
-		got, ok := records[offset]
+		got, ok := contents.records[offset]
 		if !ok {
 			return i, fmt.Errorf("%w: message %d of operation %d: no record at offset %d",
 				errLost, i, result.OperationNumber, offset)
@@ -66,25 +68,56 @@ func checkPut(messages []Message, result Result, records map[int64]recordLine) (
 			return i, fmt.Errorf("%w: message %d of operation %d, record at offset %d (-want +got):\n%s",
 				errLost, i, result.OperationNumber, offset, diff)
 		}
+		if found, keys := contents.keys[offset], indexedKeys(&messages[i], want.Topic); !slices.Equal(found, keys) {
+			return i, fmt.Errorf("%w: message %d of operation %d, record at offset %d: found under the keys %q, want %q",
+				errLost, i, result.OperationNumber, offset, found, keys)
+		}
 		offset += int64(got.Size)
 	}
 	return len(messages), nil
 }
 
-// readRecords returns the commit log records listed in a dump, keyed by log offset.
-func readRecords(dump io.Reader) (map[int64]recordLine, error) {
-	records := make(map[int64]recordLine)
-	s := newScanner(dump)
-	for s.Scan() {
-		var line recordLine
-		if err := json.Unmarshal(s.Bytes(), &line); err != nil {
-			return nil, fmt.Errorf("decode the store dump: %w", err)
-		}
-		if line.Kind == "record" {
-			records[line.Offset] = line
+// indexedKeys returns, in sorted order, the keys under which queries must find m in the given topic.
+func indexedKeys(m *Message, topic string) (keys []topicKey) {
+	if !message.TransactionOf(m.SysFlag).Indexed() {
+		return nil
+	}
+	properties := propertyMap(m.engineMessage().Properties)
+	names := append(strings.Split(properties[message.PropertyKeys], " "), properties[message.PropertyUniqueKey])
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		if name != "" {
+			keys = append(keys, topicKey{topic, name})
 		}
 	}
-	return records, s.Err()
+	return keys
+}
+
+// dumpContents holds what a dump says about each log offset.
+type dumpContents struct {
+	records map[int64]recordLine
+	keys    map[int64][]topicKey // the queries that returned the record, in sorted order
+}
+
+func readDump(dump io.Reader) (dumpContents, error) {
+	contents := dumpContents{make(map[int64]recordLine), make(map[int64][]topicKey)}
+	s := newScanner(dump)
+	for s.Scan() {
+		var record recordLine
+		var query keyLine
+		if err := errors.Join(json.Unmarshal(s.Bytes(), &record), json.Unmarshal(s.Bytes(), &query)); err != nil {
+			return contents, fmt.Errorf("decode the store dump: %w", err)
+		}
+		switch record.Kind {
+		case "record":
+			contents.records[record.Offset] = record
+		case "key":
+			for _, offset := range query.Offsets {
+				contents.keys[offset] = append(contents.keys[offset], topicKey{query.Topic, query.Key})
+			}
+		}
+	}
+	return contents, s.Err()
 }
 
 // maxDelayLevel is the number of delay levels in RocketMQ's default configuration.

@@ -164,3 +164,22 @@ func TestCompareDumps_AcceptsMissingDeliveryTimeOnlyForV4(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckAcknowledged_ChecksKeysAgainstTheScript(t *testing.T) {
+	script, err := Steps("t/1/2")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir, results := writeStore(t, script)
+	text := dump(t, open(t, dir, script), V5)
+	for name, changed := range map[string]string{
+		"not found":   strings.Replace(text, `"offsets":[0]`, `"offsets":[]`, 1),
+		"found twice": strings.Replace(text, `"offsets":[0]`, `"offsets":[0,0]`, 1),
+		"wrong key":   strings.Replace(text, `"key-1","offsets":[`, `"key-1","offsets":[0,`, 1),
+	} {
+		_, err := CheckAcknowledged(script, bytes.NewReader(results), strings.NewReader(changed))
+		if !errors.Is(err, errLost) {
+			t.Errorf("%s: got error %v, want errLost", name, err)
+		}
+	}
+}
