@@ -20,8 +20,11 @@ type Run struct {
 	Error     string    `json:"error,omitempty"` // the details of any Status but OK
 
 	Store Store `json:"store"`
-	// MemoryLimitBytes is the limit of the store's cgroup, or 0 if its memory was not limited.
+	// MemoryLimitBytes is the limit on the store's memory, or 0 if there was none.
 	MemoryLimitBytes int64 `json:"memory_limit_bytes"`
+	// LimitedByEviction says that the lab kept to that limit by evicting the old part of the log
+	// from the page cache. Otherwise a cgroup enforced it.
+	LimitedByEviction bool `json:"limited_by_eviction,omitempty"`
 	// Notes say how the run differed from its plan, and what each kind of pressure did.
 	Notes []string `json:"notes,omitempty"`
 	// NotInEffect lists the techniques that the store was asked for, but could not use.
