@@ -14,11 +14,6 @@ func (t *Table) addNotes(runs []*result.Run) {
 	if t.CompleteBlocks < t.Study.Blocks {
 		t.addNote("Only %d of the study's %d blocks are complete.", t.CompleteBlocks, t.Study.Blocks)
 	}
-	if offered := t.Disk.Steps[0].Offered; offered < t.Study.TryRate {
-		t.addNote("The load was lowered to %.0f appends/s. In a trial at %.0f, a configuration "+
-			"fell behind or missed the objective (append p99 of %v, end-to-end p99 of %v).",
-			offered, t.Study.TryRate, t.Study.Objective.PutP99, t.Study.Objective.EndToEndP99)
-	}
 	if note := busyNote(runs); note != "" {
 		t.addNote("%s", note)
 	}

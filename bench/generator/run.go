@@ -116,26 +116,6 @@ func (s *Session) pastCapacity() bool {
 	return appendsOverloaded || dispatchOverloaded || failedTwice
 }
 
-// MissesObjective reports whether a store clearly misses the objective under the load of the plan's
-// first step. The store gets up to three short tries, so that a single stall does not decide. It
-// misses the objective if it fails all three, hangs, or is killed for memory.
-func MissesObjective(ctx context.Context, plan Plan) (missed bool, run *result.Run) {
-	const tries = 3
-	load := plan.Steps[0]
-	load.Duration = min(load.Duration, time.Second)
-	plan.Steps = []result.Load{load}
-	s, err := start(ctx, plan) // an error skips the steps, and Close turns it into the run's status
-	var step result.Step
-	for err == nil && !step.MetObjective && len(s.run.Steps) < tries {
-		step, err = s.Step(ctx, load)
-	}
-	run = s.Close(ctx, err)
-	if run.Status == result.OK {
-		return !step.MetObjective, run
-	}
-	return run.Status == result.OutOfMemory || run.Status == result.Hung, run
-}
-
 const (
 	pilotStepDuration = 400 * time.Millisecond
 	// The pilot starts at this share of the rate at which the log was filled.

@@ -41,7 +41,6 @@ type Condition struct {
 	Configs  []string `json:"configs"` // those that run in it
 	Workload Workload `json:"workload"`
 	Pressure string   `json:"pressure,omitempty"`
-	TryRate  float64  `json:"try_rate,omitempty"`
 }
 
 // RunsConfig reports whether a configuration runs on d. All do, unless d has a condition.
@@ -57,7 +56,6 @@ func (s Study) ForDisk(d Disk) Study {
 	}
 	s.Workload = d.Condition.Workload
 	s.Pressure = d.Condition.Pressure
-	s.TryRate = d.Condition.TryRate
 	s.Configs = slices.DeleteFunc(slices.Clone(s.Configs), func(c Config) bool { return !d.RunsConfig(c.Name) })
 	return s
 }

@@ -34,9 +34,6 @@ type Study struct {
 	Workload  Workload  `json:"workload"`
 	Pressure  string    `json:"pressure,omitempty"` // in the syntax of the flag --pressure
 	Objective Objective `json:"objective"`
-	// TryRate, if not 0, is the append rate at which the pilot began. The one step of each disk has
-	// that rate, unless a configuration clearly missed the objective there.
-	TryRate float64 `json:"try_rate,omitempty"`
 	// HoldDuration, if not 0, is the least duration of the holds with which each run searches for
 	// its highest rate. Without holds, a study has no highest rate.
 	HoldDuration time.Duration `json:"hold_ns,omitempty"`

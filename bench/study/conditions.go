@@ -14,11 +14,11 @@ import (
 
 // A condition is a variation of a study. Each field that is set replaces that of the study.
 type condition struct {
-	Name     string        `yaml:"name"`
-	Disk     string        `yaml:"disk"`
-	Workload workloadField `yaml:"workload"`
-	TryRate  float64       `yaml:"tryRate" check:"rate,positive"`
-	Pressure string        `yaml:"pressure"`
+	Name     string         `yaml:"name"`
+	Disk     string         `yaml:"disk"`
+	Workload workloadField  `yaml:"workload"`
+	Rate     workload.Rates `yaml:"rate"`
+	Pressure string         `yaml:"pressure"`
 
 	workload workload.Spec    `yaml:"-"`
 	pressure machine.Pressure `yaml:"-"`
@@ -67,9 +67,8 @@ func (s Spec) withCondition(c condition) Spec {
 		}
 		s.Workload = c.workload
 	}
-	if c.TryRate > 0 {
-		s.SetRates(nil) // TryRate applies only to a workload without rates
-		s.TryRate = c.TryRate
+	if len(c.Rate) > 0 {
+		s.SetRates(c.Rate)
 	}
 	var configs []Config
 	for _, config := range s.Configs {
@@ -118,7 +117,7 @@ func (s Spec) planConditions(plan *result.Study, o Options) error {
 
 // asCondition returns the parts of a plan that can differ between conditions.
 func asCondition(name string, p result.Study) result.Condition {
-	c := result.Condition{Name: name, Workload: p.Workload, Pressure: p.Pressure, TryRate: p.TryRate}
+	c := result.Condition{Name: name, Workload: p.Workload, Pressure: p.Pressure}
 	for _, config := range p.Configs {
 		c.Configs = append(c.Configs, config.Name)
 	}
@@ -130,7 +129,6 @@ type setup struct {
 	*result.Disk
 	workload workload.Spec
 	pressure machine.Pressure
-	tryRate  float64
 }
 
 // setupsOf decodes the workload and the pressure that apply on each disk of a plan. Each setup
@@ -138,7 +136,7 @@ type setup struct {
 func setupsOf(plan result.Study) (setups []setup, err error) {
 	for i, d := range plan.Disks {
 		diskPlan := plan.ForDisk(d) // the plan with this disk's overrides, if any
-		s := setup{Disk: &plan.Disks[i], tryRate: diskPlan.TryRate}
+		s := setup{Disk: &plan.Disks[i]}
 		var pressureErr error
 		s.pressure, pressureErr = machine.ParsePressure(diskPlan.Pressure)
 		workloadErr := json.Unmarshal(diskPlan.Workload.Definition, &s.workload)

@@ -77,7 +77,7 @@ func (r *runner) runCost(s store, setup setup) cost {
 	}
 	steps := setup.Steps
 	if len(steps) == 0 { // the steps have not been chosen yet
-		steps = w.StepLoads([]float64{setup.tryRate})
+		steps = w.StepLoads(nil)
 	}
 	for _, load := range steps {
 		c.duration += load.Duration

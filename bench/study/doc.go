@@ -27,13 +27,13 @@
 //	  - {name: staging, target: "host:10911"}  # one that is already running
 //	disks: [real, gp3, "gp3,iops=6000"]      # see package disk
 //	workload: small                          # a name, a path, or the fields of a workload file
-//	rate: 5k,10k,20k                         # or tryRate: 20k, which a pilot may halve
+//	rate: 5k,10k,20k                         # replaces the rates of the workload
 //	latencies: [end_to_end]                  # compared in addition to the usual five
 //	objective: append=20ms,end-to-end=100ms
 //	pressure: page-writer=200MB/s
 //	conditions:                              # variations, each with one disk and one rate
 //	  - {name: default}
-//	  - {name: slow, disk: gp3, workload: durable, tryRate: 5k, pressure: cpu-hog=1}
+//	  - {name: slow, disk: gp3, workload: durable, rate: 5k, pressure: cpu-hog=1}
 //
 // Relative paths start at the directory of the study file.
 package study

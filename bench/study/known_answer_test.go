@@ -162,32 +162,6 @@ func TestStudy_FindsKnownAnswersForTheGate(t *testing.T) {
 	}
 }
 
-func TestStudy_FindsKnownAnswersForThePilot(t *testing.T) {
-	if !*knownAnswers {
-		t.Skip("needs an idle machine; pass -known-answers")
-	}
-	for name, c := range map[string]struct {
-		store    targettest.Store
-		explicit bool
-		want     float64
-	}{
-		"one stall":        {targettest.Store{Fault: targettest.Pause, FaultAt: 1000}, false, 2000},
-		"too slow":         {targettest.Store{PutsPerSecond: 1400}, false, 1000},
-		"far too slow":     {targettest.Store{PutsPerSecond: 400}, false, 500},
-		"an explicit rate": {targettest.Store{PutsPerSecond: 1400}, true, 2000},
-	} {
-		spec := Spec{Blocks: 1, Workload: tiny(time.Second), TryRate: 2000}
-		if c.explicit {
-			spec.SetRates(workload.Rates{{PerSecond: 2000}})
-		}
-		table := analyzed(t, spec, c.store)
-		said := slices.ContainsFunc(table.Notes, func(note string) bool { return strings.Contains(note, "2000") })
-		if got := table.Comparisons[0].Load.Offered; got != c.want || said != (got < 2000) {
-			t.Errorf("%s: got %v/s and the notes %q, want %v/s", name, got, table.Notes, c.want)
-		}
-	}
-}
-
 // Each study has a ladder's six blocks and three configurations, but short steps. The second
 // store equals the first, and the third is 30 % slower. The capacity of every run varies at random.
 func TestStudy_RarelyGivesAWrongVerdict(t *testing.T) {

@@ -43,58 +43,15 @@ func (r *runner) chooseRates(ctx context.Context, setup setup) ([]float64, error
 	return shareLadder(path, func() ([]float64, error) { return r.runPilot(ctx, setup) })
 }
 
-// findSustainableRate looks for one append rate that all stores can sustain, and returns it as a
-// list of one. It starts at setup.tryRate, and halves the rate whenever a store clearly misses the
-// objective in a trial run. After two halvings, it accepts the rate untested.
-//
-// Other failures of a store do not lower the rate; the measured runs will record them.
-func (r *runner) findSustainableRate(ctx context.Context, setup setup) ([]float64, error) {
-	rate := setup.tryRate
-	lowestRate := setup.tryRate / 4 // halved twice
-	for _, s := range r.stores {
-		if s.unavailableErr != nil || !setup.RunsConfig(s.name) {
-			continue
-		}
-		for rate > lowestRate {
-			missed, err := r.missesObjective(ctx, s, setup, rate)
-			if err != nil {
-				return nil, err
-			}
-			if !missed {
-				break
-			}
-			label := s.name + setup.LabelSuffix()
-			r.tellUser("%s missed the objective at %.0f appends/s, so the load is halved", label, rate)
-			rate /= 2
-		}
-	}
-	return []float64{rate}, nil
-}
-
 // pilotBlock is the block number of the runs that precede the first block.
 const pilotBlock = 0
 
-// missesObjective runs a store at one rate, and reports whether it clearly missed the objective.
-// It fails if ctx was canceled, because an interrupted run proves nothing.
-func (r *runner) missesObjective(ctx context.Context, s store, d setup, rate float64) (missed bool, err error) {
-	_, err = r.execute(ctx, s, d, pilotBlock, func(p generator.Plan) (run *result.Run) {
-		p.Steps = d.workload.StepLoads([]float64{rate})
-		missed, run = generator.MissesObjective(ctx, p)
-		return run
-	})
-	return missed, errors.Join(err, ctx.Err())
-}
-
-// runPilot chooses the append rates of the steps from short trial runs. If setup.tryRate is set, it
-// returns that one rate, lowered if necessary. Otherwise it estimates the highest rate of each
-// store, and returns a rising series of rates (a ladder) that covers these estimates.
+// runPilot chooses the append rates of the steps from short trial runs. It estimates the highest
+// rate of each store, and returns a rising series of rates (a ladder) that covers these estimates.
 //
 // A store without an estimate is reported and ignored. It is an error if no store has one.
 func (r *runner) runPilot(ctx context.Context, setup setup) ([]float64, error) {
 	r.progress.Stage = "pilot"
-	if setup.tryRate > 0 {
-		return r.findSustainableRate(ctx, setup)
-	}
 	var estimates []float64
 	var failures []error
 	for _, s := range r.stores {

@@ -36,11 +36,6 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 		Pressure:     s.Pressure.String(),
 		Objective:    cmp.Or(s.Objective, result.DefaultObjective),
 	}
-	// If the workload has no rates, trial runs normally test s.TryRate and may lower it. They could
-	// overload a running broker repeatedly, so such a broker gets s.TryRate as a fixed rate.
-	if s.TryRate > 0 && s.Workload.NeedsLadder() && s.hasRunningBroker() {
-		s.SetRates(workload.Rates{{PerSecond: s.TryRate}})
-	}
 	w, err := s.Workload.Resolve()
 	if err != nil {
 		return p, fmt.Errorf("workload: %w", err)
@@ -66,22 +61,13 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 	return p, err
 }
 
-// planRates records in p how the append rates are chosen, and how many blocks are run. There are
-// three cases:
-//
-//   - The workload gives the rates.
-//   - Otherwise, if s.TryRate is set, the study uses that one rate, which trial runs may lower.
-//   - Otherwise, the study searches for the highest rate.
+// planRates records in p how many blocks are run, and whether they search for the highest rate.
 func (s Spec) planRates(p *result.Study, w workload.Spec, o Options) {
 	if w.NeedsLadder() { // the workload gives no rates
-		p.TryRate = s.TryRate
-		if s.TryRate == 0 {
-			// HoldDuration is how long a store must sustain a rate. Setting it enables the search.
-			p.HoldDuration = cmp.Or(o.Hold, generator.LeastHold)
-		}
+		// HoldDuration is how long a store must sustain a rate. Setting it enables the search.
+		p.HoldDuration = cmp.Or(o.Hold, generator.LeastHold)
 	}
-	oneRate := p.TryRate > 0 || len(w.StepLoads(nil)) == 1
-	if oneRate {
+	if len(w.StepLoads(nil)) == 1 {
 		p.Blocks = cmp.Or(s.Blocks, singleRateBlocks)
 	} else {
 		p.Blocks = cmp.Or(s.Blocks, multiRateBlocks)
@@ -189,7 +175,7 @@ func planIdentity(p result.Study) string {
 	// Marshal cannot fail for a plan that was decoded or validated.
 	text, _ := json.Marshal([]any{
 		p.Name, p.Seed, p.Blocks, p.Configs, disks, p.Workload.Definition,
-		p.Pressure, p.Objective, p.TryRate, p.HoldDuration,
+		p.Pressure, p.Objective, p.HoldDuration,
 	})
 	return string(text)
 }

@@ -32,12 +32,10 @@ type Spec struct {
 	Workload  workload.Spec
 	Objective result.Objective
 	Pressure  machine.Pressure
-	// TryRate, if not 0, is the append rate for a workload without rates, in place of a ladder. A
-	// pilot halves it, at most twice, if a configuration clearly misses the objective.
-	TryRate float64
 	// Latencies lists metrics whose p99 is compared in addition to the usual five latencies.
 	Latencies []result.Metric
 
+	rates            workload.Rates // of the study itself, not of its workload; may be empty
 	conditions       []condition
 	randomWorkload   bool           // the workload follows from the seed
 	unfittedWorkload *workload.Spec // the workload of a study file that has fitDisks, or nil
@@ -67,7 +65,15 @@ func (s *Spec) SetSeed(seed uint64) (err error) {
 func (s *Spec) SetRates(rates workload.Rates) {
 	s.Workload.Rate = rates
 	s.Workload.Steps = nil
-	s.TryRate = 0 // a rate to try would prevent that search
+	s.rates = rates
+}
+
+// SetWorkload replaces the workload. One without rates gets those of the study, if it has any.
+func (s *Spec) SetWorkload(w workload.Spec) {
+	if w.NeedsLadder() {
+		w.Rate = s.rates
+	}
+	s.Workload = w
 }
 
 // SetDuration sets the duration of every step, in the study and in its conditions.

@@ -97,11 +97,11 @@ func TestRun_RejectsAnInvalidStudyBeforeWriting(t *testing.T) {
 		"configs: [{name: a, base: tuned, conf: b}]":            "want broker",
 		"configs: [{name: a, base: tuned, set: {colour: red}}]": "colour",
 
-		one + "conditions: [{name: a}]":                            "one of each",
-		one + "conditions: [{name: a}, {name: a}]":                 "twice",
-		one + "conditions: [{name: a, pressure: wind}]":            "wind",
-		one + "conditions: [{name: a, tryRate: 1k, disk: floppy}]": "floppy",
-		"configs: [{name: tuned, in: [nowhere]}]":                  "nowhere",
+		one + "conditions: [{name: a}]":                         "one of each",
+		one + "conditions: [{name: a}, {name: a}]":              "twice",
+		one + "conditions: [{name: a, pressure: wind}]":         "wind",
+		one + "conditions: [{name: a, rate: 1k, disk: floppy}]": "floppy",
+		"configs: [{name: tuned, in: [nowhere]}]":               "nowhere",
 
 		"configs: [{name: tuned, technique: {helps: append}}]":                          "name is missing",
 		"configs: [{name: tuned, technique: {name: a, helps: put}}]":                    "helps",
@@ -167,7 +167,7 @@ configs: [{name: plain, in: [b]}, {name: tuned}]
 blocks: 1
 rate: 5k
 pressure: cpu-hog=1
-conditions: [{name: a, workload: {topics: 3}}, {name: b, disk: gp3, tryRate: 2k, pressure: cpu-hog=2}]
+conditions: [{name: a, workload: {topics: 3}}, {name: b, disk: gp3, rate: 2k, pressure: cpu-hog=2}]
 `}), "ext4")}
 	var err error
 	if r.setups, err = setupsOf(r.plan); err != nil {
@@ -179,7 +179,7 @@ conditions: [{name: a, workload: {topics: 3}}, {name: b, disk: gp3, tryRate: 2k,
 		t.Errorf("the first condition is %#v", a)
 	}
 	b := r.setups[1]
-	wrongLoad := b.workload.Name != DefaultWorkload || !b.workload.NeedsLadder() || b.tryRate != 2000
+	wrongLoad := b.workload.Name != DefaultWorkload || b.workload.StepLoads(nil)[0].Offered != 2000
 	if wrongLoad || b.pressure.CPUHogs != 2 || b.Model == nil {
 		t.Errorf("the second condition is %#v", b)
 	}

@@ -27,7 +27,6 @@ type studyFile struct {
 	FitDisks   bool            `yaml:"fitDisks"`
 	Workload   workloadField   `yaml:"workload"`
 	Rate       *workload.Rates `yaml:"rate"`
-	TryRate    workload.Rate   `yaml:"tryRate"`
 	Latencies  []result.Metric `yaml:"latencies"`
 	Objective  string          `yaml:"objective"`
 	Pressure   string          `yaml:"pressure"`
@@ -120,7 +119,6 @@ func parse(data []byte, dir string) (Spec, error) {
 		Seed:           f.Seed,
 		Configs:        f.Configs,
 		Disks:          f.Disks,
-		TryRate:        f.TryRate.PerSecond,
 		Latencies:      f.Latencies,
 		randomWorkload: f.Workload.source == "drawn",
 	}
@@ -133,9 +131,6 @@ func parse(data []byte, dir string) (Spec, error) {
 	if f.Blocks != nil {
 		s.Blocks = *f.Blocks
 		check("blocks", CheckBlocks(s.Blocks))
-	}
-	if f.TryRate.InBytes {
-		check("tryRate", fmt.Errorf("got %v, want messages per second, such as 20k", f.TryRate))
 	}
 	for _, m := range f.Latencies {
 		if !slices.Contains(result.Metrics, m) {

@@ -91,7 +91,7 @@ func (f *planFlags) applyWorkload(s *study.Spec) error {
 	if err != nil {
 		return err
 	}
-	s.Workload = w
+	s.SetWorkload(w)
 	return nil
 }
 

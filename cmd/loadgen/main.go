@@ -2,7 +2,7 @@
 //
 // Measuring:
 //
-//	loadgen                      run the built-in study "quick" (at most 3 minutes)
+//	loadgen                      run the built-in study "quick" (about 2 minutes)
 //	loadgen --disk gp3           the same on an emulated cloud volume
 //	loadgen study FILE|NAME      run a study file or a built-in study
 //	loadgen study RESULT         resume an interrupted study

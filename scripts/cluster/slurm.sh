@@ -45,7 +45,7 @@ slurmd
 cat > "$work/tiny.yaml" <<'STUDY'
 name: tiny
 blocks: 6
-tryRate: 5k
+rate: 5k
 configs: [{name: tuned}, {name: plain}]
 workload: {log: 4MiB, file: 1MiB, duration: 200ms}
 STUDY

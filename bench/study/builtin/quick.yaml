@@ -4,10 +4,10 @@
 #   locked  plain with warmed and mlocked files.
 #   tuned   This engine's defaults.
 name: quick
-doc: the latencies of plain, locked and tuned at one load; at most 3 minutes
+doc: the latencies of plain, locked and tuned at one load; about 2 minutes
 configs:
   - {name: plain}
   - {name: locked}
   - {name: tuned}
 workload: quick
-tryRate: 20k
+rate: 5k

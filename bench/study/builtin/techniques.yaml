@@ -4,7 +4,7 @@
 # dropped by the store itself, and it reads old data without the mapping.
 name: techniques
 doc: when mlock, each madvise hint and warm-up help, and when they hurt; 25 minutes
-workload: &quick  # the built-in one, written out so that conditions can vary it
+workload: &quick  # a heavier form of the built-in one
   name: quick
   topics: 16
   queues: 4
@@ -15,21 +15,23 @@ workload: &quick  # the built-in one, written out so that conditions can vary it
   file: 16MiB
   memory: 160MiB
   duration: 2.5s
-tryRate: 20k
+rate: 10k
 
 conditions:
   - name: default
   - name: ample  # memory, with large files and a fast writer
     workload: {<<: *quick, name: ample, size: 8KiB, file: 128MiB, log: 256MiB, memory: 4GiB}
-    tryRate: 10k
   - name: writer
     pressure: page-writer=100MB/s
   - name: lookups  # are the only reads of old data
     workload: {<<: *quick, name: lookups, groups: [{name: tailing}]}
+    rate: 20k
   - name: sync
     workload: {<<: *quick, name: sync, sync: true}
+    rate: 20k
   - name: held
     pressure: held-readers=8
+    rate: 20k
 
 configs:
   - {name: plain, in: [default, ample, writer, lookups]}
