@@ -28,11 +28,11 @@ var forbidden = map[string][]string{
 // Only these packages may import unsafe, or make system calls through x/sys. Package enginestore
 // borrows keys and tags from a request, so that it adds no allocation to a put. Package disk
 // encodes FUSE messages, and shares counters with its emulator through memory. Package explain
-// reads the kernel's buffers of perf events.
+// reads the kernel's buffers of perf events. Package machine calls mincore.
 var (
 	mayUseUnsafe = []string{
 		"commitlab/engine/mmap", "commitlab/bench/target/enginestore", "commitlab/bench/machine/disk",
-		"commitlab/bench/explain",
+		"commitlab/bench/explain", "commitlab/bench/machine",
 	}
 	mayUseSys = []string{
 		"commitlab/engine/mmap", "commitlab/engine/fsutil", "commitlab/bench/machine/host", "commitlab/bench/result",

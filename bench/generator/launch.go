@@ -52,6 +52,7 @@ func (p *Plan) setup() target.Setup {
 		Sync:        w.Sync,
 		FileBytes:   int64(w.FileSize),
 		MemoryBytes: p.MemoryLimit,
+		Evict:       p.Evict,
 		PutWorkers:  w.Producers,
 		TailWorkers: tailReadWorkers,
 		OldWorkers:  oldReadWorkers,
@@ -146,6 +147,9 @@ func (s *Session) handleStatusReply(reply *target.Frame) error {
 		if !alreadyListed {
 			s.run.NotInEffect = append(s.run.NotInEffect, shortfall)
 		}
+	}
+	if s.run.RanWithout(result.MemoryLimit) {
+		s.run.MemoryLimitBytes, s.run.LimitedByEviction = 0, false
 	}
 	return nil
 }

@@ -25,6 +25,7 @@ type Plan struct {
 	EmulatedDiskUsage func() result.DiskUsage
 
 	MemoryLimit int64 // for the store and its page cache, in bytes; 0 for none
+	Evict       bool  // apply MemoryLimit with a machine.Evictor in the store, instead of a cgroup
 	Pressure    machine.Pressure
 	Objective   result.Objective
 	// Steps is the load. The warm-up has the rates of the first step.

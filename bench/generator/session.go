@@ -30,7 +30,7 @@ type Session struct {
 	isBroker      bool            // see broker.go
 	brokerAddress string          // at which the process is a broker, or ""
 	storeStderr   io.Writer
-	cgroup        *machine.Cgroup // nil without a memory limit
+	cgroup        *machine.Cgroup // nil unless it enforces a memory limit
 	meter         *machine.Meter
 	stopPressure  func() ([]string, error)
 
@@ -108,6 +108,7 @@ func newSession(plan Plan) *Session {
 	}
 	s.run.Started = s.origin.UTC()
 	s.run.MemoryLimitBytes = plan.MemoryLimit
+	s.run.LimitedByEviction = plan.Evict
 	s.ledger.queues = make([]queue, w.Topics*w.QueuesPerTopic)
 	s.producer = newProducer(s)
 	s.lookups = lookups{Session: s, rng: rand.New(rand.NewPCG(plan.Seed, 0))}
@@ -125,7 +126,7 @@ func openAndFill(ctx context.Context, plan Plan) (s *Session, err error) {
 		}
 		s.storeStderr = stderr
 	}
-	if plan.MemoryLimit > 0 {
+	if plan.MemoryLimit > 0 && !plan.Evict {
 		s.cgroup, err = machine.NewCgroup(plan.MemoryLimit)
 		if err != nil {
 			return s, err

@@ -53,7 +53,7 @@ func CanLimitMemory() error {
 }
 
 func memoryLimitShortfall(reason, remedy string) error {
-	return result.Shortfall{Feature: "memory limit", Reason: reason, Remedy: remedy}
+	return result.Shortfall{Feature: result.MemoryLimit, Reason: reason, Remedy: remedy}
 }
 
 // canLimitMemory tries to create a cgroup. If that fails, it moves this process into a scope of the

@@ -23,3 +23,5 @@ func (m *Meter) read(c *Counters, _ int) {
 }
 
 func SyncFileSystem(string) { syscall.Sync() }
+
+func (e *Evictor) sweep() error { return errors.ErrUnsupported }

@@ -17,6 +17,9 @@ type Shortfall struct {
 	Remedy  string   `json:"remedy"`
 }
 
+// MemoryLimit is the Feature of a Shortfall if memory could not be limited.
+const MemoryLimit = "memory limit"
+
 // Error returns the shortfall in one line, without the configurations.
 func (s Shortfall) Error() string { return "no " + s.Feature + ": " + s.Reason + "; " + s.Remedy }
 

@@ -77,7 +77,7 @@ func (r *runner) runOnDisk(
 	}
 	if plan.Program.Address == "" { // not a running broker
 		// If the limit cannot be applied, the user has already been told why.
-		plan.MemoryLimit, _ = MemoryLimit(setup.workload, volume)
+		plan.MemoryLimit, plan.Evict, _ = MemoryLimit(setup.workload, volume, allCanEvict(r.plan.Configs))
 	}
 	if isRealDisk(*setup.Disk) {
 		dir, err := newStoreDir(r.Dir)

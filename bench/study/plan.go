@@ -47,8 +47,8 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 	p.Workload, workloadErr = describeWorkload(w)
 	p.Disks, disksErr = parseDisks(s.Disks)
 	p.Notes = slices.Clone(w.Notes)
-	machineErr := s.planMachine(&p, w)
 	configsErr := s.planConfigs(&p, w)
+	machineErr := s.planMachine(&p, w)
 	checkLocking(&p)
 	err = errors.Join(workloadErr, disksErr, checkName(s.Name), CheckBlocks(p.Blocks), machineErr,
 		o.Shard.check(p.Blocks), configsErr, p.CheckTechniques())
@@ -102,7 +102,7 @@ func (s Spec) planMachine(p *result.Study, w workload.Spec) error {
 		const notDurable = "synchronous appends are not durable on %s; choose a directory on a disk with --dir"
 		p.Notes = append(p.Notes, fmt.Sprintf(notDurable, facts.Dir.FileSystem))
 	}
-	limitNotApplied, fitErr := checkFit(w, facts)
+	limitNotApplied, fitErr := checkFit(w, facts, p.Configs)
 	startsStores := slices.ContainsFunc(s.Configs, func(c Config) bool { return c.Target == "" })
 	if startsStores { // the memory limit never applies to a running broker
 		p.NotInEffect = limitNotApplied
@@ -133,8 +133,8 @@ func (s Spec) planConfigs(p *result.Study, w workload.Spec) error {
 
 // checkFit returns an error if a workload is too large for a machine. If the machine cannot apply
 // the workload's memory limit, missing says why.
-func checkFit(w workload.Spec, facts host.Facts) (missing []result.Shortfall, err error) {
-	limit, missing := MemoryLimit(w, facts.Dir)
+func checkFit(w workload.Spec, facts host.Facts, configs []result.Config) (missing []result.Shortfall, err error) {
+	limit, _, missing := MemoryLimit(w, facts.Dir, allCanEvict(configs))
 	w.Memory = workload.Bytes(limit) // check only the limit that will be in effect
 	return missing, w.CheckFits(facts)
 }
@@ -153,7 +153,7 @@ func adaptPlanToMachine(p result.Study, facts host.Facts) (result.Study, error) 
 		if !isRealDisk(*setup.Disk) {
 			setupFacts.Dir = host.Volume{} // the real disk is not used
 		}
-		limitNotApplied, err := checkFit(setup.workload, setupFacts)
+		limitNotApplied, err := checkFit(setup.workload, setupFacts, p.Configs)
 		if err != nil {
 			return p, err
 		}

@@ -20,25 +20,37 @@ func shortfallsIn(err error) []result.Shortfall {
 	return nil
 }
 
-// MemoryLimit returns the limit in bytes for a store on the given volume, or 0 for none. If a limit
-// is wanted but cannot be applied, missing says why.
-func MemoryLimit(w workload.Spec, v host.Volume) (limit int64, missing []result.Shortfall) {
-	limit = int64(w.Memory)
+// MemoryLimit returns the limit in bytes for a store on the given volume, or 0 for none. If no cgroup
+// can enforce the limit, it chooses eviction, provided that canEvict is set. If a limit is wanted
+// but cannot be applied, missing says why.
+func MemoryLimit(w workload.Spec, v host.Volume, canEvict bool) (limit int64, evict bool, missing []result.Shortfall) {
 	switch {
-	case limit == 0:
-		return 0, nil
+	case w.Memory == 0:
+		return 0, false, nil
 	case inMemory(v):
-		return 0, []result.Shortfall{{
-			Feature: "memory limit",
+		return 0, false, []result.Shortfall{{
+			Feature: result.MemoryLimit,
 			Reason:  "files on " + v.FileSystem + " cannot be evicted",
 			Remedy:  "choose a directory on a disk with --dir",
 		}}
 	}
-	missing = shortfallsIn(machine.CanLimitMemory())
-	if missing != nil {
-		return 0, missing
+	noCgroup := shortfallsIn(machine.CanLimitMemory())
+	if noCgroup != nil && !canEvict {
+		noCgroup[0].Reason += ", and eviction works only for the built-in Go store"
+		return 0, false, noCgroup
 	}
-	return limit, nil
+	return int64(w.Memory), noCgroup != nil, nil
+}
+
+// allCanEvict reports whether eviction can limit the memory of every configuration. To limit only
+// some of them would be unfair.
+func allCanEvict(configs []result.Config) bool {
+	for _, c := range configs {
+		if base, err := findBase(c.Base); err != nil || !base.IsEngine || len(c.Command) > 0 {
+			return false
+		}
+	}
+	return true
 }
 
 // requiredTechniques returns the techniques, such as locking memory, without which a measurement of
@@ -77,16 +89,21 @@ func checkLocking(p *result.Study) {
 	}
 }
 
-// Shortfalls returns the features that a study of the default workload would lack on this machine,
-// such as the memory limit or kernel counters. If root is a writable directory, a small temporary
+// Shortfalls returns the features that the default study would be missing on this machine, such as
+// the memory limit or kernel counters. If root is a writable directory, a small temporary
 // store is written there to test the engine's techniques.
 func Shortfalls(root string) ([]result.Shortfall, error) {
-	w, err := workload.Load(DefaultWorkload)
+	w, err := workload.Load("quick")
 	if err != nil {
 		return nil, err
 	}
 	volume := host.VolumeOf(root)
-	_, memory := MemoryLimit(w, volume)
+	_, evict, memory := MemoryLimit(w, volume, true)
+	if evict {
+		memory = shortfallsIn(machine.CanLimitMemory())
+		memory[0].Feature = "cgroup"
+		memory[0].Reason += ", so memory is limited by eviction, and only for the built-in Go store"
+	}
 	locking := shortfallsIn(machine.CanLock(int64(w.FileSize)))
 	// Read the kernel's counters once, to see which are missing.
 	const noStorePID = 0

@@ -51,8 +51,8 @@ func (c *soakCommand) Run(ctx context.Context, con console) error {
 	}
 	timeUnderLoad := time.Duration(options.Lives()) * options.KillEvery
 	display := newProgress(con.stderr, c.Quiet, timeUnderLoad.Milliseconds(), con.statusEvery)
-	var shortfalls []result.Shortfall // empty unless the memory limit cannot be applied
-	options.Plan.MemoryLimit, shortfalls = study.MemoryLimit(options.Plan.Workload, host.VolumeOf(c.Dir))
+	limit, evict, shortfalls := study.MemoryLimit(options.Plan.Workload, host.VolumeOf(c.Dir), true)
+	options.Plan.MemoryLimit, options.Plan.Evict = limit, evict
 	for _, shortfall := range shortfalls {
 		display.printNote("%s", shortfall.Line())
 	}

@@ -32,23 +32,23 @@ YAML
 run=(/opt/bin/loadgen run --quiet --set indexSlots=1000 --set appendStallTimeout=1m --workload /opt/tiny.yaml --objective append=1m,end-to-end=1m)
 
 # agrees NAME WANTED COMMAND…: under the command, doctor and a run of locked both find exactly the
-# wanted ones of "memory limit" and "mlock" to be missing.
+# wanted ones of "cgroup" and "mlock" to be missing. Without a cgroup, the run uses eviction.
 agrees() {
-  local missing command
+  local command
   for command in "/opt/bin/loadgen doctor" "${run[*]} --config locked"; do
     check "$1: ${command:9:14}" "${@:3}" $command
-    for missing in "memory limit" mlock; do
-      if [[ $2 = *$missing* ]]; then says "no $missing"; else omits "no $missing"; fi
-    done
+    if [[ $2 = *mlock* ]]; then says "no mlock"; else omits "no mlock"; fi
+    if [[ $2 = *cgroup* ]]; then says eviction; else omits eviction; fi
+    omits "no memory limit"
   done
-  if [[ $2 = *memory* ]]; then omits "^Latency.* of memory"; else says "^Latency.* of memory"; fi
+  says "^Latency.* of memory"
 }
 agrees "root" "" root
 agrees "a login whose soft lock limit is 8 MiB" "" user prlimit --memlock=8388608:33554432
-agrees "a service that may lock 8 MiB, which is one file" "memory limit, mlock" service -p LimitMEMLOCK=8M
-agrees "read-only cgroups" "memory limit" start -p User=root -p ProtectControlGroups=yes
+agrees "a service that may lock 4 MiB, which is too little" "cgroup, mlock" service -p LimitMEMLOCK=4M
+agrees "read-only cgroups" "cgroup" start -p User=root -p ProtectControlGroups=yes
 # No CPUQuota: switching one on or off occasionally hangs this kernel under QEMU 7.2, even without loadgen.
-agrees "a unit with limits, which the store must not leave" "memory limit" start -p User=root -p MemoryMax=2G
+agrees "a unit with limits, which the store must not leave" "cgroup" start -p User=root -p MemoryMax=2G
 
 check "root: gp3" root "${run[@]}" --disk gp3
 says "on gp3, with 80 MiB of log"

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"strconv"
 	"sync"
 	"time"
 
+	"commitlab/bench/machine"
 	"commitlab/bench/result"
 	"commitlab/bench/target"
 	"commitlab/engine"
@@ -24,6 +26,7 @@ type store struct {
 	topics         []string
 	queuesPerTopic uint32
 	finishProfiles func() error
+	evictor        *machine.Evictor // nil unless Setup.Evict is set
 
 	mu             sync.Mutex
 	heldViews      map[uint32]engine.View      // guarded by mu; by the ID of the request
@@ -50,6 +53,9 @@ func open(setup target.Setup, events *target.Events) (target.Store, target.Opene
 	s.finishProfiles, err = profileOnSignal()
 	if err != nil {
 		return nil, target.Opened{}, errors.Join(err, s.engine.Close())
+	}
+	if setup.Evict {
+		s.evictor = machine.StartEvictor(filepath.Join(setup.Dir, "commitlog"), setup.MemoryBytes)
 	}
 	return s, openedReply(s.engine.Options()), nil
 }
@@ -141,12 +147,18 @@ func (s *store) shortfallsJSON() ([]byte, error) {
 		}
 	}
 	s.lastTechniques = currentTechniques
+	if s.evictor != nil {
+		shortfalls = append(shortfalls, s.evictor.Shortfalls()...)
+	}
 	return json.Marshal(shortfalls)
 }
 
 // Close writes the profiles, releases the held records and closes the engine, even if the profiles
 // could not be written.
 func (s *store) Close() error {
+	if s.evictor != nil {
+		s.evictor.Stop()
+	}
 	err := s.finishProfiles()
 	for _, view := range s.heldViews {
 		view.Release()
