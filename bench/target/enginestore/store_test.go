@@ -132,14 +132,17 @@ func TestServe_GetsNoLookupsWithoutAnIndex(t *testing.T) {
 	}
 }
 
-func TestMarkBusy_MarksOnlyPutsThatRanOutOfTime(t *testing.T) {
+func TestPutFailure_StartsWithTheReasonAndMarksOverloadAsBusy(t *testing.T) {
 	for cause, busy := range map[error]bool{
 		engine.ErrOverloaded:      true,
 		engine.ErrFlushTimeout:    true,
 		engine.ErrDiskFull:        false,
 		engine.ErrDispatchStopped: false,
 	} {
-		err := markBusy(fmt.Errorf("put: %w", cause))
+		err := putFailure(fmt.Errorf("put: %w", cause))
+		if !strings.HasPrefix(err.Error(), cause.Error()) {
+			t.Errorf("got %q, want the reason %q first", err, cause)
+		}
 		if errors.Is(err, target.ErrBusy) != busy || !errors.Is(err, cause) {
 			t.Errorf("got %q for %q, want busy to be %t", err, cause, busy)
 		}

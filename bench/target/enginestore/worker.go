@@ -91,7 +91,7 @@ func (w *worker) put(topic string, queueID int32, request, reply *target.Frame) 
 	}
 	first, err := w.putBatch()
 	if err != nil {
-		return markBusy(err)
+		return putFailure(err)
 	}
 	reply.Offset = first.QueueOffset
 	reply.Position = first.PhysicalOffset
@@ -110,8 +110,13 @@ func (w *worker) putBatch() (engine.PutResult, error) {
 	return results[0], nil
 }
 
-// markBusy adds target.ErrBusy to an overload or a flush timeout, after which a put may be retried.
-func markBusy(err error) error {
+// putFailure prepares the error of a put for the reply. It removes the engine's prefix, such as
+// "put: ", because the generator takes the text before the first colon as the reason. It adds
+// target.ErrBusy to an overload or a flush timeout, after which a put may be retried.
+func putFailure(err error) error {
+	if cause := errors.Unwrap(err); cause != nil {
+		err = cause
+	}
 	if errors.Is(err, engine.ErrOverloaded) || errors.Is(err, engine.ErrFlushTimeout) {
 		return fmt.Errorf("%w: %w", err, target.ErrBusy)
 	}
