@@ -276,7 +276,10 @@ func (g group) conditions() map[string]string {
 		"step duration": t.Disk.Steps[0].Duration.String(),
 	}
 	if lowestMemoryLimit(g.runs) != 0 {
-		settings["memory limit"] = "applied"
+		settings["memory limit"] = "by a cgroup"
+		if g.runs[0].LimitedByEviction {
+			settings["memory limit"] = "by eviction"
+		}
 	}
 	maps.Copy(settings, workloadSettings(t.Study.Workload))
 	return settings
