@@ -207,7 +207,7 @@ func (t *Table) compareDisks(otherDisk *Table) {
 }
 
 // tallyRuns collects the failures of the runs, counts the blocks in which every configuration has
-// finished, and collects the notes of the runs.
+// finished, and collects the memory limits and the notes of the runs.
 func (t *Table) tallyRuns(runs []*result.Run) {
 	finishedPerBlock := map[int]int{}
 	for _, run := range runs {
@@ -220,6 +220,8 @@ func (t *Table) tallyRuns(runs []*result.Run) {
 				t.CompleteBlocks++
 			}
 		}
+		t.MemoryLimited = t.MemoryLimited || run.MemoryLimitBytes > 0
+		t.LimitedByEviction = t.LimitedByEviction || run.LimitedByEviction
 		for _, note := range run.Notes {
 			t.RunNotes = result.AppendNew(t.RunNotes, run.Config+": "+note)
 		}

@@ -117,14 +117,15 @@ func TestAnalyze_ComparesLatenciesAtASustainedStep(t *testing.T) {
 		t.Fatalf("got %v/s, %d runs within the objective, %d blocks, notes %q",
 			c.Load.Offered, c.Sides[1].RunsMet, table.CompleteBlocks, table.Notes)
 	}
-	put := c.Rows[0].Cells[1]
+	put := c.Row(result.Append).Cells[1]
 	wrongValue := put.Value != 5*ms || put.Count != 6000
 	wrongRatio := math.Abs(put.Ratio.Value-0.2) > 1e-9 || math.Abs(put.Ratio.High-0.4) > 1e-9
 	if wrongValue || wrongRatio || put.Verdict != Better {
 		t.Errorf("got the put latency %+v with the ratio %+v, want the median of the runs, and 0.2 up to 0.4",
 			put, put.Ratio)
 	}
-	if destroy := c.Rows[4].Cells[1]; destroy.Count != 6 || destroy.Value != 5*ms || destroy.Verdict != Better {
+	destroy := c.Row(result.Destroy).Cells[1]
+	if destroy.Count != 6 || destroy.Value != 5*ms || destroy.Verdict != Better {
 		t.Errorf("got the destroy latency %+v, want that of this step alone, and a verdict", destroy)
 	}
 	if s := table.Rows[1].Steps; s[2].RunsReached != 6 || s[2].RunsMet != 0 || s[3].RunsReached != 0 {
@@ -143,7 +144,7 @@ func TestAnalyze_KeepsAVerdictAfterOneDisturbedRun(t *testing.T) {
 	r := repeated(9, []result.Step{step(100, 1, 8*ms)}, []result.Step{step(100, 1, 2*ms)})
 	r.Runs[1] = newRun("b", 1, step(100, 1, time.Second))
 	table := analyze(t, r, "")
-	if put := table.Comparisons[0].Rows[0].Cells[1]; put.Verdict != Better || put.Value != 2*ms {
+	if put := table.Comparisons[0].Row(result.Append).Cells[1]; put.Verdict != Better || put.Value != 2*ms {
 		t.Errorf("got %+v with the ratio %+v", put, put.Ratio)
 	}
 	if b := table.Rows[1]; b.Ratio != nil || b.HighestRate != (Rate{}) || b.Bottleneck.Resource != "" {
@@ -156,7 +157,7 @@ func TestAnalyze_ReportsABusyOrStalledMachine(t *testing.T) {
 	r := repeated(9, []result.Step{step(100, 1, 8*ms, late)}, []result.Step{step(100, 1, 12*ms, late)})
 	r.Runs[0].MachineBusy = true
 	table := analyze(t, r, "")
-	put := table.Comparisons[0].Rows[0].Cells
+	put := table.Comparisons[0].Row(result.Append).Cells
 	if put[0].Lateness != 5*ms || put[1].Lateness != 0 || len(table.Notes) > 0 {
 		t.Errorf("got %+v and the notes %q, want lateness only where it is over half, and no note for one run",
 			put, table.Notes)
@@ -211,5 +212,24 @@ func TestAnalyze_KeepsHoldsApartFromTheLadder(t *testing.T) {
 	if at, last := table.Comparisons[0].Load.Offered, table.Rows[0].Steps[2]; at != 10 || last.RunsReached != 0 {
 		t.Errorf("got latencies at %v/s and the last step %+v; want the step below the failed hold, and no run",
 			at, last)
+	}
+}
+
+func TestRatio_IsTheQuotientOfTheMediansAndNeverContradictsTheVerdict(t *testing.T) {
+	baseline := []time.Duration{10, 10, 10, 10, 40, 40, 40, 40, 40}
+	for want, other := range map[Verdict][]time.Duration{
+		Worse:        {30, 30, 30, 30, 60, 60, 120, 120, 120},
+		Inconclusive: {20, 20, 20, 20, 20, 80, 80, 80, 80}, // slower in eight blocks, but with a lower median
+	} {
+		r := repeated(len(baseline), []result.Step{good(100)}, nil)
+		for i := range baseline {
+			r.Runs[2*i] = newRun("a", i+1, step(100, 1, baseline[i]*ms))
+			r.Runs[2*i+1] = newRun("b", i+1, step(100, 1, other[i]*ms))
+		}
+		cells := analyze(t, r, "").Comparisons[0].Row(result.Append).Cells
+		quotient := float64(cells[1].Value) / float64(cells[0].Value)
+		if got := cells[1]; got.Ratio.Value != quotient || got.Ratio.Low <= 1 || got.Verdict != want {
+			t.Errorf("got %+v, %s; want %v with an interval above 1, %s", got.Ratio, got.Verdict, quotient, want)
+		}
 	}
 }

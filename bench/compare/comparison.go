@@ -35,6 +35,16 @@ type Comparison struct {
 // ByTag reports whether c compares logs by their tags. It then has no load and no counters.
 func (c *Comparison) ByTag() bool { return c.Load == (result.Load{}) }
 
+// Row returns the row with the highest percentile of a metric, or an empty row if there is none.
+func (c *Comparison) Row(m result.Metric) LatencyRow {
+	for _, row := range slices.Backward(c.Rows) {
+		if row.Metric == m {
+			return row
+		}
+	}
+	return LatencyRow{}
+}
+
 // A LatencyRow has one cell for each side.
 type LatencyRow struct {
 	Statistic
@@ -49,8 +59,7 @@ type Cell struct {
 	Unmeasured  bool          // the metric cannot be observed from outside this store
 	Unsupported bool          // the store does not have the operation
 	Value       time.Duration // median of the runs
-	// Lateness is the same percentile of the generator's own delay, if that is more than half of a
-	// response time, and otherwise 0.
+	// Lateness is that of the side, if it is more than half of a response time, and otherwise 0.
 	Lateness time.Duration
 	// Ratio divides the value by that of the baseline, so below 1 is faster. Ratio and Verdict are
 	// nil and empty for the baseline, and if no runs can be compared.
@@ -102,12 +111,6 @@ func (c *Comparison) newDistribution(m result.Metric) Distribution {
 
 func logMissing(run *result.Run) bool { return run.LogMissing }
 
-// responseTimes lists the metrics that start at a due time, and so include the generator's
-// lateness.
-var responseTimes = []result.Metric{
-	result.Append, result.AppendDeleting, result.AppendOther, result.EndToEnd, result.Lookup, result.LookupDeleting,
-}
-
 // newRow returns a cell for each side. All but the first, the baseline, get a ratio and a verdict.
 func (c *Comparison) newRow(statistic Statistic) LatencyRow {
 	row := LatencyRow{Statistic: statistic}
@@ -131,10 +134,8 @@ func (s Side) newCell(load result.Load, statistic Statistic) Cell {
 	cell := Cell{Count: count, Value: median(samples)}
 	// A response time includes the generator's delay in sending the request. Report that delay if
 	// it is more than half of the value.
-	latenessSamples, _ := s.samples(load, Statistic{result.Lateness, statistic.Percentile})
-	lateness := median(latenessSamples)
-	if slices.Contains(responseTimes, statistic.Metric) && 2*lateness > cell.Value {
-		cell.Lateness = lateness
+	if statistic.IsResponseTime() && 2*s.Lateness > cell.Value {
+		cell.Lateness = s.Lateness
 	}
 	return cell
 }

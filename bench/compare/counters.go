@@ -52,30 +52,20 @@ type Disturbance int
 
 const (
 	Undisturbed   Disturbance = iota
-	StolenTime                // the hypervisor stopped the CPUs
-	LateGenerator             // the generator was late, and stolen time does not account for that
+	LateGenerator             // the whole machine was slow, with or without stolen time
+	StolenTime                // the hypervisor stopped the CPUs, but the generator kept to its schedule
 )
 
-// These are shares of the CPU time.
-const (
-	highStolenShare       = 0.05 // matters even if the generator kept to its schedule
-	noticeableStolenShare = 0.01 // the least that can decide a p99
-)
+// highStolenShare is the share of the CPU time from which stolen time is a disturbance.
+const highStolenShare = 0.05
 
-// Disturbance returns what disturbed the side with the given index. Stolen CPU time is the cause if
-// there was much of it, or enough to explain why the generator was late. Otherwise a late generator
-// is itself the cause.
+// Disturbance returns what disturbed the side with the given index.
 func (c *Comparison) Disturbance(side int) Disturbance {
-	generatorLate := slices.ContainsFunc(c.Rows, func(row LatencyRow) bool { return row.Cells[side].Lateness > 0 })
-	var stolenShare float64
-	if measured := c.Sides[side].Counters.StolenCPU; measured != nil {
-		stolenShare = *measured
-	}
-	switch {
-	case stolenShare >= highStolenShare, generatorLate && stolenShare >= noticeableStolenShare:
-		return StolenTime
-	case generatorLate:
+	if slices.ContainsFunc(c.Rows, func(row LatencyRow) bool { return row.Cells[side].Lateness > 0 }) {
 		return LateGenerator
+	}
+	if stolen := c.Sides[side].Counters.StolenCPU; stolen != nil && *stolen >= highStolenShare {
+		return StolenTime
 	}
 	return Undisturbed
 }

@@ -9,7 +9,8 @@
 //
 // One rule gives every [Verdict]. A configuration is better or worse if the 95 % interval excludes
 // 1 and the estimate differs from 1 by more than 5 %. It is the same if the interval lies within
-// ±10 %. Otherwise the result is inconclusive. Fewer than six blocks give no verdict.
+// ±10 %. Otherwise the result is inconclusive. Fewer than six blocks give no verdict. The reported
+// [Ratio] is the quotient of the two medians. Better and worse require that it agrees.
 //
 // [Compare] applies the same comparison to separate results, and to the HdrHistogram logs of any
 // tool.

@@ -17,9 +17,8 @@ const MinRuns = stat.MinRuns
 
 // A Ratio estimates a value of one configuration divided by that of another.
 type Ratio struct {
-	// Value is the median of the paired ratios, or the Hodges–Lehmann estimate for unpaired runs.
-	// If it rests on rates that are only bounds, it is a bound too: AtLeast, Below (read "at most")
-	// or Unknown.
+	// Value is the quotient of the two medians. If it rests on rates that are only bounds, it is
+	// the median of the paired ratios, and a bound too: AtLeast, Below (read "at most") or Unknown.
 	Value float64
 	Bound Bound
 	// Low and High are the ends of the confidence interval. Low is 0 and High is +Inf where the

@@ -20,6 +20,7 @@ type Side struct {
 	Objective         result.Objective   // zero for logs
 
 	LongestAppend time.Duration // of all runs
+	Lateness      time.Duration // p99 of the generator's own delay, median of the runs
 	Stalls        []Stall       // those that the percentiles hide, at most one for each operation
 	Counters      Counters
 
@@ -136,6 +137,8 @@ func (s Side) summarizeAt(load result.Load) Side {
 		s.Achieved = stat.Median(achievedRates)
 	}
 	s.LongestAppend = s.longestAt(load, result.Append).Length
+	lateness, _ := s.samples(load, Statistic{result.Lateness, 99})
+	s.Lateness = median(lateness)
 	s.Stalls = s.hiddenStalls(load)
 	s.Counters = s.counters(load)
 	return s

@@ -37,7 +37,7 @@ func TestCompare_PairsOnlyTheRunsOfOneStudy(t *testing.T) {
 
 	s := loadLogs(t, Source{Path: yesterday}, Source{Path: today})
 	if c := s.Comparisons; len(c) != 2 || c[0].Paired ||
-		c[0].Rows[0].Cells[1].Verdict != Worse || c[1].Rows[0].Cells[1].Verdict != Same {
+		c[0].Row(result.Append).Cells[1].Verdict != Worse || c[1].Row(result.Append).Cells[1].Verdict != Same {
 		t.Errorf("got %+v, want unpaired verdicts on a and b", c)
 	}
 	for _, want := range []string{"8KiB", "6.1", "cpu-hog=1"} {
@@ -48,7 +48,8 @@ func TestCompare_PairsOnlyTheRunsOfOneStudy(t *testing.T) {
 
 	s = loadLogs(t, Source{Path: yesterday + "/runs/b"}, Source{Path: yesterday + "/runs/a/"})
 	remarks := len(s.Differences) + len(s.Notes)
-	if c := s.Comparisons; len(c) != 1 || !c[0].Paired || c[0].Rows[0].Cells[1].Verdict != Better || remarks > 0 {
+	c := s.Comparisons
+	if len(c) != 1 || !c[0].Paired || c[0].Row(result.Append).Cells[1].Verdict != Better || remarks > 0 {
 		t.Errorf("got %+v, want one paired comparison and no remarks", s)
 	}
 }
@@ -67,13 +68,28 @@ func TestCompare_PairsOnlyEqualLoads(t *testing.T) {
 	other := sources(good(150), good(300))
 	for kind := range a {
 		c := loadLogs(t, a[kind], b[kind]).Comparisons[0]
-		put := c.Rows[0].Cells[1]
+		put := c.Row(result.Append).Cells[1]
 		if c.Load.Offered != 200 || len(c.Rows) != len(Statistics) || put.Value.Round(ms) != 5*ms {
 			t.Errorf("%s: got %+v at %v/s, want the highest load that both sustained",
 				a[kind].Path, put, c.Load.Offered)
 		}
 		if _, err := Compare(a[kind], other[kind]); !errors.Is(err, ErrNothing) {
 			t.Errorf("%s: without an equal load, got the error %v", a[kind].Path, err)
+		}
+	}
+}
+
+func TestCompare_WarnsIfMemoryWasLimitedByDifferentMethods(t *testing.T) {
+	limited := func(byEviction bool) Source {
+		r := repeated(1, []result.Step{good(100)}, []result.Step{good(100)})
+		for _, run := range r.Runs {
+			run.MemoryLimitBytes, run.LimitedByEviction = 1<<30, byEviction
+		}
+		return Source{Path: saved(t, r)}
+	}
+	for byEviction, want := range map[bool]int{true: 0, false: 1} {
+		if got := loadLogs(t, limited(true), limited(byEviction)).Differences; len(got) != want {
+			t.Errorf("got the differences %q, want %d", got, want)
 		}
 	}
 }

@@ -13,14 +13,29 @@ type Statistic struct {
 	Percentile float64
 }
 
-// Statistics lists the latencies that every comparison of the lab's runs evaluates. A run has few
-// deletions, so destroy has its median.
+// Statistics lists the latencies that every comparison of the lab's runs evaluates: first those
+// inside the store, then those that a client sees. A run has few deletions, so destroy has its
+// median.
 var Statistics = []Statistic{
-	{result.Append, 99},
+	{result.AppendService, 50},
 	{result.AppendService, 99.9},
 	{result.Dispatch, 99},
-	{result.Lookup, 99},
+	{result.LookupService, 50},
+	{result.LookupService, 99},
 	{result.Destroy, 50},
+	{result.Append, 99},
+	{result.Lookup, 99},
+}
+
+// IsResponseTime reports whether s starts when an operation is due. It then includes queueing and
+// the generator's lateness.
+func (s Statistic) IsResponseTime() bool {
+	switch s.Metric {
+	case result.Append, result.AppendDeleting, result.AppendOther, result.EndToEnd,
+		result.Lookup, result.LookupDeleting:
+		return true
+	}
+	return false
 }
 
 // Operations lists the four latencies that the lab is about, in the order of display.

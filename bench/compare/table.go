@@ -17,6 +17,10 @@ type Table struct {
 	// if the lagging groups find nothing in the page cache. It is 0 for the real disk, and if the
 	// other load alone exceeds the disk.
 	DiskRateLimit float64 `json:"disk_limit,omitempty"`
+	// MemoryLimited says that a run had a memory limit, and LimitedByEviction that the lab kept to it
+	// by evicting pages.
+	MemoryLimited     bool `json:"-"`
+	LimitedByEviction bool `json:"limited_by_eviction,omitempty"`
 	// WithoutLogs says that the result has no latency logs, so the table has no distributions.
 	WithoutLogs bool `json:"without_logs,omitempty"`
 	// Rows has the baseline first, and then the other configurations in the order of the study.

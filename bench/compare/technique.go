@@ -76,8 +76,7 @@ func runsInAny(technique *result.Technique, tables []*Table) bool {
 //   - The cost is the worst row of the comparison in the study's first condition.
 func newEffect(intended *Comparison, firstCondition *Table) Effect {
 	technique := intended.Technique
-	gainIndex := slices.IndexFunc(intended.Rows, func(r LatencyRow) bool { return r.Metric == technique.TargetMetric })
-	e := Effect{Intended: intended, Gain: intended.Rows[gainIndex]}
+	e := Effect{Intended: intended, Gain: intended.Row(technique.TargetMetric)}
 	for _, c := range firstCondition.Comparisons {
 		if c.Technique == technique {
 			e.Cost = worstRow(c)

@@ -46,6 +46,18 @@ func (r Ratio) verdict(ifAbove, ifBelow Verdict) Verdict {
 	return Inconclusive
 }
 
+// useQuotient replaces the estimate from the single runs with the quotient of the two medians that
+// a report shows. It returns the verdict of the runs, or Inconclusive if they claim a difference
+// that the quotient does not show.
+func (r *Ratio) useQuotient(quotient float64, ofRuns Verdict) Verdict {
+	agrees := r.Value > 1 && quotient > 1+leastDifference || r.Value < 1 && quotient < 1-leastDifference
+	r.Value, r.Bound = quotient, Exact
+	if (ofRuns == Better || ofRuns == Worse) && !agrees {
+		return Inconclusive
+	}
+	return ofRuns
+}
+
 // compareLatency divides a statistic of a side by that of the baseline. The results are nil and
 // empty if no runs can be compared.
 func (c *Comparison) compareLatency(side Side, statistic Statistic) (*Ratio, Verdict) {
@@ -61,15 +73,20 @@ func (c *Comparison) compareLatency(side Side, statistic Statistic) (*Ratio, Ver
 	} else {
 		ratio = unpairedRatio(baselineSamples, samples, baseline.resolution.Coarser(side.resolution))
 	}
-	switch {
-	case ratio == nil: // the sides share no block
+	if ratio == nil { // the sides share no block
 		return nil, ""
+	}
+	verdict := ratio.verdict(Worse, Better) // a ratio above 1 is worse
+	if a, b := median(baselineSamples), median(samples); a > 0 && b > 0 && ratio.Bound != Unknown {
+		verdict = ratio.useQuotient(float64(b)/float64(a), verdict)
+	}
+	switch {
 	case side.missingTechnique || baseline.missingTechnique:
 		return ratio, NoVerdict
 	case min(count, baselineCount) < statistic.MinValues():
 		return ratio, TooFewValues
 	}
-	return ratio, ratio.verdict(Worse, Better) // a ratio above 1 is worse
+	return ratio, verdict
 }
 
 // compareRates divides the highest rate of r by that of another row, block by block. It returns nil
@@ -91,6 +108,9 @@ func (r *Row) compareRates(other *Row) (*Ratio, Verdict) {
 		return nil, ""
 	}
 	verdict := ratio.verdict(Better, Worse) // a ratio above 1 is better
+	if a, b := other.HighestRate, r.HighestRate; a.Bound == Exact && b.Bound == Exact && ratio.Bound == Exact {
+		verdict = ratio.useQuotient(b.Value/a.Value, verdict)
+	}
 	if r.missingTechnique || other.missingTechnique {
 		verdict = NoVerdict
 	}

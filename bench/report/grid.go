@@ -11,7 +11,7 @@ import (
 // A grid is a table of formatted cells, for the terminal or for the page.
 type grid struct {
 	Columns []column
-	Rows    [][]cell // a row without text separates two groups of rows
+	Rows    [][]cell
 
 	repeatedColumns int // how many leading columns each part repeats if a wide grid is split
 }
@@ -54,8 +54,13 @@ func (g *grid) addRow(texts ...string) []cell {
 	return row
 }
 
-// addSeparator appends an empty row, which separates two groups of rows.
-func (g *grid) addSeparator() { g.addRow() }
+// headingClass is the class of the first cell in a row that is a heading.
+const headingClass = "heading"
+
+// addHeading starts a group of rows. On a terminal, its text may extend over all columns.
+func (g *grid) addHeading(text string) { g.addRow(text)[0].Class = headingClass }
+
+func isHeading(row []cell) bool { return row[0].Class == headingClass }
 
 // columnGap is the number of spaces between two columns.
 const columnGap = 2
@@ -80,7 +85,7 @@ func (g *grid) withHeader() [][]cell {
 // widths returns the width of each column on a terminal.
 func (g *grid) widths() []int {
 	widths := make([]int, len(g.Columns))
-	for _, row := range g.withHeader() {
+	for _, row := range slices.DeleteFunc(g.withHeader(), isHeading) {
 		for i, c := range row {
 			widths[i] = max(widths[i], textWidth(c.Text))
 		}

@@ -43,6 +43,8 @@ type page struct {
 	Partial   []partialSection
 	Stalls    *stallsPage
 	Facts     []fact
+
+	Conclusion string // opens the page
 }
 
 // A latencySection shows one comparison of latencies.
@@ -96,11 +98,13 @@ func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) err
 	p := page{
 		Name:     first.Study.Name,
 		Overview: newOverview(tables, hideIntervals), // the later sections show the intervals
-		Before:   []string{describeWorkload(first), describeMethod(tables)},
+		Before:   append([]string{describeWorkload(first), describeMethod(tables)}, describeEviction(tables)...),
 		Warnings: append(shortfallLines(tables), warnings(tables)...),
 		Configs:  describeConfigs(tables),
 		Partial:  partialSections(partial),
 		Facts:    studyFacts(first),
+
+		Conclusion: studyConclusion(tables),
 	}
 	for _, t := range tables {
 		for _, c := range t.Comparisons {

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"commitlab/bench/compare"
 	"commitlab/bench/internal/human"
@@ -23,20 +24,36 @@ func latencyTitle(c *compare.Comparison) string {
 		title = oneLine(c.Subject) + ": latency"
 	}
 	title += " at " + chart.PerSecond(c.Load.Offered) + " appends/s" + c.Disk.LabelSuffix()
-	hasMemoryLimit := c.MemoryLimitBytes > 0
-	if hasMemoryLimit && c.MemoryLimitBytes < c.Workload.LogBytes {
-		title += fmt.Sprintf(", with %s of log and %s of memory",
-			human.Size(c.Workload.LogBytes), human.Size(c.MemoryLimitBytes))
+	if sizes := pressureSizes(c); sizes != nil {
+		title += ", with " + strings.Join(sizes, " and ")
 	}
 	return title
 }
 
-// rowName returns the statisticName. For destroy, it adds the size of the deleted files.
+// pressureSizes returns the sizes of the log and the memory, or nil if the log fits in memory.
+func pressureSizes(c *compare.Comparison) []string {
+	if c.MemoryLimitBytes == 0 || c.MemoryLimitBytes >= c.Workload.LogBytes {
+		return nil
+	}
+	return []string{human.Size(c.Workload.LogBytes) + " of log", human.Size(c.MemoryLimitBytes) + " of memory"}
+}
+
+// rowName returns the name of a statistic below the heading of its part, which makes the word
+// "service" unnecessary. For destroy, it adds the size of the deleted files.
 func rowName(c *compare.Comparison, s compare.Statistic) string {
-	if s.Metric == result.Destroy && c.Workload.FileBytes > 0 {
+	switch {
+	case s.Metric == result.AppendService || s.Metric == result.LookupService:
+		s.Metric = operationOf(s.Metric)
+	case s.Metric == result.Destroy && c.Workload.FileBytes > 0:
 		return statisticName(s) + " (" + human.Size(c.Workload.FileBytes) + ")"
 	}
 	return statisticName(s)
+}
+
+// operationOf returns "lookup" for "lookup.service" and the like.
+func operationOf(m result.Metric) result.Metric {
+	operation, _, _ := strings.Cut(string(m), ".")
+	return result.Metric(operation)
 }
 
 // statisticName returns a name such as "append p99" or "max".
@@ -45,9 +62,9 @@ func statisticName(s compare.Statistic) string {
 	case s.Percentile == 100:
 		return "max"
 	case s.Metric == result.AppendDeleting:
-		return fmt.Sprintf("append p%v during destroy", s.Percentile)
+		return fmt.Sprintf("append p%v in a destroy", s.Percentile)
 	case s.Metric == result.LookupDeleting:
-		return fmt.Sprintf("lookup p%v during destroy", s.Percentile)
+		return fmt.Sprintf("lookup p%v in a destroy", s.Percentile)
 	case s.Metric == result.AppendOther:
 		return fmt.Sprintf("append p%v at other times", s.Percentile)
 	}
@@ -85,15 +102,28 @@ func nameCell(s compare.Statistic) cell {
 
 func sideName(s compare.Side) string { return Shorten(oneLine(s.Name), 32) }
 
-// isMainRow reports whether a statistic is shown at the top of a latency table. That applies to the
-// four operations, and to a statistic without a metric, which comes from a bare latency log.
-func isMainRow(s compare.Statistic) bool {
-	return s.Metric == "" || slices.Contains(compare.Operations, s.Metric)
+// shownRows returns the rows of c, without those that no store lets the lab measure, and without
+// the operations that the workload does not have.
+func shownRows(c *compare.Comparison) []compare.LatencyRow {
+	measurable := func(v compare.Cell) bool { return !v.Unmeasured }
+	requested := func(v compare.Cell) bool { return v.Count > 0 || v.Unsupported }
+	return slices.DeleteFunc(slices.Clone(c.Rows), func(row compare.LatencyRow) bool {
+		operation := operationOf(row.Metric)
+		optional := operation == result.Lookup || operation == result.EndToEnd
+		absent := optional && !slices.ContainsFunc(c.Row(operation).Cells, requested)
+		return absent || !slices.ContainsFunc(row.Cells, measurable)
+	})
 }
 
+// These are the headings of the two parts of a latencyGrid.
+const (
+	storeHeading  = "inside the store"
+	clientHeading = "as a client sees it, with queueing"
+)
+
 // latencyGrid returns the table that compares latencies. Each side of the comparison has a column
-// of values. Each side except the baseline also has an unnamed column of verdicts. The rows form
-// three groups: the four operations, further latencies, and counters.
+// of values. Each side except the baseline also has an unnamed column of verdicts. The latencies
+// inside the store come first, then those of a client, and then the counters.
 func latencyGrid(c *compare.Comparison, withIntervals bool) *grid {
 	names := []string{unnamedColumn, sideName(c.Sides[0])}
 	for _, s := range c.Sides[1:] {
@@ -101,32 +131,48 @@ func latencyGrid(c *compare.Comparison, withIntervals bool) *grid {
 	}
 	g := newGrid(names...)
 	g.repeatedColumns = 2 // the row names and the baseline
-	for _, row := range c.Rows {
-		if isMainRow(row.Statistic) {
+	if c.ByTag() {        // a log does not say where its values were measured
+		for _, row := range c.Rows {
 			g.addLatencyRow(c, row, withIntervals)
 		}
-	}
-	if c.ByTag() { // the other two groups are unknown
 		g.addValuesRow(c, "count", func(side int) string { return chart.Count(c.Rows[0].Cells[side].Count) })
 		g.addValuesRow(c, "logs", func(side int) string { return fmt.Sprint(c.Sides[side].RunCount) })
 		return g
 	}
-	g.addSeparator()
-	g.addValuesRow(c, "longest append", func(side int) string { return formatLongestAppend(c.Sides[side]) })
-	for _, row := range c.Rows {
-		if !isMainRow(row.Statistic) {
+	heading := storeHeading
+	if slices.ContainsFunc(c.Row(result.AppendService).Cells, func(v compare.Cell) bool { return v.Unmeasured }) {
+		heading += " (the calls inside a whole broker cannot be timed)"
+	}
+	g.addHeading(heading)
+	rows := shownRows(c)
+	for _, row := range rows {
+		if !row.IsResponseTime() {
 			g.addLatencyRow(c, row, withIntervals)
 		}
 	}
+	g.addHeading(clientHeading)
+	for _, row := range rows {
+		if row.IsResponseTime() {
+			g.addLatencyRow(c, row, withIntervals)
+		}
+	}
+	g.addValuesRow(c, "longest append", func(side int) string { return formatIfKnown(c.Sides[side].LongestAppend) })
+	g.addValuesRow(c, "generator late, p99", func(side int) string { return formatIfKnown(c.Sides[side].Lateness) })
 	g.addCounters(c)
+	for _, row := range g.Rows {
+		if !isHeading(row) {
+			row[0].Text = "  " + row[0].Text
+		}
+	}
 	return g
 }
 
-func formatLongestAppend(s compare.Side) string {
-	if s.LongestAppend == 0 {
+// formatIfKnown formats a duration for which 0 means unknown.
+func formatIfKnown(d time.Duration) string {
+	if d == 0 {
 		return chart.NoData
 	}
-	return formatDuration(s.LongestAppend)
+	return formatDuration(d)
 }
 
 // atOnceText stands for a dispatch latency of 0.
@@ -135,9 +181,7 @@ const atOnceText = "at once"
 // addLatencyRow appends a row to a latencyGrid: the name of the statistic, and the value of each
 // side. Every value except the baseline's is followed by its verdict.
 func (g *grid) addLatencyRow(c *compare.Comparison, row compare.LatencyRow, withIntervals bool) {
-	name := nameCell(row.Statistic)
-	name.Text = rowName(c, row.Statistic)
-	cells := []cell{name}
+	cells := []cell{{Text: rowName(c, row.Statistic)}}
 	for i, value := range row.Cells {
 		shown := cell{Text: formatLatency(row.Statistic, value)}
 		dispatchedAtOnce := row.Metric == result.Dispatch && value.Count > 0 && value.Value == 0
@@ -169,8 +213,8 @@ type counterRow struct {
 }
 
 // counterRows selects the counters to show below the latencies. It omits a counter that no side of
-// the comparison measured. It includes the CPU time stolen by the host only if that disturbed a
-// measurement.
+// the comparison measured. It includes the CPU time stolen by the host only if that is enough to
+// decide a p99.
 func counterRows(c *compare.Comparison) (knownRows []counterRow) {
 	formatMBs := func(bytes float64) string { return fmt.Sprintf("%.0f MB/s", bytes/1e6) }
 	formatFaults := func(n float64) string { return chart.Count(int64(math.Round(n))) + "/s" }
@@ -178,7 +222,8 @@ func counterRows(c *compare.Comparison) (knownRows []counterRow) {
 		{"disk reads", formatMBs, func(v compare.Counters) *float64 { return v.DiskReads }},
 		{"major page faults", formatFaults, func(v compare.Counters) *float64 { return v.MajorFaults }},
 	}
-	if len(disturbedSides(c, compare.StolenTime)) > 0 {
+	lostCPU := func(s compare.Side) bool { return s.Counters.StolenCPU != nil && *s.Counters.StolenCPU >= 0.01 }
+	if slices.ContainsFunc(c.Sides, lostCPU) {
 		stolen := func(v compare.Counters) *float64 { return v.StolenCPU }
 		candidates = append(candidates, counterRow{"CPU stolen by host", formatPercent, stolen})
 	}
@@ -195,7 +240,7 @@ func counterRows(c *compare.Comparison) (knownRows []counterRow) {
 func (g *grid) addCounters(c *compare.Comparison) {
 	rows := counterRows(c)
 	if len(rows) > 0 {
-		g.addSeparator()
+		g.addHeading("counters")
 	}
 	for _, row := range rows {
 		g.addValuesRow(c, row.name, func(side int) string {
@@ -207,20 +252,15 @@ func (g *grid) addCounters(c *compare.Comparison) {
 	}
 }
 
-// howCompared says how the values and factors of a comparison come about. It is empty for a single
-// run.
+// howCompared says how the values of a comparison come about. It is empty for a single run.
 func howCompared(c *compare.Comparison) string {
-	const medians = "Each run has its own percentiles; the table shows their median."
+	const medians = "Each percentile is the median of the runs."
 	hasSeveralRuns := slices.ContainsFunc(c.Sides, func(s compare.Side) bool { return s.RunCount > 1 })
 	switch {
 	case !hasSeveralRuns:
 		return ""
-	case len(c.Sides) == 1:
+	case len(c.Sides) == 1 || c.Paired:
 		return medians
 	}
-	text := medians + " Factors (×) compare with the first column."
-	if !c.Paired {
-		text += " The columns were measured separately, so a factor includes any drift of the machine."
-	}
-	return text
+	return medians + " The columns were measured separately, so a factor includes any drift of the machine."
 }

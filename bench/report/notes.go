@@ -14,9 +14,9 @@ import (
 
 // latencyNotes returns the caveats of a comparison, one sentence each.
 func latencyNotes(c *compare.Comparison) (notes []string) {
-	for _, row := range c.Rows {
+	for _, row := range shownRows(c) {
 		if note := tooFewValuesNote(c, row); note != "" {
-			notes = append(notes, note)
+			notes = result.AppendNew(notes, note) // both parts have a lookup p99
 		}
 	}
 	notes = append(notes, unequalWorkNotes(c)...)
@@ -31,9 +31,8 @@ func latencyNotes(c *compare.Comparison) (notes []string) {
 }
 
 const (
-	stolenNote = "The host took CPU time from this virtual machine. The results are valid here, " +
-		"but the latencies and their differences may be smaller on dedicated hardware."
-	lateNote = "The load generator's own delay is over half of a p99, so the store may be faster than shown."
+	stolenNote = "The host took CPU time from this virtual machine, which delays every operation."
+	lateNote   = "The whole machine was slow. Even the generator was late, by more than half of a client's p99."
 )
 
 // unequalWorkNotes warns that a comparison is unfair if one store has an optional operation and
@@ -140,13 +139,9 @@ func moreValuesAdvice(c *compare.Comparison, s compare.Statistic, count int64) s
 	case count > 0:
 		neededSeconds := margin * stepSeconds * float64(s.MinValues()) / float64(count)
 		return fmt.Sprintf("use --duration %.0fs", math.Ceil(neededSeconds))
-	case s.Metric == result.Lookup || s.Metric == result.LookupService:
-		return "use --lookups"
-	case s.Metric == result.LookupDeleting:
+	case operationOf(s.Metric) == result.Lookup:
 		return "raise --lookups or --duration"
-	case s.Metric == result.EndToEnd:
-		return "add a group without lag to the workload"
-	case c.Workload.FileBytes > 0 && c.Workload.RecordBytes > 0:
+	case s.Metric != result.EndToEnd && c.Workload.FileBytes > 0 && c.Workload.RecordBytes > 0:
 		// Any other metric presumably has no values because no file was deleted. Files are deleted
 		// as fast as appends fill them.
 		secondsPerFile := float64(c.Workload.FileBytes) / c.Workload.RecordBytes / c.Load.Offered

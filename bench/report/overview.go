@@ -78,7 +78,7 @@ func describeConditions(tables []*compare.Table) []string {
 	}
 	runs := human.Count(completeBlocks(tables), "run")
 	machineLine := fmt.Sprintf("%s of each; machine: %s", runs, describeMachine(tables[0].Study.Machine))
-	return slices.Concat(conditions, workloads, []string{machineLine})
+	return slices.Concat(conditions, workloads, []string{machineLine}, describeEviction(tables))
 }
 
 // techniquesOverview returns a table with a row for each technique (a single change, such as
@@ -112,27 +112,13 @@ func techniquesOverview(tables []*compare.Table, withIntervals bool) *overview {
 	return &overview{Title: "Latency with each technique vs without it", Grid: g}
 }
 
-// statisticsOrder returns the indexes of compare.Statistics, with the four operations first.
-func statisticsOrder() []int {
-	var mainIndexes, otherIndexes []int
-	for i, s := range compare.Statistics {
-		if isMainRow(s) {
-			mainIndexes = append(mainIndexes, i)
-		} else {
-			otherIndexes = append(otherIndexes, i)
-		}
-	}
-	return slices.Concat(mainIndexes, otherIndexes)
-}
-
 // matrixOverview returns a table that compares one configuration with the others in each condition
 // of a study. A row stands for one condition and one baseline, and has a verdict for each latency
 // statistic. The table is empty unless all comparisons are about the same configuration.
 func matrixOverview(tables []*compare.Table, withIntervals bool) *overview {
-	statisticIndexes := statisticsOrder()
 	names := []string{leftAligned + "condition"}
-	for _, i := range statisticIndexes {
-		names = append(names, leftAligned+statisticName(compare.Statistics[i]))
+	for _, s := range compare.Statistics {
+		names = append(names, leftAligned+statisticName(s))
 	}
 	g := newGrid(append(names, leftAligned+"longest append")...)
 	var comparedConfigs []string
@@ -144,7 +130,7 @@ func matrixOverview(tables []*compare.Table, withIntervals bool) *overview {
 			baseline, compared := c.Sides[0], c.Sides[1]
 			comparedConfigs = result.AppendNew(comparedConfigs, compared.Name)
 			cells := []cell{{Text: t.Disk.Condition.Name + ", vs " + baseline.Name, Legend: []fact{serviceLegend}}}
-			for _, i := range statisticIndexes {
+			for i := range compare.Statistics {
 				cells = append(cells, verdictCell(c.Rows[i], withIntervals))
 			}
 			g.Rows = append(g.Rows, append(cells, longestAppendsCell(c)))
@@ -166,5 +152,5 @@ func verdictCell(row compare.LatencyRow, withInterval bool) cell {
 // baseline, such as "2.10 ms vs 340 ms".
 func longestAppendsCell(c *compare.Comparison) cell {
 	baseline, compared := c.Sides[0], c.Sides[1]
-	return cell{Text: formatLongestAppend(compared) + " vs " + formatLongestAppend(baseline)}
+	return cell{Text: formatIfKnown(compared.LongestAppend) + " vs " + formatIfKnown(baseline.LongestAppend)}
 }

@@ -72,7 +72,7 @@ func TestReferences_CanBeOpened(t *testing.T) {
 	for _, path := range plans {
 		whole := part{reference: strings.TrimPrefix(filepath.Dir(path), references)}
 		text := render(t, wide.Text, whole.tables(t))
-		if !strings.Contains(text, statisticName(compare.Statistics[0])) {
+		if !strings.Contains(text, statisticName(compare.Statistic{Metric: result.Append, Percentile: 99})) {
 			t.Errorf("%s gives no latencies:\n%s", path, text)
 		}
 	}
@@ -128,12 +128,12 @@ func mainTable(withIntervals bool) func(*testing.T, []*compare.Table) string {
 func markdown(g *grid) string {
 	var lines []string
 	for _, row := range g.withHeader() {
-		if len(lines) > 0 && row[0].Text == "" {
-			continue
-		}
 		line := "|"
 		for _, c := range row {
-			c.Text = strings.Replace(c.Text, unclearMark, "no clear difference", 1)
+			c.Text = strings.Replace(strings.TrimSpace(c.Text), unclearMark, "no clear difference", 1)
+			if c.Class == headingClass {
+				c.Text = "*" + c.Text + "*"
+			}
 			if c.Class == string(compare.Worse) {
 				c.Text = "**" + c.Text + "**"
 			}

@@ -178,7 +178,7 @@ func TestReport_GivesEachStatisticOneValue(t *testing.T) {
 	c := tables[0].Comparisons[0]
 	for i, row := range tables[0].Rows {
 		l := c.Distributions[0].Sides[i]
-		highest, median := formatHighestRate(row.HighestRate), formatDuration(c.Rows[0].Cells[i].Value)
+		highest, median := formatHighestRate(row.HighestRate), formatDuration(c.Row(result.Append).Cells[i].Value)
 		hasHighest := strings.Contains(text, highest) && strings.Contains(page, highest)
 		hasMedian := strings.Contains(text, median) && strings.Contains(page, median)
 		if !hasHighest || !hasMedian || !strings.Contains(svg, highest) {
@@ -306,8 +306,7 @@ func TestReport_SaysOnceWhatWasNotInEffect(t *testing.T) {
 				row.Statistic, row.Cells[1].Verdict, row.Cells[2].Verdict)
 		}
 	}
-	heading, _, _ := strings.Cut(text, "\n")
-	if strings.Contains(heading, "memory") || !strings.Contains(encoded, `"memory_stall": null`) {
-		t.Errorf("the heading %q claims memory pressure, or an unknown counter has a value", heading)
+	if strings.Contains(text, "of memory") || !strings.Contains(encoded, `"memory_stall": null`) {
+		t.Errorf("the text claims a memory limit, or an unknown counter has a value:\n%s", text)
 	}
 }

@@ -122,8 +122,23 @@ func formatSettings(set map[string]string) string {
 	return strings.Join(words, " ")
 }
 
-func describeWorkload(t *compare.Table) string {
-	return fmt.Sprintf("Workload %s: %s", t.Study.Workload.Name, t.Study.Workload.Summary)
+// describeWorkload summarizes the workload, without the omitted items. It mentions the memory that
+// the workload asks for only if that limit was applied.
+func describeWorkload(t *compare.Table, omitted ...string) string {
+	items := slices.DeleteFunc(strings.Split(t.Study.Workload.Summary, ", "), func(item string) bool {
+		return slices.Contains(omitted, item) || !t.MemoryLimited && strings.HasSuffix(item, " of memory")
+	})
+	return fmt.Sprintf("Workload %s: %s", t.Study.Workload.Name, strings.Join(items, ", "))
+}
+
+const evictionNote = "Memory was limited by eviction, which causes no reclaim stalls."
+
+// describeEviction returns a line if the lab limited the memory by eviction, and otherwise none.
+func describeEviction(tables []*compare.Table) []string {
+	if slices.ContainsFunc(tables, func(t *compare.Table) bool { return t.LimitedByEviction }) {
+		return []string{evictionNote}
+	}
+	return nil
 }
 
 func formatMemory(m host.Facts) string {

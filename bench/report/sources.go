@@ -12,6 +12,7 @@ import (
 // for each configuration or tag.
 func (out Terminal) SourcesText(w io.Writer, s *compare.Sources) error {
 	a := &answer{Terminal: out}
+	a.addProse(sentence(latencyClauses(s.Comparisons)))
 	a.addProse(sourceList(s)...)
 	a.addProse(prefixed("differs: ", s.Differences)...)
 	for _, c := range s.Comparisons {
@@ -49,9 +50,10 @@ func SourcesJSON(w io.Writer, s *compare.Sources) error {
 // distributions. After an error, an existing file is unchanged.
 func WriteSourcesHTML(path string, s *compare.Sources) error {
 	p := page{
-		Name:     "Comparison",
-		Before:   slices.Concat(sourceList(s), prefixed("Differs: ", s.Differences)),
-		Warnings: s.Notes,
+		Name:       "Comparison",
+		Before:     slices.Concat(sourceList(s), prefixed("Differs: ", s.Differences)),
+		Warnings:   s.Notes,
+		Conclusion: sentence(latencyClauses(s.Comparisons)),
 	}
 	for _, c := range s.Comparisons {
 		if len(c.Distributions) == 0 {

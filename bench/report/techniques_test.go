@@ -31,7 +31,7 @@ func TestTechniques_DivideWithByWithoutIfTheyWereInEffect(t *testing.T) {
 		r := techniques()
 		r.Runs[0].NotInEffect = []result.Shortfall{{Feature: missing}}
 		c := analyze(t, r)[0].Comparisons
-		removed, added := c[1].Rows[0].Cells[1], c[2].Rows[0].Cells[1]
+		removed, added := c[1].Row(result.Append).Cells[1], c[2].Row(result.Append).Cells[1]
 		if removed.Verdict != want || removed.Ratio.Value >= 1 || added.Ratio.Value <= 1 {
 			t.Errorf("without %s: got %s, %+v and %+v; want %s, and ratios below and above 1",
 				missing, removed.Verdict, removed.Ratio, added.Ratio, want)

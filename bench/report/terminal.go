@@ -82,6 +82,10 @@ func (out Terminal) tableLines(g *grid) []string {
 func (out Terminal) alignedLines(g *grid) (lines []string) {
 	widths := g.widths()
 	for _, row := range g.withHeader() {
+		if isHeading(row) {
+			lines = append(lines, out.wrapSentences(row[0].Text)...)
+			continue
+		}
 		var texts []string
 		for i, c := range row {
 			padded := pad(c.Text, widths[i], g.Columns[i].Left)
@@ -100,7 +104,11 @@ func (out Terminal) rowsAsLists(g *grid) (lines []string) {
 	nameWidth, valueWidth := g.listWidths()
 	nameWidth = min(nameWidth, out.Columns/2)
 	for _, row := range g.Rows {
-		lines = append(lines, Shorten(row[0].Text, out.Columns))
+		if isHeading(row) {
+			lines = joinSections(lines, out.wrapSentences(row[0].Text+":"))
+			continue
+		}
+		lines = append(lines, Shorten(strings.TrimSpace(row[0].Text), out.Columns))
 		for _, group := range g.columnGroups()[1:] {
 			valueColumn, verdictColumn := group[0], group[len(group)-1]
 			if row[valueColumn].Text == "" {

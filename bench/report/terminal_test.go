@@ -21,6 +21,7 @@ func TestText_FitsTheTerminalAndKeepsEveryValue(t *testing.T) {
 	for name, r := range map[string]*result.Result{
 		"one load":   oneLoad(troubled()),
 		"verdicts":   oneLoad(synthetic(6, threeStores...)),
+		"four":       oneLoad(synthetic(6, append(slices.Clone(threeStores), model{"rocketmq", 2e4})...)),
 		"run":        synthetic(1, threeStores[1]),
 		"troubled":   troubled(),
 		"disks":      withDisk(synthetic(2, threeStores...)),
@@ -95,12 +96,12 @@ func TestReport_ShowsAStallThatThePercentilesHide(t *testing.T) {
 	}
 }
 
-func TestText_DistinguishesStolenTimeFromALateGenerator(t *testing.T) {
+func TestText_ReportsALateGeneratorWithOrWithoutStolenTime(t *testing.T) {
 	for _, c := range []struct {
 		stolen float64
 		late   bool
 		want   string
-	}{{0.02, false, ""}, {0.02, true, stolenNote}, {0.2, false, stolenNote}, {0, true, lateNote}} {
+	}{{0.02, false, ""}, {0.2, true, lateNote}, {0.2, false, stolenNote}, {0, true, lateNote}} {
 		r := oneLoad(synthetic(1, threeStores[0]))
 		step := &r.Runs[0].Steps[0]
 		step.Usage.StolenCPU = time.Duration(c.stolen * float64(step.Usage.TotalCPU))
@@ -110,7 +111,7 @@ func TestText_DistinguishesStolenTimeFromALateGenerator(t *testing.T) {
 		text := render(t, wide.Text, analyze(t, r))
 		for part, want := range map[string]bool{
 			stolenNote:              c.want == stolenNote,
-			formatPercent(c.stolen): c.want == stolenNote,
+			formatPercent(c.stolen): c.stolen > 0,
 			lateNote:                c.want == lateNote,
 		} {
 			if strings.Contains(text, part) != want {

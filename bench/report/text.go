@@ -36,11 +36,13 @@ func (a *answer) addLatencies(c *compare.Comparison) {
 	a.addTable(latencyGrid(c, a.ShowIntervals))
 }
 
-// Text writes the summary of a study for a terminal: the results, the warnings, the legend and the
-// setup. If the study ran under several named conditions (such as different workloads), the results
-// are one overview table. Otherwise they are the rates and latencies on each disk.
+// Text writes the summary of a study for a terminal: the conclusion, the results, the warnings, the
+// legend and the setup. If the study ran under several named conditions (such as different
+// workloads), the results are one overview table. Otherwise they are the rates and latencies on each
+// disk.
 func (out Terminal) Text(w io.Writer, tables []*compare.Table) error {
 	a := &answer{Terminal: out}
+	a.addProse(studyConclusion(tables))
 	var setup []string
 	if o := newOverview(tables, out.ShowIntervals); o != nil {
 		a.addProse(o.Title)
@@ -59,7 +61,7 @@ func (out Terminal) Text(w io.Writer, tables []*compare.Table) error {
 // addDisks adds the rates and latencies on each disk. It returns sentences on how they were
 // measured.
 func (a *answer) addDisks(tables []*compare.Table) (setup []string) {
-	setup = []string{describeWorkload(tables[0]), describeMethod(tables)}
+	var inTitle []string
 	if tables[0].HasSeveralSteps() {
 		a.addProse(ratesTitle(tables[0]))
 	}
@@ -68,10 +70,14 @@ func (a *answer) addDisks(tables []*compare.Table) (setup []string) {
 		for _, c := range t.Comparisons {
 			a.addLatencies(c)
 			a.addProse(latencyNotes(c)...)
-			setup = result.AppendNew(setup, howCompared(c))
+			inTitle = pressureSizes(c)
 		}
 	}
-	return setup
+	method := describeMethod(tables)
+	if completeBlocks(tables) > 1 {
+		method = "Medians of " + method
+	}
+	return append([]string{describeWorkload(tables[0], inTitle...), method}, describeEviction(tables)...)
 }
 
 // addRates adds the description of a disk, and shows how much load each configuration sustained on

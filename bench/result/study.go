@@ -37,7 +37,7 @@ type Study struct {
 	// HoldDuration, if not 0, is the least duration of the holds with which each run searches for
 	// its highest rate. Without holds, a study has no highest rate.
 	HoldDuration time.Duration `json:"hold_ns,omitempty"`
-	// ExtraMetrics lists metrics whose p99 is compared in addition to the usual five latencies.
+	// ExtraMetrics lists metrics whose p99 is compared in addition to the usual latencies.
 	ExtraMetrics []Metric `json:"latencies,omitempty"`
 
 	// NotInEffect lists what was known to be missing before the first run. It may name a

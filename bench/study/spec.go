@@ -32,7 +32,7 @@ type Spec struct {
 	Workload  workload.Spec
 	Objective result.Objective
 	Pressure  machine.Pressure
-	// Latencies lists metrics whose p99 is compared in addition to the usual five latencies.
+	// Latencies lists metrics whose p99 is compared in addition to the usual latencies.
 	Latencies []result.Metric
 
 	rates            workload.Rates // of the study itself, not of its workload; may be empty
