@@ -25,6 +25,8 @@ func (s Side) counters(load result.Load) Counters {
 		}
 		if !u.Unknown.Disk {
 			readRates = append(readRates, float64(u.ReadBytes)/u.Elapsed.Seconds())
+		} else if u.StoreReadBytes > 0 { // as on overlayfs, which hides the device
+			readRates = append(readRates, float64(u.StoreReadBytes)/u.Elapsed.Seconds())
 		}
 		if u.MajorFaults != nil {
 			faultRates = append(faultRates, float64(*u.MajorFaults)/u.Elapsed.Seconds())

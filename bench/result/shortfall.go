@@ -62,7 +62,7 @@ func (u Unknown) Shortfalls() (all []Shortfall) {
 		}
 	}
 	add(u.CPU, "CPU counters", "/proc/stat has no times for these CPUs", "run outside this sandbox")
-	add(u.Disk, "disk counters", "the store has no device in /sys/block", "choose a local disk with --dir")
+	add(u.Disk, "device counters", "the store has no device in /sys/block", "choose a local disk with --dir")
 	add(u.Stalls, "stall times", "/proc/pressure cannot be read", "use a kernel with PSI, booted with psi=1")
 	return all
 }

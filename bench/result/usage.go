@@ -33,6 +33,8 @@ type Usage struct {
 	// MajorFaults counts the page faults of the store's process that read from the disk. It is nil
 	// if that is not known.
 	MajorFaults *int64 `json:"major_faults"`
+	// StoreReadBytes is what the store's process has read from any disk, or 0 if that is not known.
+	StoreReadBytes int64 `json:"store_read_bytes,omitempty"`
 
 	Reads        int64         `json:"reads"` // requests to the device under the store
 	Writes       int64         `json:"writes"`
