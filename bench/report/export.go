@@ -22,7 +22,7 @@ import (
 //	          highest_rate if it searched for one
 //	csv       a line for each disk, configuration, step and metric
 //	bench     the Go benchmark format, with one sample for each run, for benchstat
-//	svg       the four percentile plots, then p99 against offered load if there are several steps
+//	svg       the percentile plots, then p99 against offered load if there are several steps
 func Export(w io.Writer, format string, tables []*compare.Table) error {
 	switch format {
 	case "json":
@@ -273,37 +273,36 @@ func benchmarkValues(s result.Step) string {
 // plots of each disk that has several steps. The first comparison gives the file its title. A later
 // one shows its own title only if that differs.
 func exportSVG(w io.Writer, tables []*compare.Table) error {
-	setup := fmt.Sprintf("Workload %s; %s. ", tables[0].Study.Workload.Name, describeMethod(tables))
-	if tables[0].WithoutLogs {
-		return errNoLogs
-	}
+	setup := fmt.Sprintf("Workload %s; %s.", tables[0].Study.Workload.Name, describeMethod(tables))
 	var figures, loadFigures []chart.Figure
 	fileTitle := ""
 	for _, t := range tables {
 		for _, c := range t.Comparisons {
-			f := latencyFigure(c, configColors(t))
 			if fileTitle == "" {
 				fileTitle = latencyTitle(c)
 			}
-			if latencyTitle(c) != fileTitle {
-				f.Title = latencyTitle(c)
+			for _, f := range latencyFigures(c, configColors(t)) {
+				if latencyTitle(c) != fileTitle {
+					f.Title = latencyTitle(c) + ". " + f.Title
+				}
+				figures = append(figures, f)
 			}
-			figures = append(figures, f)
 		}
-		if t.HasSeveralSteps() {
+		if t.HasSeveralSteps() && !t.WithoutLogs {
 			f := loadFigure(t)
 			f.Title = ratesTitle(t)
 			loadFigures = append(loadFigures, f)
 		}
 	}
 	figures = append(figures, loadFigures...)
-	_, err := io.WriteString(w, chart.Standalone(fileTitle, setup+latencyCaption, figures...))
+	_, err := io.WriteString(w, chart.Standalone(fileTitle, []string{setup, latencyCaption}, figures...))
 	return err
 }
 
 // loadFigure returns the main chart of a disk, with any highest rates in its legend.
 func loadFigure(t *compare.Table) (f chart.Figure) {
 	f.Panels = loadPlots(t)
+	chart.AlignFigures(f)
 	for _, row := range t.Rows {
 		suffix := ""
 		if len(row.Runs) == 0 {

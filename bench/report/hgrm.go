@@ -16,8 +16,8 @@ import (
 	"commitlab/bench/result/hist"
 )
 
-// WritePercentileTables writes a file CONFIG.OPERATION.hgrm to dir for each distribution that the
-// report plots, and returns the paths. The format is the one that HdrHistogram's plotter reads,
+// WritePercentileTables writes a file CONFIG.OPERATION.hgrm to dir for each distribution of the
+// comparisons, and returns the paths. The format is the one that HdrHistogram's plotter reads,
 // with values in milliseconds. It creates dir if necessary, and replaces files of the same names.
 func WritePercentileTables(dir string, tables []*compare.Table) (paths []string, err error) {
 	if tables[0].WithoutLogs {
@@ -46,7 +46,7 @@ type percentileFile struct {
 	values *hist.Dist
 }
 
-// percentileFiles returns a file for each plotted distribution that has values. Its name has the
+// percentileFiles returns a file for each distribution that has values. Its name has the
 // configuration, the disk, the load if there are several, and the metric.
 func percentileFiles(t *compare.Table) (files []percentileFile) {
 	sanitizer := strings.NewReplacer(" ", "-", "/", "_")

@@ -52,7 +52,7 @@ type latencySection struct {
 	Title, Method string
 	Grid          *grid
 	Notes         []string
-	Figure        figure
+	Plots         []figure
 }
 
 // A figure is a chart with its caption.
@@ -79,12 +79,16 @@ type ratesSection struct {
 }
 
 func (p *page) addLatencies(c *compare.Comparison, colors map[string]string) {
+	var figures []figure
+	for _, f := range latencyFigures(c, colors) {
+		figures = append(figures, figure{f, latencyCaption})
+	}
 	p.Latencies = append(p.Latencies, latencySection{
 		Title:  bindUnitsToNumbers(latencyTitle(c)),
 		Method: howCompared(c),
 		Grid:   latencyGrid(c, showIntervals),
 		Notes:  latencyNotes(c),
-		Figure: figure{latencyFigure(c, colors), latencyCaption},
+		Plots:  figures,
 	})
 }
 

@@ -3,7 +3,6 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
@@ -23,18 +22,20 @@ func loadPlots(t *compare.Table) []chart.Plot {
 			deliveryMetric = result.EndToEnd
 		}
 	}
-	return chart.AlignPlots(
+	return []chart.Plot{
 		loadPlot(t, "Append p99", result.Append, t.Study.Objective.PutP99),
 		loadPlot(t, metricTitles[deliveryMetric]+" p99", deliveryMetric, t.Study.Objective.EndToEndP99),
-	)
+	}
 }
 
 var metricTitles = map[result.Metric]string{
-	result.Append:   "Append",
-	result.Dispatch: "Dispatch",
-	result.Lookup:   "Lookup",
-	result.Destroy:  "Destroy",
-	result.EndToEnd: "End-to-end",
+	result.Append:        "Append",
+	result.AppendService: "Append",
+	result.LookupService: "Lookup",
+	result.Dispatch:      "Dispatch",
+	result.Lookup:        "Lookup",
+	result.Destroy:       "Destroy",
+	result.EndToEnd:      "End-to-end",
 }
 
 // loadPlot plots the p99 of a metric against the offered load, with a curve for each configuration.
@@ -81,47 +82,60 @@ func loadSeries(t *compare.Table, row compare.Row, m result.Metric) chart.Series
 	return series
 }
 
-// latencyFigure returns a plot of latency against percentile for each metric, with a curve for each
-// side of the comparison. colors maps the name of a side to its CSS class.
-func latencyFigure(c *compare.Comparison, colors map[string]string) (f chart.Figure) {
+// latencyFigures returns the percentile plots of a comparison, all on the same scales. Each part of
+// the answer has one figure, unless it has no values. colors maps the name of a side to its CSS
+// class.
+func latencyFigures(c *compare.Comparison, colors map[string]string) (figures []chart.Figure) {
+	var legend []chart.Key
 	for _, s := range c.Sides {
-		f.Legend = append(f.Legend, chart.Key{Name: s.Name, Class: colors[s.Name]})
+		legend = append(legend, chart.Key{Name: s.Name, Class: colors[s.Name]})
 	}
-	for _, d := range c.Distributions {
-		title := cmp.Or(metricTitles[d.Metric], Shorten(c.Subject, 40)) // latency logs may have no metric
-		plot := chart.Plot{Title: title, Axis: chart.Percentile, XLabel: "percentile"}
-		for i, latency := range d.Sides {
-			if latency.Count > 0 {
-				points := percentilePoints(c.Sides[i].Name, latency)
-				plot.Series = append(plot.Series, chart.Series{Class: f.Legend[i].Class, Points: points})
+	add := func(title string, metrics ...result.Metric) {
+		f := chart.Figure{Title: title, Legend: legend}
+		for _, m := range metrics {
+			if plot := percentilePlot(c, m, colors); len(plot.Series) > 0 {
+				f.Panels = append(f.Panels, plot)
 			}
 		}
-		f.Panels = append(f.Panels, plot)
+		if len(f.Panels) > 0 {
+			figures = append(figures, f)
+		}
 	}
-	chart.AlignPlots(f.Panels...)
-	return f
+	if c.ByTag() {
+		add("", c.Rows[0].Metric) // all rows have the same metric
+	} else {
+		add("Inside the store", result.AppendService, result.Dispatch, result.LookupService, result.Destroy)
+		add("As a client sees it, with queueing", result.Append, result.Lookup)
+	}
+	chart.AlignFigures(figures...)
+	return figures
 }
 
-const latencyCaption = "All runs together. A curve is dotted where it has too few values, and ends at the maximum."
+const latencyCaption = "A curve is the median of the runs, and its band spans all runs. " +
+	"Dots mark the values in the table. A curve is dotted where it has too few values, and ends at the maximum."
 
-// percentilePoints returns the curve of latency against percentile. A point at X = n is the latency
-// that one in n operations exceeded, so 10 is the p90 and 100 is the p99. The points are evenly
-// spaced on a logarithmic axis, and the last is the maximum. Only the p99 and the maximum get
-// tooltips.
-func percentilePoints(name string, l compare.Latency) (points []chart.Point) {
-	const pointsPerDecade = 10
-	const p99Point = 2 * pointsPerDecade // p99 is one in 100, or two decades
-	latencyAt := l.Values.AscendingPercentiles()
-	count := float64(l.Count)
-	for i := 1.0; math.Pow(10, i/pointsPerDecade) < count; i++ {
-		oneIn := math.Pow(10, i/pointsPerDecade)
-		percent := 100 - 100/oneIn
-		p := chart.Point{X: oneIn, Y: float64(latencyAt(percent)), Uncertain: l.TooFewValuesFor(percent)}
-		if i == p99Point {
-			p.Tip = name + ": p99 of all runs " + formatP99(l)
+// percentilePlot plots a metric against the percentile, with a curve for each side that has values.
+func percentilePlot(c *compare.Comparison, m result.Metric, colors map[string]string) chart.Plot {
+	title := cmp.Or(metricTitles[m], Shorten(c.Subject, 40)) // latency logs may have no metric
+	plot := chart.Plot{Title: title, Axis: chart.Percentile, XLabel: "percentile"}
+	for i, side := range c.Sides {
+		series := chart.Series{Class: colors[side.Name]}
+		for _, p := range c.Curve(i, m) {
+			point := chart.Point{
+				X: p.OneIn, Y: p.Median, Low: p.Lowest, High: p.Highest,
+				Uncertain: p.TooFewValues || p.Percentile == 100,
+			}
+			for _, row := range c.Rows {
+				if row.Metric == m && row.Percentile == p.Percentile {
+					point.Tip = fmt.Sprintf("%s: %s %s",
+						side.Name, statisticName(row.Statistic), formatLatency(row.Statistic, row.Cells[i]))
+				}
+			}
+			series.Points = append(series.Points, point)
 		}
-		points = append(points, p)
+		if len(series.Points) > 0 {
+			plot.Series = append(plot.Series, series)
+		}
 	}
-	maximum := chart.Point{X: count, Y: float64(l.Max), Uncertain: true, Tip: name + ": max " + formatDuration(l.Max)}
-	return append(points, maximum)
+	return plot
 }

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"fmt"
 	"io"
 	"slices"
 
@@ -56,9 +55,6 @@ func WriteSourcesHTML(path string, s *compare.Sources) error {
 		Conclusion: sentence(latencyClauses(s.Comparisons)),
 	}
 	for _, c := range s.Comparisons {
-		if len(c.Distributions) == 0 {
-			return fmt.Errorf("write %s: %w", path, errNoLogs)
-		}
 		p.addLatencies(c, colorsOf(s.Names))
 	}
 	return p.write(path)

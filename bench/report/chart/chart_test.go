@@ -99,7 +99,7 @@ func charts() map[string]string {
 		"percentile": Plot{Axis: Percentile, Series: series}.SVG(),
 		"time":       timeline.SVG(),
 		"empty":      Plot{Axis: Load}.SVG(),
-		"standalone": Standalone("<title>", "a & b", figure, figure),
+		"standalone": Standalone("<title>", []string{"a & b"}, figure, figure),
 	}
 }
 
@@ -149,7 +149,7 @@ func TestAlign_GivesPanelsTheSameAxes(t *testing.T) {
 		plots = append(plots, Plot{Series: []Series{{Points: []Point{{X: s.To.Seconds(), Y: s.Value}}}}})
 		timelines = append(timelines, &Timeline{Lanes: []Lane{{Layers: [][]Span{{s}}}}})
 	}
-	AlignPlots(plots...)
+	AlignFigures(Figure{Panels: plots[:1]}, Figure{Panels: plots[1:]})
 	AlignTimelines(timelines...)
 	labels := func(svg string) []string { return regexp.MustCompile("<text.*").FindAllString(svg, -1) }
 	for _, pair := range [][2]string{{plots[0].SVG(), plots[1].SVG()}, {timelines[0].SVG(), timelines[1].SVG()}} {

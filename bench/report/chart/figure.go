@@ -6,18 +6,31 @@ import (
 
 // A Figure is a set of plots with their legend.
 type Figure struct {
-	Title  string // for [Standalone]; may be empty
+	Title  string // may be empty
 	Legend []Key
 	Panels []Plot
+}
+
+// AlignFigures gives all plots of the figures the same scales.
+func AlignFigures(figures ...Figure) {
+	var all []Plot
+	for _, f := range figures {
+		all = append(all, f.Panels...)
+	}
+	for _, f := range figures {
+		for i := range f.Panels {
+			f.Panels[i].alignedWith = all
+		}
+	}
 }
 
 // A Key names the series that have a [Class].
 type Key struct{ Name, Class string }
 
-// Standalone returns a complete SVG file with a title, a caption, and figures one below the other.
-// Their panels are in rows of two.
-func Standalone(title, caption string, figures ...Figure) string {
-	const titleY, figuresY, captionInset = 28.0, 44.0, 14.0
+// Standalone returns a complete SVG file with a title, figures one below the other, and the lines
+// of a caption. The panels are in rows of two.
+func Standalone(title string, caption []string, figures ...Figure) string {
+	const titleY, figuresY = 28.0, 44.0
 	// The figures are drawn first, on their own canvas, because the <svg> tag needs their size.
 	body := new(canvas)
 	y := figuresY
@@ -26,18 +39,21 @@ func Standalone(title, caption string, figures ...Figure) string {
 		y = f.draw(body, y)
 		panelColumns = max(panelColumns, min(len(f.Panels), panelsPerRow))
 	}
-	totalWidth, totalHeight := panelX(panelColumns), y+margin
+	totalWidth, totalHeight := panelX(panelColumns), y+lineHeight*float64(len(caption))
 	c := newCanvas("chart", title, totalWidth, totalHeight)
 	c.writeMarkup("<style>%s</style>", CSS)
 	c.rect("background", 0, 0, totalWidth, totalHeight)
 	c.text("heading", margin, titleY, anchorStart, title)
 	c.svg.WriteString(body.svg.String())
-	c.text(plainText, margin, totalHeight-captionInset, anchorStart, caption)
+	for i, line := range caption {
+		c.text(plainText, margin, y+lineHeight*float64(i), anchorStart, line)
+	}
 	return c.close()
 }
 
 const (
 	margin       = 20.0 // pixels around each panel
+	lineHeight   = 22.0
 	panelsPerRow = 2
 )
 
@@ -47,7 +63,7 @@ func panelX(i int) float64 { return margin + float64(i)*(chartWidth+margin) }
 // draw draws the title, the legend and the panels downwards from the pixel position y. It returns
 // the position below them.
 func (f Figure) draw(c *canvas, y float64) float64 {
-	const lineHeight, titleHeight, spacing = 22.0, 12.0, 6.0
+	const titleHeight, spacing = 12.0, 6.0
 	if f.Title != "" {
 		c.text("heading", margin, y+titleHeight, anchorStart, f.Title)
 		y += lineHeight + spacing

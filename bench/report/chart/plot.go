@@ -1,6 +1,7 @@
 package chart
 
 import (
+	"time"
 	"unicode/utf8"
 )
 
@@ -16,14 +17,6 @@ type Plot struct {
 	DiskLimit float64
 
 	alignedWith []Plot // whose values the axes also cover
-}
-
-// AlignPlots gives plots the same scales, and returns them.
-func AlignPlots(plots ...Plot) []Plot {
-	for i := range plots {
-		plots[i].alignedWith = plots
-	}
-	return plots
 }
 
 // A Series is the curve of one configuration.
@@ -75,6 +68,9 @@ func (p Plot) SVG() string {
 		yRange.add(other.Objective * headroom)
 	}
 	yRange.add(p.Objective * headroom)
+	if p.Axis == Percentile {
+		yRange.add(float64(time.Microsecond)) // about the time of a call that does not wait
+	}
 	low, high := yRange.rounded()
 	yScale := logScale{min: low, max: high, minPixel: plotBottomY, maxPixel: plotTopY}
 	toX, labels := p.Axis.layout(xRange)

@@ -1,0 +1,66 @@
+package compare
+
+import (
+	"math"
+	"slices"
+
+	"commitlab/bench/compare/stat"
+	"commitlab/bench/result"
+)
+
+// A CurvePoint is one percentile of a metric in the runs of a side.
+type CurvePoint struct {
+	Percentile float64 // 100 for the maximum
+	// OneIn is the n for which one in n operations took longer, so 100 for the p99. For the maximum,
+	// it is the number of operations in a run.
+	OneIn                   float64
+	Median, Lowest, Highest float64 // of the runs, in nanoseconds
+	TooFewValues            bool
+}
+
+// Curve returns the latency of a side by percentile, from the p50 to the maximum. Like a [Cell],
+// each point is the median of the runs. If a run has no latency log, the curve has only the
+// percentiles of a [result.Summary]. It is empty if the metric has no values.
+func (c *Comparison) Curve(side int, m result.Metric) (curve []CurvePoint) {
+	s := c.Sides[side]
+	hasLogs := true
+	var runs []func(percentile float64) (ns int64)
+	var count int64
+	for _, run := range s.runs {
+		step := stepIndex(run, c.Load)
+		summary := run.Steps[step].Latency[m]
+		count += summary.Count
+		if values := run.MergedDist(step, m); values.Count() > 0 {
+			runs = append(runs, values.AscendingPercentiles())
+		} else if summary.Count > 0 {
+			hasLogs = false
+			runs = append(runs, func(p float64) int64 { return int64(summary.Percentile(p)) })
+		}
+	}
+	if len(runs) == 0 {
+		return nil
+	}
+	add := func(percentile, oneIn float64) {
+		var ns []float64
+		for _, latencyAt := range runs {
+			ns = append(ns, float64(latencyAt(percentile)))
+		}
+		curve = append(curve, CurvePoint{
+			Percentile: percentile, OneIn: oneIn,
+			Median: stat.Median(ns), Lowest: slices.Min(ns), Highest: slices.Max(ns),
+			TooFewValues: count < Statistic{Percentile: percentile}.MinValues(),
+		})
+	}
+	add(50, 2)
+	perRun := float64(count) / float64(len(runs))
+	for tenths := 4.0; math.Pow(10, tenths/10) < perRun; tenths++ { // ten points per decade
+		oneIn := math.Pow(10, tenths/10)
+		if p := 100 - 100/oneIn; hasLogs || p == 99 || p == 99.9 {
+			add(p, oneIn)
+		}
+	}
+	if perRun > 1 {
+		add(100, max(perRun, 2))
+	}
+	return curve
+}
