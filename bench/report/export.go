@@ -3,6 +3,7 @@ package report
 import (
 	"encoding/csv"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -23,6 +24,8 @@ import (
 //	csv       a line for each disk, configuration, step and metric
 //	bench     the Go benchmark format, with one sample for each run, for benchstat
 //	svg       the percentile plots, then p99 against offered load if there are several steps
+//
+// If the result has no data for the format, Export writes nothing and returns an error.
 func Export(w io.Writer, format string, tables []*compare.Table) error {
 	switch format {
 	case "json":
@@ -171,6 +174,9 @@ func exportCSV(w io.Writer, tables []*compare.Table) error {
 			records = append(records, csvRecords(t.Disk, row)...)
 		}
 	}
+	if len(records) == 1 {
+		return errNoHistograms
+	}
 	return csv.NewWriter(w).WriteAll(records)
 }
 
@@ -295,6 +301,9 @@ func exportSVG(w io.Writer, tables []*compare.Table) error {
 		}
 	}
 	figures = append(figures, loadFigures...)
+	if len(figures) == 0 {
+		return errors.New("the result has no latencies to plot")
+	}
 	_, err := io.WriteString(w, chart.Standalone(fileTitle, []string{setup, latencyCaption}, figures...))
 	return err
 }

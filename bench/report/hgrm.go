@@ -20,23 +20,25 @@ import (
 // comparisons, and returns the paths. The format is the one that HdrHistogram's plotter reads,
 // with values in milliseconds. It creates dir if necessary, and replaces files of the same names.
 func WritePercentileTables(dir string, tables []*compare.Table) (paths []string, err error) {
-	if tables[0].WithoutLogs {
-		return nil, errNoLogs
+	var files []percentileFile
+	for _, t := range tables {
+		files = append(files, percentileFiles(t)...)
+	}
+	if len(files) == 0 {
+		return nil, errNoHistograms
 	}
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return nil, err
 	}
-	for _, t := range tables {
-		for _, file := range percentileFiles(t) {
-			path := filepath.Join(dir, file.name)
-			if slices.Contains(paths, path) { // a configuration can be in several comparisons
-				continue
-			}
-			if err := writePercentileTable(path, file.values); err != nil {
-				return paths, err // the files written so far
-			}
-			paths = append(paths, path)
+	for _, file := range files {
+		path := filepath.Join(dir, file.name)
+		if slices.Contains(paths, path) { // a configuration can be in several comparisons
+			continue
 		}
+		if err := writePercentileTable(path, file.values); err != nil {
+			return paths, err // the files written so far
+		}
+		paths = append(paths, path)
 	}
 	return paths, nil
 }
@@ -69,7 +71,8 @@ func percentileFiles(t *compare.Table) (files []percentileFile) {
 	return files
 }
 
-var errNoLogs = errors.New("the distributions are not known, because latency.hlog is missing from the result")
+var errNoHistograms = errors.New("this format needs the histograms of every run (latency.hlog), " +
+	"which the result does not have; use the format json, bench or svg")
 
 // writePercentileTable writes d as an .hgrm file. The hdrhistogram package prints the table, so d
 // is first converted by encoding and decoding it.

@@ -115,6 +115,7 @@ func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) err
 			p.addLatencies(c, configColors(t))
 		}
 		s := diskSection{On: diskSuffix(t), Details: details(t), RunNotes: t.RunNotes}
+		s.Details = slices.DeleteFunc(s.Details, func(d detail) bool { return len(d.Grid.Rows) == 0 })
 		if !t.WithoutLogs {
 			s.Time = timelineGroups(t)
 		}
