@@ -8,16 +8,6 @@ import (
 	"commitlab/bench/result"
 )
 
-// MedianRun returns the middle run when the runs are ordered by their highest rate, and then by the
-// append p99 of their first step. The row must have runs.
-func (r *Row) MedianRun() *result.Run {
-	p99 := func(run RunRate) time.Duration { return run.Run.Steps[0].Latency[result.Append].P99 }
-	runs := slices.SortedStableFunc(slices.Values(r.Runs), func(a, b RunRate) int {
-		return cmp.Or(cmp.Compare(a.HighestRate.Value, b.HighestRate.Value), cmp.Compare(p99(a), p99(b)))
-	})
-	return runs[(len(runs)-1)/2].Run
-}
-
 // WorstRun returns the run with the longest single operation. Deletions may be slow on purpose, so
 // a deletion is considered only if it exceeds the stallThreshold. The row must have runs.
 func (r *Row) WorstRun() *result.Run {
@@ -48,18 +38,4 @@ func longestOperation(run *result.Run, destroyThreshold time.Duration) (longest 
 		}
 	}
 	return longest
-}
-
-// HasStallIn reports whether any comparison in t lists a stall (a single, very slow operation) that
-// occurred in the given run.
-func (t *Table) HasStallIn(run *result.Run) bool {
-	inRun := func(s Stall) bool { return s.RunNumber == run.Block } // a study numbers its runs by block
-	for _, c := range t.Comparisons {
-		for _, side := range c.Sides {
-			if slices.Contains(side.runs, run) && slices.ContainsFunc(side.Stalls, inRun) {
-				return true
-			}
-		}
-	}
-	return false
 }

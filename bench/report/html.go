@@ -65,7 +65,7 @@ type figure struct {
 type diskSection struct {
 	On       string // names the disk after a heading
 	Rates    *ratesSection
-	Time     [][]*chart.Timeline
+	Time     []*chart.Timeline
 	Details  []detail
 	RunNotes []string
 }
@@ -117,7 +117,7 @@ func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) err
 		s := diskSection{On: diskSuffix(t), Details: details(t), RunNotes: t.RunNotes}
 		s.Details = slices.DeleteFunc(s.Details, func(d detail) bool { return len(d.Grid.Rows) == 0 })
 		if !t.WithoutLogs {
-			s.Time = timelineGroups(t)
+			s.Time = worstTimelines(t)
 		}
 		if t.HasSeveralSteps() {
 			s.Rates = newRatesSection(t)

@@ -10,49 +10,20 @@ import (
 	"commitlab/bench/result"
 )
 
-// timelineGroups returns the charts that show selected runs over time, all on the same scales. They
-// are grouped by configuration for the page layout. If that would leave every chart alone in its
-// group, they form a single group instead.
-func timelineGroups(t *compare.Table) (groups [][]*chart.Timeline) {
+// worstTimelines draws the worst run of each configuration over time, on common scales.
+func worstTimelines(t *compare.Table) (timelines []*chart.Timeline) {
 	for _, row := range t.Rows {
-		if len(row.Runs) > 0 {
-			groups = append(groups, notableTimelines(t, &row))
+		if len(row.Runs) == 0 {
+			continue
 		}
-	}
-	all := slices.Concat(groups...)
-	chart.AlignTimelines(all...)
-	onePerConfig := len(all) == len(groups)
-	if onePerConfig && len(all) > 1 {
-		return [][]*chart.Timeline{all}
-	}
-	return groups
-}
-
-// notableTimelines returns the timelines of a configuration's median run, of its worst run, and of
-// any other run with a reported stall.
-func notableTimelines(t *compare.Table, row *compare.Row) (group []*chart.Timeline) {
-	add := func(run *result.Run, titleSuffix string) {
+		run := row.WorstRun()
 		timeline := newTimeline(run)
-		timeline.Title = fmt.Sprintf("%s, run %d%s", Shorten(row.Config, 24), run.Block, titleSuffix)
+		timeline.Title = fmt.Sprintf("%s, run %d", Shorten(row.Config, 24), run.Block)
 		timeline.Class = configColors(t)[row.Config]
-		group = append(group, timeline)
+		timelines = append(timelines, timeline)
 	}
-	median, worst := row.MedianRun(), row.WorstRun()
-	switch {
-	case len(row.Runs) == 1:
-		add(median, "")
-	case median == worst:
-		add(median, ": median and worst")
-	default:
-		add(median, ": median")
-		add(worst, ": worst")
-	}
-	for _, r := range row.Runs {
-		if r.Run != median && r.Run != worst && t.HasStallIn(r.Run) {
-			add(r.Run, ": another stall")
-		}
-	}
-	return group
+	chart.AlignTimelines(timelines...)
+	return timelines
 }
 
 // newTimeline returns the steps, deletions and rolls of a run, with lanes for its latencies, the
@@ -159,9 +130,9 @@ func machineLanes(run *result.Run) []chart.Lane {
 		}
 	}
 	return []chart.Lane{
-		linearLane("Disk reads", "MB/s", reads),
-		linearLane("Disk writes", "MB/s", writes),
-		linearLane("Stolen CPU", "%", stolen),
+		amountLane("Disk reads", "MB/s", reads),
+		amountLane("Disk writes", "MB/s", writes),
+		amountLane("Stolen CPU", "%", stolen),
 	}
 }
 
@@ -196,12 +167,12 @@ func backlogLane(run *result.Run) chart.Lane {
 			spans = append(spans, chart.Span{From: previous.At, To: sample.At, Value: float64(bytes) / 1e6})
 		}
 	}
-	return linearLane("Backlog", "MB", spans)
+	return amountLane("Backlog", "MB", spans)
 }
 
-// linearLane returns a strip of a timeline that shows spans on a linear scale. It reports the
+// amountLane returns a strip of a timeline that shows amounts in the given unit. It reports the
 // highest value as the peak, at the middle of that span.
-func linearLane(name, unit string, spans []chart.Span) chart.Lane {
+func amountLane(name, unit string, spans []chart.Span) chart.Lane {
 	lane := chart.Lane{Name: name, Unit: unit, Layers: [][]chart.Span{spans}}
 	for _, s := range spans {
 		if s.Value > lane.Peak {

@@ -26,17 +26,17 @@ func drawnOverTime(t *testing.T, path string) string {
 	return drawn
 }
 
-func TestHTML_DrawsTheStallOfEachOperationInAnyRun(t *testing.T) {
-	r := oneLoad(synthetic(7, threeStores[2]))
-	length := func(i int) time.Duration { return time.Duration(511+i) * time.Millisecond }
-	for i, m := range compare.Operations {
-		addOperations(r.Runs[i], m, length(i), 1)
-	}
-	path := filepath.Join(t.TempDir(), PageFile)
-	must(t, WriteHTML(path, analyze(t, r)))
-	for i, m := range compare.Operations {
-		if !strings.Contains(drawnOverTime(t, path), formatDuration(length(i))) {
-			t.Errorf("the stall of %s is not drawn", m)
+func TestHTML_DrawsOnlyTheRunWithTheLongestStall(t *testing.T) {
+	const short, long = 511 * time.Millisecond, 733 * time.Millisecond
+	for _, m := range compare.Operations {
+		r := oneLoad(synthetic(3, threeStores[2]))
+		addOperations(r.Runs[0], m, short, 1)
+		addOperations(r.Runs[1], m, long, 1)
+		path := filepath.Join(t.TempDir(), PageFile)
+		must(t, WriteHTML(path, analyze(t, r)))
+		drawn := drawnOverTime(t, path)
+		if !strings.Contains(drawn, formatDuration(long)) || strings.Contains(drawn, formatDuration(short)) {
+			t.Errorf("%s: want the stall of %v to be drawn, and not that of %v", m, long, short)
 		}
 	}
 }

@@ -158,3 +158,15 @@ func TestAlign_GivesPanelsTheSameAxes(t *testing.T) {
 		}
 	}
 }
+
+func TestTimeline_DistinguishesStallsNextToSlowDeletions(t *testing.T) {
+	timeline := &Timeline{Lanes: []Lane{
+		{Name: "append", Layers: [][]Span{{{Value: 2e3}, {Value: 30e6}, {Value: 130e6}}}},
+		{Name: "destroy", Layers: [][]Span{{{Value: 10e9}}}},
+	}}
+	AlignTimelines(timeline)
+	toY, _ := timeline.Lanes[0].layout(0, latencyHeight)
+	if gap := toY(30e6) - toY(130e6); gap < latencyHeight/3 {
+		t.Errorf("the stalls are %.0f pixels apart, want at least a third of the lane", gap)
+	}
+}

@@ -25,11 +25,11 @@ type Span struct {
 }
 
 // AlignTimelines makes timelines comparable. They all get the length of the longest, and all lanes
-// with the same unit share one vertical scale. It must be called before drawing, even for a single
+// with the same name share one vertical scale. It must be called before drawing, even for a single
 // timeline.
 func AlignTimelines(timelines ...*Timeline) {
 	length := time.Millisecond // never 0, because positions are divided by it
-	rangeByUnit := map[string]*extent{}
+	rangeByName := map[string]*extent{}
 	for _, t := range timelines {
 		length = max(length, t.Length)
 		for _, step := range t.Steps {
@@ -37,10 +37,10 @@ func AlignTimelines(timelines ...*Timeline) {
 		}
 		for i := range t.Lanes {
 			lane := &t.Lanes[i]
-			if rangeByUnit[lane.Unit] == nil {
-				rangeByUnit[lane.Unit] = new(newExtent())
+			if rangeByName[lane.Name] == nil {
+				rangeByName[lane.Name] = new(newExtent())
 			}
-			lane.valueRange = rangeByUnit[lane.Unit]
+			lane.valueRange = rangeByName[lane.Name]
 			laneEnd := lane.extendValueRange() // widens the range for all lanes that share it
 			length = max(length, laneEnd)
 		}
