@@ -30,10 +30,13 @@ func TestHTML_RendersInBrowser(t *testing.T) {
 	dir, _ := saveLongRun(t, 30*time.Minute, 17*time.Minute)
 	long, err := result.Read(dir)
 	must(t, err)
+	production, err := result.Read(references + "production") // four configurations
+	must(t, err)
 	pages := map[string]string{}
 	for name, r := range map[string]*result.Result{
 		"quick": oneLoad(synthetic(9, threeStores...)), "study": synthetic(6, threeStores...), "troubled": troubled(),
 		"disks": withDisk(synthetic(2, threeStores...)), "techniques": withDisk(techniques()), "long": long,
+		"production": production,
 	} {
 		pages[name] = filepath.Join(t.TempDir(), PageFile)
 		must(t, WriteHTML(pages[name], analyze(t, r)))

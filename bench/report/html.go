@@ -26,10 +26,21 @@ var (
 
 	pageTemplate = template.Must(template.New("page").Funcs(template.FuncMap{
 		// SVG escapes its text.
-		"svg": func(c interface{ SVG() string }) template.HTML { return template.HTML(c.SVG()) },
-		"css": func() template.CSS { return template.CSS(chart.CSS + pageCSS) },
+		"svg":      func(c interface{ SVG() string }) template.HTML { return template.HTML(c.SVG()) },
+		"cellText": cellHTML,
+		"css":      func() template.CSS { return template.CSS(chart.CSS + pageCSS) },
 	}).Parse(pageHTML))
 )
+
+// cellHTML escapes the text of a cell. A confidence interval at its end gets its own element, so
+// that it wraps as a whole.
+func cellHTML(text string) template.HTML {
+	text = template.HTMLEscapeString(text)
+	if verdict, interval, ok := strings.Cut(text, " ["); ok && strings.HasSuffix(interval, "]") {
+		text = verdict + ` <span class="interval">[` + interval + "</span>"
+	}
+	return template.HTML(text)
+}
 
 // A page holds what page.html shows.
 type page struct {

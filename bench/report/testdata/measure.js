@@ -1,5 +1,5 @@
 // Returns "measured", followed by a message for each problem on the page: overlapping or clipped
-// text, or a verdict that is off a narrow screen.
+// text, or a verdict that is cut off.
 (() => {
   const faults = new Set()
   const short = text => JSON.stringify(text.trim().slice(0, 40))
@@ -35,7 +35,7 @@
   })
 
   for (const cell of document.querySelectorAll(".latencies td, .answer td")) {
-    if (innerWidth < 640 && cell.getBoundingClientRect().right > innerWidth) faults.add(`${short(cell.textContent)} is off the screen`)
+    if (cell.getBoundingClientRect().right > cell.closest(".scroll").getBoundingClientRect().right + 1) faults.add(`${short(cell.textContent)} is cut off`)
   }
   return ["measured", ...faults]
 })()
