@@ -12,15 +12,16 @@ import (
 type CurvePoint struct {
 	Percentile float64 // 100 for the maximum
 	// OneIn is the n for which one in n operations took longer, so 100 for the p99. For the maximum,
-	// it is the number of operations in a run.
-	OneIn                   float64
-	Median, Lowest, Highest float64 // of the runs, in nanoseconds
-	TooFewValues            bool
+	// it is the number of operations in all runs.
+	OneIn           float64
+	Value           float64 // in nanoseconds
+	Lowest, Highest float64 // of the runs
+	TooFewValues    bool
 }
 
-// Curve returns the latency of a side by percentile, from the p50 to the maximum. Like a [Cell],
-// each point is the median of the runs. If a run has no latency log, the curve has only the
-// percentiles of a [result.Summary]. It is empty if the metric has no values.
+// Curve returns the latency of a side by percentile, from the p50 to the maximum of all runs. Like
+// a [Cell], each percentile is the median of the runs. If a run has no latency log, the curve has
+// only the percentiles of a [result.Summary]. It is empty if the metric has no values.
 func (c *Comparison) Curve(side int, m result.Metric) (curve []CurvePoint) {
 	s := c.Sides[side]
 	hasLogs := true
@@ -47,7 +48,7 @@ func (c *Comparison) Curve(side int, m result.Metric) (curve []CurvePoint) {
 		}
 		curve = append(curve, CurvePoint{
 			Percentile: percentile, OneIn: oneIn,
-			Median: stat.Median(ns), Lowest: slices.Min(ns), Highest: slices.Max(ns),
+			Value: stat.Median(ns), Lowest: slices.Min(ns), Highest: slices.Max(ns),
 			TooFewValues: count < Statistic{Percentile: percentile}.MinValues(),
 		})
 	}
@@ -59,8 +60,8 @@ func (c *Comparison) Curve(side int, m result.Metric) (curve []CurvePoint) {
 			add(p, oneIn)
 		}
 	}
-	if perRun > 1 {
-		add(100, max(perRun, 2))
-	}
+	add(100, max(float64(count), 2))
+	last := &curve[len(curve)-1]
+	last.Value = last.Highest
 	return curve
 }

@@ -111,8 +111,8 @@ func latencyFigures(c *compare.Comparison, colors map[string]string) (figures []
 	return figures
 }
 
-const latencyCaption = "A curve is the median of the runs, and its band spans all runs. " +
-	"Dots mark the values in the table. A curve is dotted where it has too few values, and ends at the maximum."
+const latencyCaption = "Curves are medians of the runs, and bands span all runs. Dots mark the values in the table. " +
+	"The dotted end leads to the longest operation."
 
 // percentilePlot plots a metric against the percentile, with a curve for each side that has values.
 func percentilePlot(c *compare.Comparison, m result.Metric, colors map[string]string) chart.Plot {
@@ -122,11 +122,11 @@ func percentilePlot(c *compare.Comparison, m result.Metric, colors map[string]st
 		series := chart.Series{Class: colors[side.Name]}
 		for _, p := range c.Curve(i, m) {
 			point := chart.Point{
-				X: p.OneIn, Y: p.Median, Low: p.Lowest, High: p.Highest,
+				X: p.OneIn, Y: p.Value, Low: p.Lowest, High: p.Highest,
 				Uncertain: p.TooFewValues || p.Percentile == 100,
 			}
 			for _, row := range c.Rows {
-				if row.Metric == m && row.Percentile == p.Percentile {
+				if row.Metric == m && row.Percentile == p.Percentile && p.Percentile < 100 {
 					point.Tip = fmt.Sprintf("%s: %s %s",
 						side.Name, statisticName(row.Statistic), formatLatency(row.Statistic, row.Cells[i]))
 				}

@@ -68,14 +68,19 @@ func (f Figure) draw(c *canvas, y float64) float64 {
 		c.text("heading", margin, y+titleHeight, anchorStart, f.Title)
 		y += lineHeight + spacing
 	}
+	x := margin
 	for _, key := range f.Legend {
-		const sampleEndX = margin + 24 // a short sample of the curve precedes the name
+		const sampleWidth = 24 // a short sample of the curve precedes the name
+		width := sampleWidth + labelGap + float64(len(key.Name))*letterWidth
+		if x > margin && x+width > chartWidth {
+			x, y = margin, y+lineHeight
+		}
 		middleY := y + halfTextHeight
-		c.line("curve "+key.Class, margin, middleY, sampleEndX, middleY)
-		c.text("strong", sampleEndX+labelGap, middleY+halfTextHeight, anchorStart, key.Name)
-		y += lineHeight
+		c.line("curve "+key.Class, x, middleY, x+sampleWidth, middleY)
+		c.text("strong", x+sampleWidth+labelGap, middleY+halfTextHeight, anchorStart, key.Name)
+		x += width
 	}
-	y += spacing
+	y += lineHeight
 	for row := range slices.Chunk(f.Panels, panelsPerRow) {
 		for i, p := range row {
 			c.writeMarkup(`<g transform="translate(%s %s)">%s</g>`, px(panelX(i)), px(y), p.SVG())
