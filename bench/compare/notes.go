@@ -21,7 +21,7 @@ func (t *Table) addNotes(runs []*result.Run) {
 		t.noteUnknownBacklogs()
 	}
 	if t.WithoutLogs {
-		t.addNote("Distributions are not shown, because latency.hlog is missing in some runs.")
+		t.addNote("The plots have only a few percentiles, because latency.hlog is missing in some runs.")
 	}
 	t.noteLateEmulator()
 }
