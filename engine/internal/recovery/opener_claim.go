@@ -78,7 +78,7 @@ func (o *Opener) deletionLimit() (int64, error) {
 	for queue, span := range o.End.QueueSpans {
 		switch {
 		case span.To <= rebuildFrom: // the queue is complete
-		case queue.Topic == message.ScheduleTopic:
+		case queue.Topic == message.ScheduleTopic && o.DelayOffsets[int(queue.ID)+1] < span.NextQueueOffset:
 			limit = min(limit, max(span.From, rebuildFrom))
 		default:
 			lastByte := span.To - 1 // of the queue's last record, so that its file is kept

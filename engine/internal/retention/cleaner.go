@@ -253,7 +253,7 @@ func (c *Cleaner) measureState(now time.Time) State {
 	if c.putFoundNoSpace.Load() || c.isFull(Fullest(state.Disks).UsedPercent) {
 		c.setDeletableBytes(state.Disks)
 	}
-	c.unreclaimed = c.unreclaimed.observe(state, c.Policy.FileBytes)
+	c.unreclaimed = c.unreclaimed.observe(state)
 	state.Unreclaimed = c.unreclaimed
 	return state
 }

@@ -93,7 +93,7 @@ func (m *simulation) state() State {
 	for base := m.start; base <= m.appended && len(s.Files) < 3; base += file {
 		s.Files = append(s.Files, commitlog.FileState{Base: base, End: base + file, FirstMs: now.UnixMilli()})
 	}
-	m.unreclaimed = m.unreclaimed.observe(s, file)
+	m.unreclaimed = m.unreclaimed.observe(s)
 	s.Unreclaimed = m.unreclaimed
 	return s
 }
@@ -221,5 +221,35 @@ func TestDecide_FreesFasterAsSpaceRunsShort(t *testing.T) {
 	}
 	if !math.IsInf(last, 1) {
 		t.Errorf("without room the rate is %g, want no limit", last)
+	}
+}
+
+// The newest full file is kept until puts stop. By then it no longer covers the excess by itself.
+func TestDecide_KeepsPutsGoingJustBelowTheThreshold(t *testing.T) {
+	for others := int64(70); others < 85; others++ {
+		m := &simulation{
+			policy: defaults, capacity: 25 * planFile, others: others * planFile / 4,
+			amplification: 1, putRate: planFile, freeRate: 100 * planFile, reaction: 0.01,
+		}
+		if m.run(t, 3*m.capacity) {
+			t.Errorf("a put fails although others use only %d %%", others)
+		}
+	}
+}
+
+// Hard links keep the log files, but now and then a deleted index file frees a little space.
+func TestDecide_StopsIfOnlyTheIndexIsFreed(t *testing.T) {
+	m := &simulation{
+		policy: defaults, capacity: 1000 * planFile, amplification: 1,
+		appended: 880 * planFile, limit: 880 * planFile, linkedBelow: math.MaxInt64,
+	}
+	for s := m.state(); m.policy.Decide(s).FileToDelete != nil; s = m.state() {
+		m.delete(s, m.policy.Decide(s).FileToDelete)
+		if m.start%(10*planFile) == 0 {
+			m.others -= planFile / 2
+		}
+	}
+	if files := m.start / planFile; files > 40 {
+		t.Errorf("%d files were deleted for an excess of 30", files)
 	}
 }

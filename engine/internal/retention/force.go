@@ -9,11 +9,11 @@ const (
 	// lateFreeWait is how long a file system may take to report the space of a closed file as free.
 	// It is shorter than the default timeout of a put.
 	lateFreeWait = 3 * time.Second
-	// fallDivisor: deletions have worked if usage falls by their size divided by this number. Puts
-	// may take the rest of the space before it is measured.
-	fallDivisor = 4
-	// retryDivisor: puts may have hidden that fall if the log has grown by a file divided by this
-	// number. With its index items, a record can take a dozen times its size.
+	// A fall in usage accounts for this many times as many deleted bytes, because puts may take most
+	// of the freed space before it is measured.
+	fallFactor = 4
+	// Puts may have hidden the whole fall if the log has grown by a file divided by this number. With
+	// its index items, a record can take a dozen times its size.
 	retryDivisor = 32
 )
 
@@ -22,8 +22,9 @@ const (
 type Unreclaimed struct {
 	Bytes int64 // total size of the files; 0 if there are none
 
-	allocatedBytes, logEnd int64     // just before the last of these deletions
-	freedAt                time.Time // when the store was last seen to free a file
+	allocatedBytes int64     // usage before the last of these deletions, less the falls counted since
+	logEnd         int64     // at that deletion
+	freedAt        time.Time // when the store was last seen to free a file
 }
 
 // add returns u after a file of the given size was deleted by force in the state s.
@@ -36,8 +37,8 @@ func (u Unreclaimed) add(s State, fileBytes int64) Unreclaimed {
 	}
 }
 
-// observe returns u after the measurement s. Its Bytes are zero if usage has fallen.
-func (u Unreclaimed) observe(s State, fileBytes int64) Unreclaimed {
+// observe returns u after the measurement s. Its Bytes decrease as usage falls.
+func (u Unreclaimed) observe(s State) Unreclaimed {
 	if s.FreeingSpace {
 		u.freedAt = s.Now
 	}
@@ -46,12 +47,10 @@ func (u Unreclaimed) observe(s State, fileBytes int64) Unreclaimed {
 		return u
 	}
 	// Long after a deletion, a small fall is more likely the work of another program.
-	expectedFall := u.Bytes
-	if u.expected(s.Now) {
-		expectedFall = fileBytes
-	}
-	if u.allocatedBytes-disk.allocatedBytes() >= expectedFall/fallDivisor {
-		u.Bytes = 0
+	fall := u.allocatedBytes - disk.allocatedBytes()
+	if fall > 0 && (u.expected(s.Now) || fall*fallFactor >= u.Bytes) {
+		u.Bytes = max(u.Bytes-fall*fallFactor, 0)
+		u.allocatedBytes -= fall
 	}
 	return u
 }
@@ -101,7 +100,11 @@ func (p Policy) whyNotForce(s State, disk Disk) string {
 				"look for hard links, snapshots, readers of deleted files and other writers", u.Bytes)
 		}
 	}
-	if disk.DeletableBytes < excess {
+	deletable := disk.DeletableBytes
+	if p.stopsPuts(s, disk) && !disk.QueuesOnly {
+		deletable += s.LogEnd % p.FileBytes // a deletion lets the current file fill, and be deleted too
+	}
+	if deletable < excess {
 		return fmt.Sprintf("unexpired files are kept, because deleting them would not reach diskCleanForciblyPercent (%d)",
 			p.DiskCleanForciblyPercent)
 	}
