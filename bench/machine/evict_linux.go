@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -87,6 +88,10 @@ func mappedPieces(dir string) (pieces []piece, err error) {
 				pieces = append(pieces, piece{path, offset, address, min(pieceBytes, m.EndAddr-address)})
 			}
 		}
+	}
+	// The first two files may have been created after the mappings were read.
+	if len(pieces) == 0 && len(entries) > 2 {
+		return nil, errors.New("no log file is mapped")
 	}
 	return pieces, nil
 }

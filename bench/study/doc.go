@@ -28,7 +28,7 @@
 //	disks: [real, gp3, "gp3,iops=6000"]      # see package disk
 //	workload: small                          # a name, a path, or the fields of a workload file
 //	rate: 5k,10k,20k                         # replaces the rates of the workload
-//	latencies: [end_to_end]                  # compared in addition to the usual five
+//	latencies: [end_to_end]                  # compared in addition to the usual ones
 //	objective: append=20ms,end-to-end=100ms
 //	pressure: page-writer=200MB/s
 //	conditions:                              # variations, each with one disk and one rate
