@@ -110,7 +110,7 @@ func checkSystem(goos string) error {
 func (c console) program() commandline.Program {
 	return commandline.Program{
 		Name:        "loadgen",
-		Description: "Measure a message store under a controlled load and compare configurations. Without arguments, loadgen runs the built-in study named quick, which compares the latencies of three configurations in at most 3 minutes.",
+		Description: "Measure a message store under a controlled load and compare configurations. Without arguments, loadgen runs the built-in study named quick, which compares the latencies of three configurations in about 2 minutes.",
 		Commands:    &commandLine{},
 		Stdout:      c.stdout,
 		Stderr:      c.stderr,
