@@ -27,12 +27,9 @@ const (
 // the end of the queue if there is none. With [Upper] it is the offset of the last message stored
 // at or before that time, or the start of the queue if there is none. For an unknown queue it is 0.
 //
-// The result is exact even if the system clock was set back, also in a log that RocketMQ wrote. For
-// this purpose the store keeps a list of the backward clock jumps in config/clockSteps.json.
-//
-// If that list is incomplete, a consumer that starts at the result may skip messages. This happens
-// if the log has more than 1,000 jumps, in which case a warning is logged. It also happens if the
-// file was deleted.
+// If the system clock was set back, the store times of a queue may pass the given time more than
+// once, and the result is any one of those places, so a consumer that starts there may skip
+// messages.
 //
 // If a corrupt message could be the answer, the error is a [*CorruptionError], and the offset is
 // the answer among the intact messages. Use it to skip the corrupt ones.
@@ -85,10 +82,9 @@ func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bo
 func (s *Store) searchByTime(times *storeTimes, timeMs int64, bound Bound) (int64, error) {
 	q := times.queue
 	offset, err := q.SearchByTime(consumequeue.TimeSearch{
-		Ms:         timeMs,
-		Bound:      consumequeue.Bound(bound),
-		ClockJumps: s.dispatch.ClockJumps(),
-		StoreTime:  times.readStoreTime,
+		Ms:        timeMs,
+		Bound:     consumequeue.Bound(bound),
+		StoreTime: times.readStoreTime,
 	})
 	if errors.Is(err, consumequeue.ErrLost) {
 		s.dispatch.QuarantineQueue(q.Topic, q.ID, err)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"commitlab/engine/internal/consumequeue"
-	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 )
 
@@ -15,68 +14,42 @@ func (q Query) ByOffset(ctx context.Context, path string, id int32, offset int64
 	dir, unpin := pin(path)
 	defer unpin()
 	reached := func(at int64, _ *message.Record) bool { return at >= offset }
-	return q.list(ctx, dir, id, queueStart{reached: reached}, line)
+	return q.list(ctx, dir, id, reached, line)
 }
 
 // ByTime is like [Query.ByOffset] but starts at the first message stored at or after ms, a Unix
 // time in milliseconds.
 //
-// It may start too late if the system clock was set back while RocketMQ wrote the log. Opening the
-// store once with engine.Open fixes that, because it records where store times decrease.
+// It may start too late if the system clock was set back.
 func (q Query) ByTime(ctx context.Context, path string, id int32, ms int64, line func(fmt.Stringer) error) error {
 	dir, unpin := pin(path)
 	defer unpin()
-	clockJumps, err := storedir.Layout(dir).LoadClockJumps()
-	if err != nil {
-		return fmt.Errorf("audit: %w", err)
-	}
 	reached := func(_ int64, rec *message.Record) bool {
 		unreadable := rec.Size == 0 // its time is unknown, so it could be the first match
 		return unreadable || rec.StoreTimestamp >= ms
 	}
-	return q.list(ctx, dir, id, queueStart{reached: reached, clockJumps: clockJumps}, line)
+	return q.list(ctx, dir, id, reached, line)
 }
 
-// A queueStart describes the message at which the listing of a queue begins.
-type queueStart struct {
-	// reached reports whether a message is at or after the start. An unreadable record is zero.
-	reached func(queueOffset int64, rec *message.Record) bool
-	// clockJumps lists the log offsets at which reached can become false again.
-	clockJumps []int64
-}
+// A queueStart reports whether a message is at or after the start of a listing. An unreadable
+// record is zero.
+type queueStart func(queueOffset int64, rec *message.Record) bool
 
-// search returns the queue offset of the first message for which s.reached is true. Lost entries
+// search returns the queue offset of the first message for which reached is true. Lost entries
 // and corrupt records can make the result too low, but not too high.
-//
-// A binary search by time needs ascending store times, but the clock was set back at the log
-// offsets in s.clockJumps. search therefore splits the queue there, and searches the sections in
-// turn.
-func (s queueStart) search(log *logWalk, q *queue) (int64, error) {
-	beginInQueue, _, err := q.boundsFrom(log.report.CommitLog.Min)
+func (reached queueStart) search(log *logWalk, q *queue) (int64, error) {
+	begin, end, err := q.boundsFrom(log.report.CommitLog.Min)
 	if err != nil {
 		return 0, err
 	}
-	sectionLogEnds := append(s.clockJumps, noLimit) // the last section is open-ended
-	for _, sectionLogEnd := range sectionLogEnds {
-		endInQueue, _, err := q.boundsFrom(sectionLogEnd) // the first message of the next section
-		if err != nil {
-			return 0, err
-		}
-		match, err := q.search(beginInQueue, endInQueue, func(offset int64, e consumequeue.Entry) (bool, error) {
-			rec, _, err := log.recordAt(e.PhysicalOffset)
-			return s.reached(offset, &rec), err
-		})
-		found := match < endInQueue
-		if err != nil || found {
-			return match, err
-		}
-		beginInQueue = match // without a match, this is the end of the section
-	}
-	return beginInQueue, nil // no message matches, so this is the end of the queue
+	return q.search(begin, end, func(offset int64, e consumequeue.Entry) (bool, error) {
+		rec, _, err := log.recordAt(e.PhysicalOffset)
+		return reached(offset, &rec), err
+	})
 }
 
 // list passes the messages of a queue to the line function, from the given start on.
-func (q Query) list(ctx context.Context, dir string, id int32, start queueStart, line lineFunc) error {
+func (q Query) list(ctx context.Context, dir string, id int32, reached queueStart, line lineFunc) error {
 	log, err := openLog(dir)
 	if err != nil {
 		return err
@@ -89,7 +62,7 @@ func (q Query) list(ctx context.Context, dir string, id int32, start queueStart,
 	if queue == nil {
 		return fmt.Errorf("audit: %s has no consume queue %s/%d", dir, q.Topic, id)
 	}
-	begin, err := start.search(log, queue)
+	begin, err := reached.search(log, queue)
 	if err != nil {
 		return err
 	}
@@ -104,7 +77,7 @@ func (q Query) list(ctx context.Context, dir string, id int32, start queueStart,
 		switch {
 		case err != nil:
 			return err
-		case !shownAny && !start.reached(offset, &rec): // corruption made the search start too early
+		case !shownAny && !reached(offset, &rec): // corruption made the search start too early
 			return nil
 		case fault != "":
 			return line(queue.faultLineAt(offset, "the entry at queue offset %d %s", offset, fault))

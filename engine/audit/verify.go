@@ -264,12 +264,9 @@ func (s *State) readConfig(r *Report, layout storedir.Layout) {
 	if s.DeletedTopics, err = layout.LoadDeletedTopics(); err != nil {
 		r.addFault(Fatal, Root, "config/deletedTopics.json", 0, "%v", err)
 	}
-	// The audit does not use the last two files. It only checks that they can be read.
+	// The audit does not use this file. It only checks that it can be read.
 	if _, err := layout.LoadQueueEnds(); err != nil {
 		r.addFault(Fatal, Root, "config/queueEnds.json", 0, "%v", err)
-	}
-	if _, err := layout.LoadClockJumps(); err != nil {
-		r.addFault(Recoverable, Root, "config/clockSteps.json", 0, "%v; opening the store rebuilds the file", err)
 	}
 }
 

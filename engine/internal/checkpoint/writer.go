@@ -60,10 +60,9 @@ func (w *Writer) NoteLogDurable(offset int64) error { return w.file.NoteLogDurab
 // Step saves the checkpoint if it has changed.
 func (w *Writer) Step(time.Time) (int, error) { return 0, w.Update() }
 
-// Update saves the current checkpoint. First it saves two lists that recovery also needs: the
-// corrupt log ranges to skip, and the clock jumps (log offsets at which the store time decreases).
-// It also syncs the index if that is due. If the ranges cannot be saved, it returns that error, but
-// still saves the checkpoint.
+// Update saves the current checkpoint. First it saves the corrupt log ranges to skip, which
+// recovery also needs. It also syncs the index if that is due. If the ranges cannot be saved, it
+// returns that error, but still saves the checkpoint.
 func (w *Writer) Update() error {
 	var skippedErr error
 	if len(w.unsavedSkippedRanges) > 0 {
@@ -72,18 +71,6 @@ func (w *Writer) Update() error {
 		}
 	}
 	next := w.Current()
-	if w.Dispatch != nil {
-		err := w.Dispatch.SaveClockJumps()
-		if fsutil.IsDiskFull(err) {
-			// Keep the old position of the queues in the checkpoint. Recovery searches for clock
-			// jumps from that position on, so it will find the unsaved ones again.
-			next.ConsumeQueueMs = w.saved.ConsumeQueueMs
-			next.Positions.QueuesDurable = w.saved.Positions.QueuesDurable
-			next.Positions.QueuesSum = w.saved.Positions.QueuesSum
-		} else if err != nil {
-			return err
-		}
-	}
 	w.syncIndexIfDue(next.Positions)
 	return errors.Join(skippedErr, w.Save(next))
 }

@@ -20,26 +20,9 @@ const (
 type TimeSearch struct {
 	Ms    int64 // store time to search for, in Unix milliseconds
 	Bound Bound
-	// ClockJumps lists, in ascending order, the log offsets at which the store time decreases. They
-	// divide the log into parts that are each sorted by store time and are searched separately.
-	ClockJumps []int64
 	// StoreTime returns the store time of the message with the given queue offset and entry. If it
 	// returns ErrNotFound, the entry is skipped. Any other error ends the search.
 	StoreTime func(offset int64, e Entry) (ms int64, err error)
-}
-
-// runBounds returns the log offsets [from, to) of run i. A run is a part of the log in which store
-// times never decrease, and s.ClockJumps holds the boundaries between runs. For example, the
-// boundaries {100, 250} give the runs [0, 100), [100, 250) and [250, math.MaxInt64).
-func (s *TimeSearch) runBounds(i int) (from, to int64) {
-	to = math.MaxInt64
-	if i > 0 {
-		from = s.ClockJumps[i-1]
-	}
-	if i < len(s.ClockJumps) {
-		to = s.ClockJumps[i]
-	}
-	return from, to
 }
 
 // isBeforeTarget reports whether a binary search must continue after a message with the store time
@@ -55,46 +38,16 @@ func (s *TimeSearch) isBeforeTarget(ms int64) bool {
 // first message stored at or after that time, or the end of the queue. With the Upper bound, it
 // finds the last message stored at or before that time, or the start of the queue.
 //
-// Backward jumps of the clock divide the log into runs, each of which is sorted by store time.
-// SearchByTime does one binary search for each run. It fails if it meets an unreadable entry or
-// record, because that message could be the answer. For a lost entry the error is ErrLost.
+// It is a binary search, which assumes that store times never decrease. It fails if it meets an
+// unreadable entry or record, because that message could be the answer. For a lost entry the error
+// is ErrLost.
 func (q *Queue) SearchByTime(s TimeSearch) (int64, error) {
 	lo, hi := q.min.Load(), q.max.Load()
-	for i := range len(s.ClockJumps) + 1 {
-		runIndex := i
-		if s.Bound == Upper {
-			runIndex = len(s.ClockJumps) - i // start with the last run
-		}
-		logFrom, logTo := s.runBounds(runIndex)
-		offset, found, err := q.searchRun(lo, hi, logFrom, logTo, &s)
-		if err != nil {
-			return 0, fmt.Errorf("search consume queue %s: %w", q.dir, err)
-		}
-		if found {
-			return offset, nil
-		}
-	}
-	if s.Bound == Upper {
-		return lo, nil
-	}
-	return hi, nil
-}
-
-// searchRun does a binary search by store time over the queue offsets [lo, hi). It considers only
-// the records of one run: the log range [logFrom, logTo), in which store times never decrease.
-//
-// It returns the run's first message at or after the time s.Ms, or for the Upper bound its last
-// message at or before that time. found is false if the run has no such message.
-func (q *Queue) searchRun(lo, hi, logFrom, logTo int64, s *TimeSearch) (offset int64, found bool, err error) {
-	inRun := func(e Entry) bool { return e.Valid() && logFrom <= e.PhysicalOffset && e.PhysicalOffset < logTo }
 	c := q.cursor()
 	defer c.close()
 	isBefore := func(offset int64, e Entry) (bool, error) {
 		if !e.Valid() {
 			return false, ErrLost
-		}
-		if !inRun(e) { // steer the search toward the run
-			return e.PhysicalOffset < logFrom, nil
 		}
 		ms, err := s.StoreTime(offset, e)
 		if err != nil {
@@ -104,12 +57,12 @@ func (q *Queue) searchRun(lo, hi, logFrom, logTo int64, s *TimeSearch) (offset i
 	}
 	lastBefore, firstAfter, err := c.search(lo, hi, isBefore)
 	if err != nil {
-		return 0, false, err
+		return 0, fmt.Errorf("search consume queue %s: %w", q.dir, err)
 	}
 	if s.Bound == Upper {
-		return lastBefore.offset, inRun(lastBefore.entry), nil
+		return max(lastBefore.offset, lo), nil
 	}
-	return firstAfter.offset, inRun(firstAfter.entry), nil
+	return firstAfter.offset, nil
 }
 
 // MinUnexpired returns the queue offset of the first entry whose record is still in the commit log,

@@ -13,8 +13,8 @@
 //
 // Each Step does only a bounded part of a pass, so a long queue does not hold up the others.
 //
-// The dispatcher also keeps two lists in the store directory: the deleted topics, whose records
-// must not return to their queues, and the clock jumps, where store times in the log decrease.
+// The dispatcher also keeps the list of deleted topics in the store directory. Their records must
+// not return to their queues.
 //
 // While a store opens, it calls [New], [Dispatcher.RecoverDeletions], [Dispatcher.Rebuild] and
 // [Dispatcher.Resume], in that order and before any other goroutine uses the dispatcher. A service
@@ -60,7 +60,7 @@ var ErrBehind = errors.New("dispatch lags behind the commit log")
 
 // A Config holds everything that a Dispatcher uses.
 type Config struct {
-	Dir     storedir.Layout // where deleted topics and clock jumps are saved
+	Dir     storedir.Layout // where deleted topics are saved
 	Log     *commitlog.Log
 	Queues  *consumequeue.Table
 	Index   *index.Set // nil if the store has no index
@@ -111,7 +111,6 @@ type Dispatcher struct {
 	replaying      bool
 	entriesPerFile int64 // capacity of a consume queue file
 	quarantine     *quarantine
-	jumps          *clockJumps
 
 	// deletedMu keeps deletedTopics unchanged without stopping dispatch. After recovery, changing
 	// that list needs deletedMu and then mu, and reading it needs either.
@@ -138,11 +137,8 @@ type Dispatcher struct {
 	deletionCount atomic.Int64 // number of topic deletions, including failed ones
 }
 
-// New returns a dispatcher and loads its saved state, without changing any file. The clockJumpsLost
-// result reports that the saved list of backward jumps in store time was unreadable. The caller
-// must then dispatch the whole log to rebuild that list.
-func New(c Config) (d *Dispatcher, clockJumpsLost bool, err error) {
-	jumps, loaded := loadClockJumps(c.Dir, c.Logger)
+// New returns a dispatcher and loads its saved state, without changing any file.
+func New(c Config) (d *Dispatcher, err error) {
 	d = &Dispatcher{
 		batchReader: batchReader{
 			log:           c.Log,
@@ -163,13 +159,12 @@ func New(c Config) (d *Dispatcher, clockJumpsLost bool, err error) {
 		queuedEndAtOpen: c.Queues.MaxPhysical(),
 		entriesPerFile:  c.EntriesPerFile,
 		quarantine:      newQuarantine(c.Logger, c.Waker),
-		jumps:           jumps,
 		batch:           newBatch(prefetchGroupSize),
 	}
 	if d.deletedTopics, err = c.Dir.LoadDeletedTopics(); err != nil {
-		return nil, false, err
+		return nil, err
 	}
-	return d, !loaded, nil
+	return d, nil
 }
 
 // Records returns the number of records dispatched so far, including those of Rebuild.
@@ -295,16 +290,11 @@ func (d *Dispatcher) prefetchSlots(jobs []job) {
 }
 
 // dispatchGroup dispatches consecutive records, advances the dispatch offset past them and returns
-// their number. It records a clock jump wherever the store time decreases.
+// their number.
 func (d *Dispatcher) dispatchGroup(jobs []job) (dispatched int, err error) {
 	offset := d.nextOffset.Load()
-	previousMs := d.lastStoreMs.Load()
 	for ; dispatched < len(jobs); dispatched++ {
 		job := &jobs[dispatched]
-		if job.record.StoreTimestamp < previousMs {
-			d.jumps.add(offset)
-		}
-		previousMs = job.record.StoreTimestamp
 		if err = d.dispatch(job); err != nil {
 			err = fmt.Errorf("dispatch the record at commit log offset %d: %w", offset, err)
 			break

@@ -123,7 +123,7 @@ func (f *fixture) openIndex() {
 func (f *fixture) restart(plan Plan) {
 	f.t.Helper()
 	f.config.Waiters = new(Waiters)
-	d, _, err := New(f.config)
+	d, err := New(f.config)
 	f.must(err)
 	f.Dispatcher = d
 	plan.Progress = func(int64) error { return nil }

@@ -11,8 +11,7 @@ import (
 type Plan struct {
 	From       int64 // first record to dispatch
 	QueuesFrom int64 // earlier records are already in their queues and go only to the index
-	// StoreMs is the store time of the record just before the offset From, or 0 if unknown. It is
-	// needed to detect a backward jump in store time at the first dispatched record.
+	// StoreMs is the store time of the record just before the offset From, or 0 if unknown.
 	StoreMs int64
 	// If Replicated is true, only the records that end at or before the log offset Confirmed are
 	// dispatched.

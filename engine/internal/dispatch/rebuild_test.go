@@ -1,7 +1,6 @@
 package dispatch
 
 import (
-	"slices"
 	"testing"
 
 	"commitlab/engine/internal/consumequeue"
@@ -47,19 +46,6 @@ func TestRebuild_DistrustsAnImpossibleQueueOffset(t *testing.T) {
 	f.flip(records[1] + queueOffsetAt + 6) // queue offset 1 becomes 257
 	f.restart(Plan{})
 	f.wantQueue("a", records...)
-}
-
-func TestRebuild_NotesAClockJumpThatSurvivesARestart(t *testing.T) {
-	f := newFixture(t)
-	f.put("a")
-	f.step()
-	jump := f.put("a")
-	f.restart(Plan{From: jump, StoreMs: f.now.AddDate(1, 0, 0).UnixMilli()})
-	f.must(f.SaveClockJumps())
-	f.restart(Plan{From: f.CompleteBelow()})
-	if got := f.ClockJumps(); !slices.Equal(got, []int64{jump}) {
-		t.Errorf("the clock jumps are at %v, want only %d", got, jump)
-	}
 }
 
 func TestResume_ContinuesTheOffsetsOfEachQueue(t *testing.T) {

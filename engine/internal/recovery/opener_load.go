@@ -146,17 +146,12 @@ func (o *Opener) loadDispatcher() error {
 	cfg.Log = o.Log
 	cfg.Queues = o.Queues
 	cfg.Index = o.Index
-	dispatcher, clockJumpsLost, err := dispatch.New(cfg)
+	dispatcher, err := dispatch.New(cfg)
 	if err != nil {
 		return err
 	}
 	o.Dispatch = dispatcher
 	o.Checkpoint.Dispatch = dispatcher
-	if clockJumpsLost {
-		// The saved list of clock jumps is lost. Marking the queues as incomplete makes recovery
-		// dispatch the whole log, which finds the jumps again.
-		o.onDisk.QueuesComplete = false
-	}
 	if o.Index != nil && !o.onDisk.IndexUsable {
 		dispatcher.QuarantineIndex(o.Log.MinOffset(), o.Index.Unavailable())
 	}

@@ -60,7 +60,6 @@ func (o *Opener) redispatch() error {
 		Confirmed:  Clamp(logStart, o.LoadedCheckpoint.ConfirmOffset, logEnd),
 	}
 	if plan.From == o.LoadedCheckpoint.Positions.QueuesDurable {
-		// The dispatcher detects clock jumps by comparing the store times of successive records.
 		// At this offset, the checkpoint has the store time of the preceding record.
 		plan.StoreMs = o.LoadedCheckpoint.ConsumeQueueMs
 	}

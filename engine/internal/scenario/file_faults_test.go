@@ -26,7 +26,6 @@ var fileFaults = map[string]func(content []byte) []byte{
 var optionalFiles = files{
 	"lock":                        []byte("lock"),
 	"config/queueEnds.json":       []byte(`[]`),
-	"config/clockSteps.json":      []byte(`{"offsets": []}`),
 	"config/skippedRanges.json":   []byte(`{"ranges": []}`),
 	"config/deletedTopics.json":   []byte(`{"topics": {}}`),
 	"config/delayOffset.json":     []byte(`{"offsetTable": {}}`),

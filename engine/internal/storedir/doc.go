@@ -1,6 +1,6 @@
 // Package storedir defines the layout of a store directory and reads and writes its metadata files:
 // the abort marker, the checkpoint, the delivery progress of delayed messages, and the lists of
-// skipped log ranges, deleted topics and clock jumps.
+// skipped log ranges and deleted topics.
 //
 //	<root>/
 //	├── commitlog/        00000000000000000000, 00000000001073741824, …

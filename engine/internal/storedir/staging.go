@@ -311,14 +311,11 @@ func (l Layout) swapBack(names []string, syncDir func(dir string) error) (err er
 }
 
 // installMetadata copies the metadata files of a repair from the staging directory into the store.
-// It copies deletedTopics.json and clockSteps.json first and the checkpoint last. The checkpoint is
+// It copies deletedTopics.json first and the checkpoint last. The checkpoint is
 // overwritten in place, which is atomic and needs no free space.
 func (l Layout) installMetadata() error {
 	staging := l.Staging()
 	if err := l.installConfigFile(staging.DeletedTopicsPath(), l.DeletedTopicsPath()); err != nil {
-		return err
-	}
-	if err := l.installConfigFile(staging.ClockJumpsPath(), l.ClockJumpsPath()); err != nil {
 		return err
 	}
 	checkpoint, err := staging.ReadCheckpoint()
