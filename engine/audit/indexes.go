@@ -156,16 +156,9 @@ func (w *indexWalk) loadFile() error {
 // checkStructure checks the header, the slots and the hash chains of f, whose bytes are in
 // w.content. If the item count is impossible, f is treated as empty from then on.
 func (w *indexWalk) checkStructure(f *indexFile) {
-	slotTable := w.content[index.HeaderBytes:][:w.layout.Slots*index.SlotBytes]
-	// After a crash, engine.Open repairs an unsynced file, but it does not read the first
-	// trustedItems items, which the last checkpoint covers.
-	slotsChecksum := w.report.State.durablePositions().IndexSlotsSum
-	trustedItems := index.SavedItems(f.Path, slotTable, f.itemCount(), slotsChecksum)
 	slotsMayBeStale := w.fileWasUnsynced() && f.hasRoom(w.layout)
-	w.layout.Audit(w.content, slotsMayBeStale, func(faultyItem int, what string) {
-		inHeaderOrSlot := faultyItem == 0
-		readByOpen := inHeaderOrSlot || faultyItem > trustedItems
-		repairedByOpen := w.fileWasUnsynced() && readByOpen
+	w.layout.Audit(w.content, slotsMayBeStale, func(what string) {
+		repairedByOpen := w.fileWasUnsynced()
 		w.report.addFault(queueOrIndexSeverity(repairedByOpen), Index, f.name, 0, "%s", what)
 	})
 	if f.Header.EndMs < 0 { // engine.Open would copy this time to the checkpoint

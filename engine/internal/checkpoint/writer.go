@@ -106,7 +106,6 @@ func (w *Writer) Current() storedir.Checkpoint {
 		next.IndexMs = w.Index.DurableMs()
 		positions.Indexed, positions.IndexEnd = w.Dispatch.Indexed()
 		positions.IndexFilesSum = w.Index.FilesSum(positions.Indexed)
-		positions.IndexSlotsSum = w.Index.SlotsSum()
 	}
 	if w.Delivery != nil {
 		if covered := w.Delivery.Covered(); covered != nil {

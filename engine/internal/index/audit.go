@@ -3,13 +3,13 @@ package index
 import "fmt"
 
 // Audit checks that b, the contents of an index file, satisfies the invariants of the format. For
-// each violation, it calls fault with the item's number (0 for the header or a slot) and a
-// description. It reads every slot and item, and allocates four bytes per slot.
+// each violation, it calls fault with a description. It reads every slot and item, and allocates
+// four bytes per slot.
 //
 // Set unfinished if the file's writer is running or has crashed. The hash slots may then be out of
 // date, and are not checked.
-func (l Layout) Audit(b []byte, unfinished bool, fault func(item int, what string)) {
-	faultf := func(format string, args ...any) { fault(0, fmt.Sprintf(format, args...)) }
+func (l Layout) Audit(b []byte, unfinished bool, fault func(what string)) {
+	faultf := func(format string, args ...any) { fault(fmt.Sprintf(format, args...)) }
 	h := DecodeHeader(b)
 	switch {
 	case int64(len(b)) != l.FileBytes():
@@ -49,9 +49,9 @@ type newestItems struct {
 
 // auditItems checks the order and the links of the items. It returns the values that the slots and
 // the header need in order to match these items.
-func (l Layout) auditItems(b []byte, h Header, fault func(int, string)) (expected newestItems, usedSlots int32) {
+func (l Layout) auditItems(b []byte, h Header, fault func(string)) (expected newestItems, usedSlots int32) {
 	faultf := func(n int, format string, args ...any) {
-		fault(n, fmt.Sprintf("index item %d ", n)+fmt.Sprintf(format, args...))
+		fault(fmt.Sprintf("index item %d ", n) + fmt.Sprintf(format, args...))
 	}
 	expected = newestItems{itemInSlot: make([]int32, l.Slots), physical: h.BeginPhysical}
 	for n := 1; n < int(h.Count); n++ {

@@ -51,7 +51,7 @@
 // file. It keeps the items before the first one that a power failure may have corrupted, rebuilds
 // the links, and erases the rest. The caller then adds the log's records again, starting with the
 // one at EndPhysical. Full files up to the checkpoint's index timestamp (DurableMs) are durable and
-// are not scanned. Nor are the items that saved slots cover; see [Set.SlotsSum].
+// are not scanned.
 //
 // # Concurrency
 //

@@ -21,8 +21,6 @@ type File struct {
 
 	slotTable atomic.Pointer[slotTable] // nil while the slots in the file are current; see moveSlotsToMemory
 	slotsMu   sync.RWMutex              // held to replace slotTable; read-locked to read a slot
-	storeMu   sync.Mutex                // held to write slots from memory to the file; taken before slotsMu
-	slotsSum  atomic.Uint32             // see Set.SlotsSum
 
 	// Only the writer and recovery modify the following fields.
 	nextItem      atomic.Int32 // at least 1; updated before the slot
@@ -45,7 +43,6 @@ type File struct {
 	slotsAreCold atomic.Bool
 	// Only Step uses the following fields once the file is in the set.
 	writtenBackTo, droppedTo int64 // positions in the file
-	itemsAtLastSave          int   // number of items at the last attempt to save the slots
 	slotsEvicted             bool  // see evictSlots
 	residencyUnknown         bool  // the file existed before Load; see checkResidency
 

@@ -67,7 +67,7 @@ func FuzzFile(f *testing.F) {
 		defer s.Close()
 		if unclean {
 			for _, f := range s.Files() {
-				l.Audit(f.contents(), false, func(_ int, what string) { t.Fatal(what) })
+				l.Audit(f.contents(), false, func(what string) { t.Fatal(what) })
 			}
 		}
 		for slot := range int32(l.Slots) {

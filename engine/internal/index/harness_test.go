@@ -117,7 +117,7 @@ func (b *fixture) patch(name string, at int, content []byte) {
 
 // faultsOf returns the faults that Audit reports for a file.
 func faultsOf(l Layout, b []byte) (faults []string) {
-	l.Audit(b, false, func(_ int, what string) { faults = append(faults, what) })
+	l.Audit(b, false, func(what string) { faults = append(faults, what) })
 	return faults
 }
 
@@ -139,7 +139,7 @@ func audit(t testing.TB, s *Set) {
 		if f.corruptionReported.Load() {
 			continue // the test corrupted this file on purpose
 		}
-		f.layout.Audit(f.contents(), false, func(_ int, what string) { t.Errorf("%s: %s", f.Path(), what) })
+		f.layout.Audit(f.contents(), false, func(what string) { t.Errorf("%s: %s", f.Path(), what) })
 		if h := DecodeHeader(f.mapped); h != f.Header() && f.Len() > 0 {
 			t.Errorf("%s: header %+v, in memory %+v", f.Path(), h, f.Header())
 		}

@@ -82,7 +82,7 @@ func (e Listed) searchLayout(b []byte, guess Layout) (best Layout, ok bool) {
 		// If the caller's guess also gives the right size, this may be a corrupt file with the
 		// guessed layout. Overrule the guess only after checking every item.
 		if consistent && guess.FileBytes() == e.Bytes {
-			onFault := func(int, string) { consistent = false }
+			onFault := func(string) { consistent = false }
 			layout.Audit(b, unfinished, onFault)
 		}
 		if !consistent {

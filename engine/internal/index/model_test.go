@@ -168,7 +168,7 @@ func (m *model) delete(t *rapid.T) {
 
 func (m *model) check(t *rapid.T) {
 	for _, f := range m.set.Files() {
-		f.layout.Audit(f.contents(), false, func(_ int, what string) { t.Fatalf("%s: %s", f.Path(), what) })
+		f.layout.Audit(f.contents(), false, func(what string) { t.Fatalf("%s: %s", f.Path(), what) })
 	}
 	byLogOffset := func(a, b *File) int { return int(a.Header().BeginPhysical - b.Header().BeginPhysical) }
 	if !slices.IsSortedFunc(m.set.Files(), byLogOffset) {

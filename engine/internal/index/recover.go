@@ -41,7 +41,7 @@ func (s *Set) Recover() error {
 			s.logger.Warn("the header or a slot of an index file contradicts its items; repairing the file",
 				"file", f.Path())
 		}
-		if err := s.repair(f, plan.savedItems, plan.keepItems); err != nil {
+		if err := s.repair(f, plan.keepItems); err != nil {
 			return err
 		}
 		f.durable.Store(f.full.Load())
@@ -99,7 +99,6 @@ func (s *Set) KeepsAllKeys(r *Record) bool {
 // recoveryPlan describes the leading items of a file that recovery can keep.
 type recoveryPlan struct {
 	keepItems    int
-	savedItems   int   // how many of these items are durable and covered by the slots in the file
 	firstHash    int32 // hash in the first item
 	endPhysical  int64 // log offset in the last item to keep
 	headerAgrees bool  // the header is consistent, so the items were not scanned
@@ -127,7 +126,7 @@ func (s *Set) planRecovery() (plans []recoveryPlan, err error) {
 	trustedCount := s.countTrustedFiles(files)
 	previousEnd := int64(-1) // no record is indexed before the first file
 	for i, f := range files {
-		plan, err := f.planRecovery(i < trustedCount, s.opt.SlotsSum)
+		plan, err := f.planRecovery(i < trustedCount)
 		if err != nil {
 			return nil, fmt.Errorf("index: read %s: %w", f.Path(), err)
 		}
@@ -179,10 +178,8 @@ func countDurableFiles(files []*File, durableMs int64) int {
 // planRecovery determines how many items of this index file recovery can keep.
 //
 // If the file is known to be durable, it is enough that the first and last item agree with the
-// header. In other cases the items are scanned. slotsSum is the checksum of the hash slots that
-// were last saved before a crash, or 0. If it matches, the scan skips the items that were synced
-// with those slots.
-func (f *File) planRecovery(knownDurable bool, slotsSum uint32) (plan recoveryPlan, err error) {
+// header. In other cases the items are scanned.
+func (f *File) planRecovery(knownDurable bool) (plan recoveryPlan, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	h := DecodeHeader(f.mapped)
 	itemCount := h.items()
@@ -206,22 +203,14 @@ func (f *File) planRecovery(knownDurable bool, slotsSum uint32) (plan recoveryPl
 			}, nil
 		}
 	}
-	savedItems := 0
-	if !knownDurable {
-		savedItems = f.savedItems(slotsSum)
-	}
-	return f.planByScanning(savedItems), nil
+	return f.planByScanning(), nil
 }
 
-// planByScanning returns a plan that keeps the items before the first corrupt one. The first
-// savedItems items are durable and are not scanned. It may cause a memory fault.
-func (f *File) planByScanning(savedItems int) recoveryPlan {
-	plan := recoveryPlan{savedItems: savedItems}
+// planByScanning returns a plan that keeps the items before the first corrupt one. It may cause a
+// memory fault.
+func (f *File) planByScanning() recoveryPlan {
 	const noLimit = math.MaxInt64
-	plan.keepItems = f.intactItemsBelow(plan.savedItems, noLimit)
-	if plan.keepItems < plan.savedItems {
-		plan.savedItems = 0 // the file is corrupt
-	}
+	plan := recoveryPlan{keepItems: f.intactItemsBelow(noLimit)}
 	if plan.keepItems > 0 {
 		plan.firstHash = f.layout.Item(f.mapped, 1).Hash
 		plan.endPhysical = f.layout.Item(f.mapped, plan.keepItems).Physical
@@ -248,16 +237,15 @@ func (h *Header) matchesLastItem(n int, item Item) bool {
 // checkWholeRange makes segment.File.Erase look for stale data up to the end of the file.
 const checkWholeRange = true
 
-// repair shortens an index file to keepItems items, and rebuilds its hash chains. The slots on disk
-// already cover the first savedItems items, so only later items are linked again. The file is
+// repair shortens an index file to keepItems items, and rebuilds its hash chains. The file is
 // synced if it has changed or is full. repair must not run concurrently with other methods.
-func (s *Set) repair(f *File, savedItems, keepItems int) error {
+func (s *Set) repair(f *File, keepItems int) error {
 	if err := f.freeSlotTable(); err != nil {
 		return err
 	}
 	itemsBefore := f.Len()
 	nextItem := keepItems + 1 // items are numbered from 1
-	h, changed, err := f.rebuild(savedItems, nextItem)
+	h, changed, err := f.rebuild(nextItem)
 	if err != nil {
 		return fmt.Errorf("index: repair %s: %w", f.Path(), err)
 	}
@@ -287,10 +275,7 @@ const prefetchDistance = 16
 
 // rebuild recomputes the hash slots, the item links and the header of an index file, keeping the
 // items 1 to nextItem-1. It returns the new header and reports whether anything changed.
-//
-// If savedItems is 0, it starts with empty slots. Otherwise it starts with the slots in the file,
-// which must cover exactly the first savedItems items, and adds only the later items.
-func (f *File) rebuild(savedItems, nextItem int) (h Header, changed bool, err error) {
+func (f *File) rebuild(nextItem int) (h Header, changed bool, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	oldHeader := DecodeHeader(f.mapped)
 
@@ -300,28 +285,21 @@ func (f *File) rebuild(savedItems, nextItem int) (h Header, changed bool, err er
 		return h, false, err
 	}
 	defer func() { err = errors.Join(err, table.release()) }()
-	var slotsUsedBefore int32
-	if savedItems > 0 {
-		if _, err := f.seg.ReadAt(table.encoded, HeaderBytes); err != nil {
-			return h, false, err
-		}
-		slotsUsedBefore, _ = countSlots(table.encoded)
-	}
-	slotsNewlyUsed, itemsChanged := f.relink(table, savedItems+1, nextItem)
+	usedSlots, itemsChanged := f.relink(table, nextItem)
 	slotsChanged, err := table.storeDifferences(f)
 	if err != nil {
 		return h, false, err
 	}
 	h = f.shortenedHeader(oldHeader, nextItem)
-	h.UsedSlots = slotsUsedBefore + slotsNewlyUsed
+	h.UsedSlots = usedSlots
 	encodeHeader(f.mapped, h)
 	return h, itemsChanged || slotsChanged || h != oldHeader, nil
 }
 
-// relink adds the items numbered [from, to) to their hash chains. Each item becomes the head of its
+// relink adds the items numbered [1, to) to their hash chains. Each item becomes the head of its
 // slot in table, and is linked to the previous head. It returns how many empty slots it has filled,
 // and whether it had to change a link in the file.
-func (f *File) relink(table *slotTable, from, to int) (slotsNewlyUsed int32, changed bool) {
+func (f *File) relink(table *slotTable, to int) (usedSlots int32, changed bool) {
 	// Slots are accessed in random order. To avoid CPU cache misses, each item's slot is computed
 	// and prefetched prefetchDistance items early.
 	var upcomingSlots [prefetchDistance]int // ring buffer of the slots of the next items
@@ -333,9 +311,9 @@ func (f *File) relink(table *slotTable, from, to int) (slotsNewlyUsed int32, cha
 		}
 	}
 	for i := range prefetchDistance {
-		prefetch(from + i)
+		prefetch(1 + i)
 	}
-	for n := from; n < to; n++ {
+	for n := 1; n < to; n++ {
 		slot := upcomingSlots[n%prefetchDistance]
 		prefetch(n + prefetchDistance)
 
@@ -348,10 +326,10 @@ func (f *File) relink(table *slotTable, from, to int) (slotsNewlyUsed int32, cha
 			changed = true
 		}
 		if previous == noItem {
-			slotsNewlyUsed++
+			usedSlots++
 		}
 	}
-	return slotsNewlyUsed, changed
+	return usedSlots, changed
 }
 
 // shortenedHeader returns the header that the file has if only the items 1 to nextItem-1 are kept.
@@ -378,19 +356,15 @@ func (f *File) shortenedHeader(old Header, nextItem int) Header {
 }
 
 // intactItemsBelow returns how many items at the start of the index file are intact and have a log
-// offset below limit. The first savedItems items are known to be durable, so the scan starts after
-// them. It returns 0 if the items contradict the header's times.
-func (f *File) intactItemsBelow(savedItems int, limit int64) int {
+// offset below limit. It returns 0 if the items contradict the header's times.
+func (f *File) intactItemsBelow(limit int64) int {
 	h := DecodeHeader(f.mapped)
 	if h.BeginMs <= 0 { // without a begin time, no item's time is known
 		return 0
 	}
 	endItem := min(int(h.Count), f.layout.Items)
 	previousOffset := h.BeginPhysical
-	if savedItems > 0 {
-		previousOffset = f.layout.Item(f.mapped, savedItems).Physical
-	}
-	n := savedItems + 1 // items are numbered from 1
+	n := 1 // items are numbered from 1
 	for ; n < endItem; n++ {
 		item := f.layout.Item(f.mapped, n)
 		if f.looksCorrupt(n, item, previousOffset) {
@@ -405,7 +379,7 @@ func (f *File) intactItemsBelow(savedItems int, limit int64) int {
 	// A power failure can leave a disk sector zeroed. If the last item spans two sectors, it may
 	// look valid although its second half is lost. Keep it only if it matches the header's end
 	// offset and time. The record of a dropped item will be indexed again.
-	mayBeTorn := lastIntact > savedItems && f.spansSectors(lastIntact)
+	mayBeTorn := lastIntact > 0 && f.spansSectors(lastIntact)
 	if mayBeTorn && !h.matchesLastItem(lastIntact, f.layout.Item(f.mapped, lastIntact)) {
 		return lastIntact - 1
 	}

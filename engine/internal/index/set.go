@@ -53,8 +53,6 @@ type Options struct {
 	// DurableMs is the checkpoint's index timestamp, which is the end time of the newest durable
 	// file in Unix milliseconds.
 	DurableMs int64
-	// SlotsSum is the result of [Set.SlotsSum] before the crash, or 0 if that is unknown.
-	SlotsSum uint32
 	// HasKeysBetween reports whether any commit log record between the offsets "from" and "to" has
 	// a key. Recovery calls it for a part of the log that no index file covers: a key there means
 	// that an index file is missing. If HasKeysBetween is nil, recovery skips this check.

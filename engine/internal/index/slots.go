@@ -37,8 +37,6 @@ func (f *File) moveSlotsToMemory() error {
 // moveSlotsToFile moves the slots from memory to the file, unless they are there already. After an
 // error they are still in memory. Only the writer may call it.
 func (f *File) moveSlotsToFile() error {
-	f.storeMu.Lock()
-	defer f.storeMu.Unlock()
 	if t := f.slotTable.Load(); t != nil {
 		if err := t.writeUsedPages(f); err != nil {
 			return fmt.Errorf("index: write slots: %w", err)

@@ -10,9 +10,8 @@ import (
 // Name implements service.Service.
 func (s *Set) Name() string { return "index-sync" }
 
-// Step does the background work of the index. It drops old parts from the page cache, syncs the
-// oldest full file that is not durable, and saves the slots of the file being filled after every
-// itemsPerSlotSave items. It returns the number of full files synced, 0 or 1.
+// Step does the background work of the index. It drops old parts from the page cache, and syncs
+// the oldest full file that is not durable. It returns the number of full files synced, 0 or 1.
 //
 // Once a sync system call has failed, Step always fails, because a later sync would not restore the
 // lost pages. The next recovery repairs the file.
@@ -32,10 +31,6 @@ func (s *Set) Step(time.Time) (filesSynced int, err error) {
 		if err := f.seg.SyncMetadata(); err != nil {
 			return filesSynced, err
 		}
-	}
-	if !f.full.Load() && f.Len()-f.itemsAtLastSave >= itemsPerSlotSave {
-		f.itemsAtLastSave = f.Len() // a failed attempt counts too
-		return filesSynced, s.saveSlots(f)
 	}
 	return filesSynced, nil
 }

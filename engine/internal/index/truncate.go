@@ -28,16 +28,15 @@ func (s *Set) Truncate(limit int64) error {
 
 // truncateFile removes from f the items of the records at or after the log offset limit.
 func (s *Set) truncateFile(f *File, limit int64) error {
-	const savedItems = 0 // rebuild all slots, because those on disk may point at removed items
 	var keepItems int
 	err := mmap.Guard(func() error {
-		keepItems = f.intactItemsBelow(savedItems, limit)
+		keepItems = f.intactItemsBelow(limit)
 		return nil
 	})
 	if err != nil {
 		return fmt.Errorf("index: read %s: %w", f.Path(), err)
 	}
-	if err := s.repair(f, savedItems, keepItems); err != nil {
+	if err := s.repair(f, keepItems); err != nil {
 		return err
 	}
 	f.durable.Store(false) // the shortened file will be written again

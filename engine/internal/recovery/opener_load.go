@@ -135,7 +135,6 @@ func (o *Opener) indexOptions() index.Options {
 	options.Unclean = !o.onDisk.CleanShutdown
 	options.Files.UncleanShutdown = !o.onDisk.CleanShutdown
 	options.DurableMs = o.LoadedCheckpoint.IndexMs
-	options.SlotsSum = o.LoadedCheckpoint.Positions.IndexSlotsSum
 	return options
 }
 

@@ -152,7 +152,7 @@ func checkIndex(t testing.TB, s *Store, items map[index.Item]int) {
 		}
 		count := int(index.DecodeHeader(b).Count)
 		unfinished, searched := count < layout.Items, make(map[int]bool)
-		layout.Audit(b, unfinished, func(_ int, what string) { t.Errorf("index file %s: %s", name, what) })
+		layout.Audit(b, unfinished, func(what string) { t.Errorf("index file %s: %s", name, what) })
 		for n := count - 1; n > 0; n-- {
 			item := layout.Item(b, n)
 			if slot := layout.SlotOf(item.Hash); unfinished && !searched[slot] { // the slots are in memory

@@ -31,7 +31,7 @@ import (
 //	336   8  CRC-32 of [256, 336)
 //	344   8  LogDurable                352  8  LogDurable with all bits inverted
 //	360   1  1 if the confirm offset applies
-//	361   4  IndexSlotsSum             365  4  IndexFilesSum
+//	361   4  unused                    365  4  IndexFilesSum
 //
 // All fields lie in one disk sector. RocketMQ neither reads nor writes the bytes from 256 on, which
 // hold the [Positions]. It updates only the first copy of the times, so a mismatch with the second
@@ -50,7 +50,7 @@ type page struct {
 	CRC                           int64
 	LogDurable, LogDurableInverse int64
 	Replicated                    bool
-	IndexSlotsSum                 uint32
+	_                             [4]byte
 	IndexFilesSum                 uint32
 }
 
@@ -83,7 +83,6 @@ func encodePage(c Checkpoint) []byte {
 		fields.TimesCopy = fields.Times // lets a reader detect that RocketMQ has changed Times
 		fields.QueuesDurable, fields.QueuesSum = p.QueuesDurable, p.QueuesSum
 		fields.Indexed, fields.IndexEnd = p.Indexed, p.IndexEnd
-		fields.IndexSlotsSum = p.IndexSlotsSum
 		fields.IndexFilesSum = p.IndexFilesSum
 		fields.DelaysSaved, fields.DelaysSum = p.DelaysSaved, p.DelaysSum
 		// LogDurable is also updated alone, so an inverted copy protects it instead of the CRC.
@@ -139,7 +138,6 @@ func decodePage(path string, b []byte) (Checkpoint, error) {
 			IndexEnd:      fields.IndexEnd,
 			DelaysSaved:   fields.DelaysSaved,
 			DelaysSum:     fields.DelaysSum,
-			IndexSlotsSum: fields.IndexSlotsSum,
 			IndexFilesSum: fields.IndexFilesSum,
 		}
 	}

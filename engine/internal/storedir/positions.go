@@ -22,9 +22,6 @@ type Positions struct {
 	// IndexFilesSum is a digest of the list of index files that begin below Indexed, or 0. If it
 	// does not match the files on disk, recovery searches the log for the keys of a missing file.
 	IndexFilesSum uint32
-	// IndexSlotsSum is the checksum of the slots saved in the unfinished index file, or 0. A wrong
-	// value only makes recovery read all items of that file.
-	IndexSlotsSum uint32
 	// DelaysSaved is the log offset below which all deliveries of delayed messages are reflected in
 	// config/delayOffset.json. DelaysSum is the sum of the queue offsets in that file. If the file
 	// on disk has a smaller sum, it is an older version and DelaysSaved does not apply.
