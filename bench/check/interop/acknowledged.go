@@ -147,10 +147,6 @@ func expectedRecord(m *Message, got recordLine) recordLine {
 	if sent.StoreHost.Addr().Is6() {
 		want.SysFlag |= message.FlagStoreHostV6
 	}
-	// A message can list additional "light" queues (LMQ). The store assigns its offsets in them.
-	if _, light := want.Properties[message.PropertyLightQueues]; light {
-		want.Properties[message.PropertyLightOffsets] = got.Properties[message.PropertyLightOffsets]
-	}
 	if crc, ok := got.Properties[message.PropertyRecordCRC]; ok { // added if appendCRC is enabled
 		want.Properties[message.PropertyRecordCRC] = crc
 	}

@@ -128,10 +128,9 @@ func (r *record) comparableBytes(dropProperties bool) []byte {
 // accepted differences in c. It must be called in log order, because it uses c.SizeDifferences
 // of the earlier records.
 func (c *comparison) compareRecords(x, y *record) error {
-	// A store re-encodes the properties of messages for light queues (LMQ) and of delayed messages.
+	// A store re-encodes the properties of delayed messages.
 	// Their bytes may then differ, as long as they decode to the same values.
-	_, inLightQueue := x.Properties.Get(message.PropertyLightQueues)
-	mayBeRewritten := inLightQueue || string(x.Topic) == message.ScheduleTopic
+	mayBeRewritten := string(x.Topic) == message.ScheduleTopic
 	ignoreProperties := mayBeRewritten && maps.Equal(propertyMap(x.Properties), propertyMap(y.Properties))
 	a, b := x.comparableBytes(ignoreProperties), y.comparableBytes(ignoreProperties)
 	// A difference in size shifts the later records. Until then, the offsets must be equal.

@@ -25,7 +25,7 @@ func TestCompareBytes_AcceptsStoresFromSameScript(t *testing.T) {
 
 // A single flipped bit is detected in message records, blank records and queue entries.
 func TestCompareBytes_DetectsFlippedBit(t *testing.T) {
-	script := Generate(Spec{Seed: 9, Operations: 300, NoDelayedOrLight: true})
+	script := Generate(Spec{Seed: 9, Operations: 300, NoDelayed: true})
 	original, _ := writeStore(t, script)
 	c, err := readContents(original)
 	if err != nil {

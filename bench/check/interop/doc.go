@@ -43,9 +43,8 @@
 // consume queues, with these exceptions, which [CompareBytes] accepts:
 //
 //	store timestamps   Each store reads its own clock.
-//	properties         Those of delayed messages and of messages in light queues are re-encoded
-//	                   from a map, which changes their order and may drop empty values and the
-//	                   last separator.
+//	properties         Those of delayed messages are re-encoded from a map, which changes their
+//	                   order and may drop empty values and the last separator.
 //	physical offsets   Records and blank records shift if an earlier record differs in size.
 //	tags codes         For a delayed message, the tags code is the delivery time.
 //

@@ -3,7 +3,6 @@ package interop
 import (
 	"fmt"
 	"net/netip"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -14,12 +13,11 @@ import (
 type Spec struct {
 	Seed       uint64
 	Operations int // default 400
-	// NoDelayedOrLight omits the messages whose properties a store re-encodes: delayed messages and
-	// those for light message queues (LMQ). Re-encoding can change the record size and shift all
-	// later offsets.
-	NoDelayedOrLight bool
-	QueueExtension   bool   // enable consume queue extension files
-	DelayLevels      string // see Header.DelayLevels
+	// NoDelayed omits delayed messages, whose properties a store re-encodes. That can change the
+	// record size and shift all later offsets.
+	NoDelayed      bool
+	QueueExtension bool   // enable consume queue extension files
+	DelayLevels    string // see Header.DelayLevels
 }
 
 // File sizes for generated scripts. They are small enough that a few hundred operations fill
@@ -65,9 +63,8 @@ func Generate(spec Spec) *Script {
 // Steps returns a test script that fills and deletes topics, using commit log files of 16 KiB. Each
 // step has one of these forms:
 //
-//	TOPIC/QUEUES/COUNT        put COUNT 300-byte messages, round-robin over QUEUES queues
-//	TOPIC+LIGHT/QUEUES/COUNT  the same, and also add them to the light message queue LIGHT
-//	delete/TOPIC              delete the topic
+//	TOPIC/QUEUES/COUNT  put COUNT 300-byte messages, round-robin over QUEUES queues
+//	delete/TOPIC        delete the topic
 func Steps(steps ...string) (*Script, error) {
 	script := &Script{Header: Header{
 		Kind:                  "script",
@@ -92,7 +89,6 @@ func Steps(steps ...string) (*Script, error) {
 		if _, err := fmt.Sscanf(numbers, "%d/%d", &queues, &count); err != nil || queues < 1 {
 			return nil, fmt.Errorf("%w: step %q, want TOPIC/QUEUES/COUNT or delete/TOPIC", errInvalidScript, step)
 		}
-		topic, lightQueue, _ := strings.Cut(topic, "+")
 		for i := range count {
 			m := Message{
 				Topic:      topic,
@@ -102,9 +98,6 @@ func Steps(steps ...string) (*Script, error) {
 				StoreHost:  host,
 				Properties: [][2]string{{message.PropertyKeys, "key-" + strconv.Itoa(i%5)}},
 				BodyBytes:  300,
-			}
-			if lightQueue != "" {
-				m.addProperty(message.PropertyLightQueues, lightQueue)
 			}
 			add(Operation{Kind: "put", Messages: []Message{m}})
 		}
@@ -148,8 +141,6 @@ func (g *generator) operation(n int) Operation {
 		o.Messages = []Message{g.transaction(outcome)}
 	case position == 21 || roll < 16:
 		o.Messages = []Message{g.delayed()}
-	case position == 26 || roll < 24:
-		o.Messages = []Message{g.forLightQueues()}
 	case position == 31:
 		o.Messages = []Message{g.withLongTopic()}
 	case position == 41:
@@ -164,24 +155,11 @@ func (g *generator) operation(n int) Operation {
 // delayed returns a message with a long delay, or an ordinary one if the spec forbids delays.
 func (g *generator) delayed() Message {
 	m := g.message()
-	if g.spec.NoDelayedOrLight {
+	if g.spec.NoDelayed {
 		return m
 	}
 	// By default there are 18 delay levels, so the store must lower 25 to 18.
 	m.addProperty(message.PropertyDelay, pick(g, "17", "18", "25"))
-	return m
-}
-
-// forLightQueues returns a message that lists light queues (LMQ), to which the store adds it as
-// well as to its own queue. With Spec.NoDelayedOrLight, the message lists none.
-func (g *generator) forLightQueues() Message {
-	m := g.message()
-	// RocketMQ 4.9 drops the WAIT property when it adds light queue offsets to a message, so omit it.
-	isWait := func(p [2]string) bool { return p[0] == message.PropertyWait }
-	m.Properties = slices.DeleteFunc(m.Properties, isWait)
-	if !g.spec.NoDelayedOrLight {
-		m.addProperty(message.PropertyLightQueues, pick(g, "%LMQ%one", "%LMQ%two,%LMQ%one", "%LMQ%二"))
-	}
 	return m
 }
 

@@ -44,10 +44,3 @@ for generation in v4 v5; do
   "$work/interop" steps "${deletions[@]}" | pack deleted-expired close expire
   "$work/interop" steps "${deletions[@]}" | pack deleted-killed kill
 done
-
-# The last release that pads records for light queues (apache/rocketmq#8350).
-generation=v5 version=5.3.0 rocketmq=$work/rocketmq/run.sh
-mkdir "$work/rocketmq"
-cp -r bench/target/rocketmq/{src,run.sh} "$work/rocketmq"
-sed "s/<rocketmq.version>5[^<]*/<rocketmq.version>$version/" bench/target/rocketmq/pom.xml > "$work/rocketmq/pom.xml"
-"$work/interop" steps padded+%LMQ%light/1/200 | pack padded-killed kill

@@ -56,17 +56,17 @@ type generate struct {
 	Operations  int    `default:"400" help:"Number of puts and batches in the script."`
 	Extension   bool   `help:"Enable consume queue extension files (RocketMQ's enableConsumeQueueExt)."`
 	DelayLevels string `help:"Delay levels, in the format of RocketMQ's messageDelayLevel. Default: RocketMQ's 18 levels."`
-	NoRewritten bool   `help:"Omit delayed messages and messages for light queues, whose properties each store encodes differently."`
+	NoRewritten bool   `help:"Omit delayed messages, whose properties each store encodes differently."`
 }
 
 // Run writes the generated script to standard output.
 func (c *generate) Run() error {
 	script := interop.Generate(interop.Spec{
-		Seed:             c.Seed,
-		Operations:       c.Operations,
-		NoDelayedOrLight: c.NoRewritten,
-		QueueExtension:   c.Extension,
-		DelayLevels:      c.DelayLevels,
+		Seed:           c.Seed,
+		Operations:     c.Operations,
+		NoDelayed:      c.NoRewritten,
+		QueueExtension: c.Extension,
+		DelayLevels:    c.DelayLevels,
 	})
 	return script.Write(os.Stdout)
 }

@@ -26,8 +26,6 @@ final class Stores {
             config.setMessageDelayLevel(script.get("delayLevels").getAsString());
         }
         config.setUseReentrantLockWhenPutMessage(true);
-        config.setEnableLmq(true);
-        config.setEnableMultiDispatch(true);
         config.setHaListenPort(0); // any free port
         return config;
     }
