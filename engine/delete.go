@@ -63,8 +63,7 @@ func (s *Store) DeleteOldest(limit int64) (start int64, err error) {
 // Removing thousands of queues takes seconds, during which other topics continue. Messages that are
 // put to the topic meanwhile become readable afterwards.
 //
-// Delayed messages that wait for the topic are never delivered, not even to their light queues. If
-// the topic is a light queue, they are delivered to their other queues only.
+// Delayed messages that wait for the topic are never delivered.
 //
 // The messages stay in the commit log until retention deletes their files, and until then At and
 // Query still find them. The deletion is saved in the store directory, so recovery does not bring

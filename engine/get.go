@@ -35,9 +35,6 @@ const (
 
 // A GetResult receives the result of [Store.Get]. The zero value is ready for use. The embedded
 // [Result] holds the messages, in queue order, and must be released.
-//
-// A message that is read from a light queue (a secondary queue, RocketMQ's LMQ) has the topic,
-// queue ID and queue offset of the queue that it was put to.
 type GetResult struct {
 	Result
 	Status GetStatus

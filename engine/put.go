@@ -114,8 +114,8 @@ func (s *Store) planRecord(m *message.Message, plan *message.Plan) (*message.Mes
 // batches. Readers may see the first messages before the others have been dispatched.
 //
 // The batch must not be empty, and all its messages must have the same topic and queue. It cannot
-// contain messages with the property DELAY, transactional messages or messages for light queues. It
-// must fit in one log file, and with SyncPwrite in one buffer, or the error is [ErrRecordTooLarge].
+// contain messages with the property DELAY or transactional messages. It must fit in one log file,
+// and with SyncPwrite in one buffer, or the error is [ErrRecordTooLarge].
 func (s *Store) PutBatch(batch []message.Message) ([]PutResult, error) {
 	return s.putBatch(logio.NoContext, batch)
 }
@@ -183,8 +183,6 @@ func (s *Store) planBatchRecord(batch []message.Message, i int, plan *message.Pl
 		return fmt.Errorf("message %d: %w", i, ErrNoTimer)
 	case plan.Delayed:
 		return unsupported("is delayed")
-	case plan.Light: // RocketMQ accepts such a message but never adds it to its light queues
-		return unsupported("lists light queues")
 	}
 	return nil
 }

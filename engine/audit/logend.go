@@ -47,8 +47,7 @@ func (l *logWalk) addToRun(f numberedFile, position int64, rec *message.Record) 
 		return
 	}
 	run := l.runEndingAt(f, position)
-	const trackLightQueues = true
-	run.Add(rec, trackLightQueues)
+	run.Add(rec)
 	run.ReachesFileEnd = endPosition == f.size
 }
 

@@ -123,17 +123,7 @@ func (l *logWalk) recordOfEntry(
 	return message.Record{}, fmt.Sprintf("points to log offset %d, which holds %s", e.PhysicalOffset, foundInstead), nil
 }
 
-// owns reports whether a record belongs at the given offset of q. A record can also list additional
-// queues, called light message queues. If q is one of those, any offset is accepted, because
-// RocketMQ may store the entry at a lower offset than the record lists.
+// owns reports whether a record belongs at the given offset of q.
 func (q *queue) owns(rec *message.Record, offset int64) bool {
-	if rec.QueueOffset == offset && rec.QueueID == q.id && rec.Topic.Is(q.topic) {
-		return true
-	}
-	for light := range rec.LightPositions() {
-		if light.QueueID == q.id && light.Topic.Is(q.topic) {
-			return true
-		}
-	}
-	return false
+	return rec.QueueOffset == offset && rec.QueueID == q.id && rec.Topic.Is(q.topic)
 }

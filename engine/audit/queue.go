@@ -138,28 +138,3 @@ func (q *queue) search(from, to int64, matches func(int64, consumequeue.Entry) (
 	})
 	return from + int64(n), failure
 }
-
-// findEntry returns the queue offset of the entry that points to logOffset. It tries
-// likelyQueueOffset first, and then does a binary search. A nil queue has no entries.
-func (q *queue) findEntry(logOffset, likelyQueueOffset int64) (queueOffset int64, found bool, err error) {
-	if q == nil {
-		return 0, false, nil
-	}
-	if found, err := q.pointsTo(likelyQueueOffset, logOffset); found || err != nil {
-		return likelyQueueOffset, found, err
-	}
-	queueOffset, err = q.search(q.firstOffset, q.filesEndOffset, func(_ int64, e consumequeue.Entry) (bool, error) {
-		return isEmpty(e) || e.PhysicalOffset >= logOffset, nil // empty entries come last
-	})
-	if err != nil {
-		return 0, false, err
-	}
-	found, err = q.pointsTo(queueOffset, logOffset)
-	return queueOffset, found, err
-}
-
-// pointsTo reports whether the entry at a queue offset points to the given log offset.
-func (q *queue) pointsTo(queueOffset, logOffset int64) (bool, error) {
-	e, err := q.entryAt(queueOffset)
-	return !isEmpty(e) && e.PhysicalOffset == logOffset, err
-}

@@ -135,37 +135,6 @@ func subdirectories(r *Report, root, dir string) (names []string, err error) {
 	return names, nil
 }
 
-// checkRecord checks that a record has a matching entry in its consume queue. A record can also
-// list additional queues that should point to it, called light message queues (RocketMQ's LMQ).
-// Their entries are checked too.
-func (t *queueTable) checkRecord(rec *message.Record) error {
-	if !message.TransactionOf(rec.SysFlag).Queued() {
-		return nil
-	}
-	ownPosition := message.QueuePosition{Topic: rec.Topic, QueueID: rec.QueueID, QueueOffset: rec.QueueOffset}
-	if err := t.checkPosition(rec, ownPosition); err != nil {
-		return err
-	}
-	for pos := range rec.LightPositions() {
-		// RocketMQ may store a light queue entry at a lower offset than the record lists, so search
-		// for the entry.
-		lightQueue := t.byName[string(pos.Topic)][pos.QueueID] // may be nil, which findEntry accepts
-		actualOffset, found, err := lightQueue.findEntry(rec.PhysicalOffset, pos.QueueOffset)
-		if err != nil {
-			return err
-		}
-		if found {
-			pos.QueueOffset = actualOffset
-		} else if !message.UsesLightQueues(rec.Topic) {
-			continue // for this topic, the entry is optional
-		}
-		if err := t.checkPosition(rec, pos); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // addEntryFault reports a fault in the entry at a queue offset. The formatted text is appended to
 // "the entry at queue offset N".
 func (t *queueTable) addEntryFault(q *queue, offset int64, severity Severity, format string, args ...any) {
@@ -174,39 +143,42 @@ func (t *queueTable) addEntryFault(q *queue, offset int64, severity Severity, fo
 		"the entry at queue offset %d %s", offset, fmt.Sprintf(format, args...))
 }
 
-// checkPosition checks that the queue entry at pos matches the record. It reports a fault if the
+// checkRecord checks that a record has a matching entry in its queue. It reports a fault if the
 // entry is wrong, or if a required queue, file or entry is missing. It ignores records of deleted
 // topics.
-func (t *queueTable) checkPosition(rec *message.Record, pos message.QueuePosition) error {
-	topic := string(pos.Topic)
-	deletedBefore := t.report.State.DeletedTopics[topic].BeforeIn(pos.QueueID)
+func (t *queueTable) checkRecord(rec *message.Record) error {
+	if !message.TransactionOf(rec.SysFlag).Queued() {
+		return nil
+	}
+	topic := string(rec.Topic)
+	deletedBefore := t.report.State.DeletedTopics[topic].BeforeIn(rec.QueueID)
 	if rec.PhysicalOffset < deletedBefore {
 		return nil
 	}
 	// engine.Open repairs only the entries that the checkpoint does not record as durable.
 	repairedByOpen := rec.PhysicalOffset >= t.report.State.durablePositions().QueuesDurable
 	severity := queueOrIndexSeverity(repairedByOpen)
-	q := t.byName[topic][pos.QueueID]
+	q := t.byName[topic][rec.QueueID]
 	if q == nil {
 		if t.report.State.needsEntry(rec) {
-			dir := filepath.Join("consumequeue", topic, strconv.Itoa(int(pos.QueueID)))
+			dir := filepath.Join("consumequeue", topic, strconv.Itoa(int(rec.QueueID)))
 			t.report.addFault(severity, ConsumeQueue, dir, 0,
 				"the consume queue does not exist; it should have an entry for the record at log offset %d (queue offset %d)",
-				rec.PhysicalOffset, pos.QueueOffset)
+				rec.PhysicalOffset, rec.QueueOffset)
 		}
 		return nil
 	}
-	if _, _, hasFile := q.fileOf(pos.QueueOffset); hasFile {
-		return t.matchEntry(q, pos.QueueOffset, rec, severity)
+	if _, _, hasFile := q.fileOf(rec.QueueOffset); hasFile {
+		return t.matchEntry(q, rec.QueueOffset, rec, severity)
 	}
-	if pos.QueueOffset < q.firstOffset {
+	if rec.QueueOffset < q.firstOffset {
 		// engine.Open may assume that the missing files expired, and then does not restore them.
 		severity = Rebuildable
 	}
 	if t.report.State.needsEntry(rec) {
 		t.report.addFault(severity, ConsumeQueue, q.dir, 0,
 			"no queue file covers queue offset %d, which should point at the record at log offset %d",
-			pos.QueueOffset, rec.PhysicalOffset)
+			rec.QueueOffset, rec.PhysicalOffset)
 	}
 	return nil
 }

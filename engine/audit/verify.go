@@ -168,7 +168,7 @@ func (r *Report) audit(
 	// no record has matched.
 	log.visit = func(rec *message.Record) error {
 		log.checkQueueOffset(rec)
-		r.checkInnerBatch(rec, log.files)
+		r.checkSupported(rec, log.files)
 		if err := queues.checkRecord(rec); err != nil {
 			return err
 		}
@@ -186,14 +186,14 @@ func (r *Report) audit(
 	return newDeletions, deletedTopics, nil
 }
 
-// checkInnerBatch reports the first record that is an inner batch, an unsupported RocketMQ feature.
-func (r *Report) checkInnerBatch(rec *message.Record, logFiles chain) {
-	isInnerBatch := rec.SysFlag&message.FlagInnerBatch != 0
-	if !isInnerBatch || r.State.uses(storedir.InnerBatches) {
+// checkSupported reports the first record that uses each unsupported RocketMQ feature.
+func (r *Report) checkSupported(rec *message.Record, logFiles chain) {
+	feature, found := storedir.UnsupportedIn(rec)
+	if !found || r.State.uses(feature) {
 		return
 	}
 	file := logFiles[logFiles.indexOf(rec.PhysicalOffset)]
-	u := &storedir.UnsupportedError{Feature: storedir.InnerBatches, Path: file.path}
+	u := &storedir.UnsupportedError{Feature: feature, Path: file.path}
 	r.State.Unsupported = append(r.State.Unsupported, u)
 	r.addUnsupported(u)
 }

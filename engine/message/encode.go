@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"math"
 	"net/netip"
+	"strings"
 )
 
 // A Plan describes the record that will be written for a message. [Plan.Prepare] computes it and
@@ -18,7 +19,6 @@ type Plan struct {
 	Delayed bool    // the message has a DELAY property
 	Timed   bool    // the message requests an exact delivery time
 	NoWait  bool    // the message has WAIT=false, so Put does not wait for a flush
-	Light   bool    // the message is also added to light queues; see LightTopicPrefix
 
 	propertiesBytes int32 // value of the properties length field
 	dropOldCRC      bool  // the message carries an old record CRC, which Encode omits
@@ -66,16 +66,13 @@ func (p *Plan) Prepare(m *Message, limits *Limits) error {
 	if special.isInnerBatch {
 		return fmt.Errorf("%w: RocketMQ inner batches are not supported", ErrIllegal)
 	}
+	if special.listsLightQueues || strings.HasPrefix(m.Topic, LightTopicPrefix) {
+		return fmt.Errorf("%w: RocketMQ light message queues (LMQ) are not supported", ErrIllegal)
+	}
 	p.Delayed = special.hasDelay
 	p.Timed = special.wantsExactTime
 	p.NoWait = special.noWait
 	p.dropOldCRC = special.hasRecordCRC // a CRC from an earlier record would not match the new one
-	p.Light = special.listsLightQueues && m.goesToLightQueues()
-	if p.Light {
-		if err := checkLightQueues(m); err != nil {
-			return err
-		}
-	}
 	p.Size = bytesBeforeBody(p.SysFlag) + len(m.Body) + p.Version.topicLenBytes() + len(m.Topic) + propertiesLenBytes
 	if err := p.planProperties(m.Properties); err != nil { // adds their length to p.Size
 		return err
@@ -91,7 +88,7 @@ func (p *Plan) Prepare(m *Message, limits *Limits) error {
 }
 
 // planProperties computes how many bytes the properties will take in the record, and adds them to
-// p.Size. If the properties change, a second call replaces the length that the first one added.
+// p.Size.
 func (p *Plan) planProperties(properties Properties) error {
 	if p.dropOldCRC {
 		properties = properties.Delete(PropertyRecordCRC)
@@ -108,8 +105,7 @@ func (p *Plan) planProperties(properties Properties) error {
 		return fmt.Errorf("%w: %d bytes, but the limit is %d",
 			ErrPropertiesTooLong, propertiesBytes, maxPropertiesBytes)
 	}
-	previousBytes := int(p.propertiesBytes) // 0 in the first call
-	p.Size += propertiesBytes - previousBytes
+	p.Size += propertiesBytes
 	p.propertiesBytes = int32(propertiesBytes)
 	if p.appendCRC { // the record CRC covers the size, which has just changed
 		p.headerCRC = headerCRC(uint32(p.Size), p.Version.magic())

@@ -20,8 +20,6 @@ const (
 	PropertyRealQueue = "REAL_QID"   // destination queue id of a delayed message
 	PropertyRecordCRC = "__CRC32#"   // CRC of the whole record; see Limits.AppendCRC
 
-	PropertyLightQueues  = "INNER_MULTI_DISPATCH"     // light queue topics; see LightTopicPrefix
-	PropertyLightOffsets = "INNER_MULTI_QUEUE_OFFSET" // light queue offsets; set by the store
 )
 
 // propertyInnerNum marks a message as a RocketMQ inner batch.
@@ -105,7 +103,6 @@ func (p Properties) All() iter.Seq2[[]byte, []byte] {
 // properties.
 type DispatchValues struct {
 	UniqueKey, Keys, Tags []byte
-	Light                 []byte // value of PropertyLightOffsets
 }
 
 // DispatchValues returns the property values that the dispatcher needs to add a record to its
@@ -116,7 +113,7 @@ func (p Properties) DispatchValues() (values DispatchValues) {
 		firstByte := rest[0]
 		var pair []byte
 		pair, rest = cutPair(rest)
-		// The four names differ in their first byte, so that byte selects the only possible match.
+		// The three names differ in their first byte, so that byte selects the only possible match.
 		var field *[]byte
 		var candidateName string
 		switch firstByte {
@@ -126,8 +123,6 @@ func (p Properties) DispatchValues() (values DispatchValues) {
 			field, candidateName = &values.Keys, PropertyKeys
 		case PropertyTags[0]:
 			field, candidateName = &values.Tags, PropertyTags
-		case PropertyLightOffsets[0]:
-			field, candidateName = &values.Light, PropertyLightOffsets
 		default:
 			continue
 		}

@@ -178,7 +178,6 @@ func TestProperties_CopiesDoNotChangeEachOther(t *testing.T) {
 // With spare capacity, the built-in append would write to bytes that others use.
 func TestProperties_ResultsHaveNoSpareCapacity(t *testing.T) {
 	p := append(make(Properties, 0, 100), "a\x01b\x02TAGS\x01c"...)
-	padded := append(Properties(PropertyLightOffsets+"\x010\x02"), make([]byte, crcPropertyBytes)...)
 	set, _ := p.Set("d", "e")
 	value, _ := p.Get(PropertyTags)
 	for name, result := range map[string][]byte{
@@ -186,7 +185,6 @@ func TestProperties_ResultsHaveNoSpareCapacity(t *testing.T) {
 		"Get":            value,
 		"Delete":         p.Delete("a"),
 		"DispatchValues": p.DispatchValues().Tags,
-		"WithoutPadding": padded.WithoutPadding(),
 	} {
 		if cap(result) != len(result) {
 			t.Errorf("%s: length %d, capacity %d", name, len(result), cap(result))

@@ -36,18 +36,13 @@ func checkMessage(m *Message, l *Limits) error {
 	return nil
 }
 
-// checkTopic checks the name of a topic. Only a retry topic may exceed the V1 format's length.
+// checkTopic checks that a topic is a valid directory name. Only a retry topic may exceed the V1
+// format's length.
 func checkTopic(topic string) error {
 	maxBytes := maxTopicBytesV1
 	if strings.HasPrefix(topic, RetryTopicPrefix) {
 		maxBytes = maxTopicBytes
 	}
-	return checkTopicName(topic, maxBytes)
-}
-
-// checkTopicName checks that a topic is a valid directory name and does not exceed the given length
-// in bytes.
-func checkTopicName(topic string, maxBytes int) error {
 	if len(topic) > maxBytes {
 		return fmt.Errorf("%w: the topic has %d bytes, but the limit is %d", ErrIllegal, len(topic), maxBytes)
 	}

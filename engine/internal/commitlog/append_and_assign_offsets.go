@@ -37,18 +37,13 @@ type appendCounts struct {
 // use, both are true only after the next commit. Use WaitDurable to wait until the record would
 // also survive a power failure.
 //
-// Append does not allocate, except for messages sent to RocketMQ light message queues (LMQ) and
-// while a slow writer bypasses the mapping.
+// Append does not allocate, except while a slow writer bypasses the mapping.
 func (l *Log) Append(m *message.Message, plan *message.Plan, d *segment.Deadline) (pos Position, err error) {
 	if err := l.lockForAppend(d); err != nil {
 		return Position{}, err
 	}
 	defer l.lock.Unlock() // deferred because encoding panics if m no longer matches plan
-	if plan.Light {
-		pos, err = l.appendLight(m, *plan, d)
-	} else {
-		pos, err = l.append(m, plan, d)
-	}
+	pos, err = l.append(m, plan, d)
 	if err != nil {
 		return pos, l.explainFault(err, int64(plan.Size))
 	}
@@ -111,29 +106,6 @@ func (l *Log) append(m *message.Message, plan *message.Plan, d *segment.Deadline
 	}
 	const recordCount = 1
 	l.finishAppend(tail, recordCount, size, pos.StoreTimestamp)
-	return pos, nil
-}
-
-// appendLight appends a message that is also sent to RocketMQ light message queues (LMQ). It
-// assigns the message's offset in each of those queues and stores the offsets in the record.
-func (l *Log) appendLight(m *message.Message, plan message.Plan, d *segment.Deadline) (Position, error) {
-	const queueID = 0 // each light queue is a topic with a single queue
-	topics := m.LightQueues()
-	offsets := make([]int64, len(topics))
-	for i, topic := range topics {
-		offsets[i] = *l.nextQueueOffsets.GetOrAdd(topic, queueID)
-	}
-	m, err := m.WithLightOffsets(offsets, &plan)
-	if err != nil {
-		return Position{}, err
-	}
-	pos, err := l.append(m, &plan, d)
-	if err != nil {
-		return Position{}, err
-	}
-	for i, topic := range topics {
-		*l.nextQueueOffsets.GetOrAdd(topic, queueID) = offsets[i] + 1
-	}
 	return pos, nil
 }
 

@@ -19,10 +19,7 @@ type Span struct {
 // queue has restarted at 0.
 func (s Span) MergeLater(later Span) Span {
 	hasRecords := s.To > 0
-	// The same record is merged twice if it lists a light message queue twice. That is not a
-	// restart, and shows as an overlap of the log ranges [From, To).
-	isNewRecord := later.From >= s.To
-	restarts := later.StartsAtZero && hasRecords && isNewRecord
+	restarts := later.StartsAtZero && hasRecords
 	switch {
 	case later.EndBeforeRestart > 0: // the offsets restarted within the later span
 		return later
@@ -38,9 +35,8 @@ func (s Span) MergeLater(later Span) Span {
 	return s
 }
 
-// Add appends a valid record to the run, and to the span of the record's queue. With
-// trackLightQueues, it also updates the spans of the record's RocketMQ light message queues (LMQ).
-func (r *Run) Add(rec *message.Record, trackLightQueues bool) {
+// Add appends a valid record to the run, and to the span of the record's queue.
+func (r *Run) Add(rec *message.Record) {
 	queued := message.TransactionOf(rec.SysFlag).Queued()
 	if r.RecordCount == 0 {
 		r.First = RecordInfo{
@@ -66,24 +62,4 @@ func (r *Run) Add(rec *message.Record, trackLightQueues bool) {
 	}
 	queueSpan := r.Queues.GetOrAddBytes(rec.Topic, rec.QueueID)
 	*queueSpan = queueSpan.MergeLater(recordSpan)
-	if trackLightQueues {
-		r.addToLightQueues(rec)
-	}
-}
-
-// addToLightQueues adds rec, the last record of the run, to the span of each RocketMQ light message
-// queue (LMQ) that its properties list.
-func (r *Run) addToLightQueues(rec *message.Record) {
-	for position := range rec.LightPositions() {
-		recordSpan := Span{NextQueueOffset: position.QueueOffset + 1}
-		// Records of some topics, such as retry topics, are not dispatched to light queues, but may
-		// still list offsets from an earlier put. Such a record only marks the offset as used.
-		if message.UsesLightQueues(rec.Topic) {
-			recordSpan.From = rec.PhysicalOffset
-			recordSpan.To = r.To
-			recordSpan.StartsAtZero = position.QueueOffset == 0
-		}
-		queueSpan := r.Queues.GetOrAddBytes(position.Topic, position.QueueID)
-		*queueSpan = queueSpan.MergeLater(recordSpan)
-	}
 }

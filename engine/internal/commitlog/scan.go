@@ -91,12 +91,9 @@ type ScanOptions struct {
 	VerifyFrom int64
 	// DropFrom, if positive, is the log offset from which durable data leaves the page cache once
 	// it is verified.
-	DropFrom int64
-	History  History
-	// TrackLightQueues makes the scan also collect the offsets of RocketMQ light message queues
-	// (LMQ), which are stored in each record's properties.
-	TrackLightQueues bool
-	SkipChecksums    bool
+	DropFrom      int64
+	History       History
+	SkipChecksums bool
 	// Visit, if not nil, is called for every valid record, concurrently and in no particular order.
 	// It must not retain the record.
 	Visit func(rec *message.Record)
@@ -280,7 +277,7 @@ func (s *scanner) readValidRun(pos int64) Run {
 		if run.StopReason != nil {
 			break
 		}
-		run.Add(rec, s.opt.TrackLightQueues)
+		run.Add(rec)
 		if s.opt.Visit != nil {
 			s.opt.Visit(rec)
 		}

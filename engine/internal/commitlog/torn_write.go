@@ -36,11 +36,9 @@ func isTorn(rec *message.Record, end int64) bool {
 	if hasZeroSector(rec.Topic, topicPos) {
 		return true
 	}
-	if !hasZeroSector(rec.Properties, propertiesPos) {
-		return false
-	}
-	// The zeros may be only padding. Removing the padding is slow, so it is done last.
-	return hasZeroSector(rec.Properties.WithoutPadding(), propertiesPos)
+	// RocketMQ may pad a record for light queues with zeros (apache/rocketmq#8350). Open must
+	// reject such a record, not truncate it.
+	return hasZeroSector(rec.Properties, propertiesPos) && !rec.UsesLightQueues()
 }
 
 // hasZeroSector splits b at disk sector boundaries and reports whether any piece is all zeros. pos

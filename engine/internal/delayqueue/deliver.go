@@ -3,8 +3,6 @@ package delayqueue
 import (
 	"errors"
 	"math"
-	"slices"
-	"strings"
 
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
@@ -20,7 +18,7 @@ import (
 //
 // A message that is corrupt, illegal or without a destination is skipped with a warning. After any
 // other failure, Deliver returns an error, and later messages of the level wait. A message is not
-// delivered to a topic or light queue that was deleted after it was put.
+// delivered to a topic that was deleted after it was put.
 func (d *Queues) Deliver(level int, offset int64, entry schedule.Entry) error {
 	skip := func(reason error) error {
 		d.Logger.Warn("skipping a delayed message that cannot be delivered",
@@ -65,18 +63,13 @@ func (d *Queues) Deliver(level int, offset int64, entry schedule.Entry) error {
 }
 
 // putUnlessDeleted delivers the delayed message m, unless its topic was deleted while it waited.
-// originalOffset is the log offset at which it was first put. Any light message queues (LMQ) that
-// were deleted since then are removed from its destinations.
+// originalOffset is the log offset at which it was first put.
 func (d *Queues) putUnlessDeleted(m *message.Message, originalOffset int64) error {
 	return d.Dispatch.WithDeletions(func(deleted storedir.DeletedTopics) error {
-		deletedSincePut := func(topic string) bool { return originalOffset < deleted[topic].Before }
 		// The store forgets deletions before the start of the log. If the original is that old, its
 		// topic may have been deleted without a trace, so the message is dropped as well.
-		if deletedSincePut(m.Topic) || originalOffset < d.Log.MinOffset() {
+		if originalOffset < deleted[m.Topic].Before || originalOffset < d.Log.MinOffset() {
 			return nil
-		}
-		if len(deleted) > 0 {
-			dropLightQueues(m, deletedSincePut)
 		}
 		pos, err := d.putToDestination(m)
 		if err != nil {
@@ -87,43 +80,20 @@ func (d *Queues) putUnlessDeleted(m *message.Message, originalOffset int64) erro
 	})
 }
 
-// dropLightQueues removes the light queues for which drop returns true from the list in m.
-func dropLightQueues(m *message.Message, drop func(topic string) bool) {
-	all := m.LightQueues()
-	kept := slices.DeleteFunc(all, drop)
-	if len(kept) == len(all) {
-		return
-	}
-	deleteProperties(m, message.PropertyLightQueues)
-	if len(kept) > 0 {
-		_ = setProperty(m, message.PropertyLightQueues, strings.Join(kept, ",")) // an invalid list is dropped
-	}
-}
-
 // putToDestination delivers a delayed message whose delay has elapsed, by appending it to the log
 // under its destination topic. It does not wait for a flush. It ignores the body size limit,
 // because the message has already been accepted once.
 //
 // The new record can exceed the record size limit, for example because the destination topic has a
-// longer name. To make it fit, putToDestination first drops the properties that held the
-// destination (REAL_TOPIC and REAL_QID), and then the property that lists its light message queues
-// (LMQ). It also drops an invalid list, which RocketMQ 4.9 may have stored without checking it.
+// longer name. To make it fit, putToDestination drops the properties that held the destination
+// (REAL_TOPIC and REAL_QID).
 func (d *Queues) putToDestination(m *message.Message) (commitlog.Position, error) {
-	pos, err := d.putWithout(m) // the first attempt keeps all properties
+	// A message that Open has not scanned may list light queues. It must still reach its own queue.
+	pos, err := d.putWithout(m, message.PropertyLightQueues)
 	if isRejected(err) {
-		pos, err = d.putWithout(m, message.PropertyRealTopic, message.PropertyRealQueue)
+		return d.putWithout(m, message.PropertyRealTopic, message.PropertyRealQueue)
 	}
-	if !isRejected(err) { // delivered, or failed for a reason other than the message
-		return pos, err
-	}
-	rejection := err
-	pos, err = d.putWithout(m, message.PropertyLightQueues)
-	if err != nil {
-		return pos, err
-	}
-	d.Logger.Warn("a delayed message was delivered to its main queue but not to its light message queues (LMQ)",
-		"topic", m.Topic, "queue", m.QueueID, "reason", rejection)
-	return pos, nil
+	return pos, err
 }
 
 // putWithout deletes the given properties from m and appends it.

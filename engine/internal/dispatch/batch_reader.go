@@ -15,12 +15,11 @@ import (
 // A job is a decoded record together with everything that is needed to dispatch it.
 type job struct {
 	record          message.Record
-	needsQueueEntry bool // set even if its topic has been deleted
-	hasLightQueues  bool
+	needsQueueEntry bool                // set even if its topic has been deleted
 	queue           *consumequeue.Queue // nil if the queue did not exist when the record was read
 	entry           consumequeue.Entry
 	// extended reports that an entry must also be written to the queue's extension file (RocketMQ's
-	// ConsumeQueueExt). It is never set for a light message queue (LMQ).
+	// ConsumeQueueExt).
 	extended bool
 	keys     index.Record
 }
@@ -218,7 +217,6 @@ func (r *batchReader) prepare(job *job) {
 	job.extended = r.extended
 	alreadyInQueue := rec.PhysicalOffset < r.queuedBelow
 	job.needsQueueEntry = message.TransactionOf(rec.SysFlag).Queued() && !alreadyInQueue
-	job.hasLightQueues = job.needsQueueEntry && properties.Light != nil && message.UsesLightQueues(rec.Topic)
 	if job.needsQueueEntry {
 		job.queue = r.queueOf(rec)
 		job.entry = consumequeue.Entry{

@@ -9,7 +9,7 @@ import (
 	"commitlab/engine/message"
 )
 
-// dispatch writes a record to the index and to its queues, and wakes their readers. It skips a
+// dispatch writes a record to the index and to its queue, and wakes the readers. It skips a
 // quarantined queue or index, and quarantines one that fails. It returns an error only if the disk
 // is full during recovery.
 func (d *Dispatcher) dispatch(job *job) error {
@@ -21,27 +21,18 @@ func (d *Dispatcher) dispatch(job *job) error {
 			d.quarantine.add(indexMemberKey, rec.PhysicalOffset, err)
 		}
 	}
-	queued := job.needsQueueEntry && !d.isDeleted(rec)
-	if queued && d.quarantine.hasQueue(rec.Topic, rec.QueueID) {
+	if !job.needsQueueEntry || d.isDeleted(rec) {
+		return nil
+	}
+	if d.quarantine.hasQueue(rec.Topic, rec.QueueID) {
 		d.quarantine.missedMessages.Add(1)
-		queued = false
+		return nil
 	}
-	if queued {
-		if err := d.enqueue(job); err != nil {
-			if d.recovering && fsutil.IsDiskFull(err) { // every other queue would fail too
-				return err
-			}
-			d.quarantine.add(commitlog.QueueKey{Topic: string(rec.Topic), ID: rec.QueueID}, rec.PhysicalOffset, err)
-			queued = false
-		}
-	}
-	if job.hasLightQueues {
-		if err := d.dispatchLight(job); err != nil {
+	if err := d.enqueueAndNotify(job); err != nil {
+		if d.recovering && fsutil.IsDiskFull(err) { // every other queue would fail too
 			return err
 		}
-	}
-	if queued {
-		d.notifyReaders(rec)
+		d.quarantine.add(commitlog.QueueKey{Topic: string(rec.Topic), ID: rec.QueueID}, rec.PhysicalOffset, err)
 	}
 	return nil
 }
@@ -65,73 +56,6 @@ func (d *Dispatcher) enqueueAndNotify(job *job) error {
 
 // repairing reports whether a queue that disagrees with the log is corrected instead of failing.
 func (d *Dispatcher) repairing() bool { return d.recovering || d.replaying }
-
-// dispatchLight adds a record to each light message queue (RocketMQ's LMQ) that its properties
-// list. It skips a quarantined queue, and quarantines one that fails. It returns an error only if
-// the disk is full during recovery.
-func (d *Dispatcher) dispatchLight(job *job) error {
-	for position := range job.record.LightPositions() {
-		if d.quarantine.hasQueue(position.Topic, position.QueueID) {
-			continue
-		}
-		if err := d.enqueueLight(job, position); err != nil {
-			if d.recovering && fsutil.IsDiskFull(err) {
-				return err
-			}
-			key := commitlog.QueueKey{Topic: string(position.Topic), ID: position.QueueID}
-			d.quarantine.add(key, job.record.PhysicalOffset, err)
-		}
-	}
-	return nil
-}
-
-// enqueueLight adds a record to one light message queue (RocketMQ's LMQ), through a copy of the job
-// that is addressed to that queue. It does nothing if the queue was deleted after the record was
-// written, or does not need the entry.
-func (d *Dispatcher) enqueueLight(job *job, position message.QueuePosition) (err error) {
-	lightJob := *job
-	lightJob.extended = false // light queues have no extension files
-	lightJob.record.Topic = position.Topic
-	lightJob.record.QueueID = position.QueueID
-	if d.isDeleted(&lightJob.record) {
-		return nil
-	}
-	if lightJob.queue, err = d.queues.GetOrCreate(string(position.Topic), position.QueueID); err != nil {
-		return err
-	}
-	offset, needed := d.lightOffset(lightJob.queue, position.QueueOffset, job.entry)
-	if !needed {
-		return nil
-	}
-	lightJob.record.QueueOffset = offset
-	return d.enqueueAndNotify(&lightJob)
-}
-
-// lightOffset chooses the queue offset for the entry e in the light message queue q (RocketMQ's
-// LMQ). shouldWrite is false if e must be left out.
-//
-// stated is the queue offset that is stored in e's record. It can be too high, because RocketMQ
-// sometimes assigns an offset without writing an entry. A new entry is therefore normally appended
-// at the end of the queue, as RocketMQ does.
-func (d *Dispatcher) lightOffset(
-	q *consumequeue.Queue, stated int64, e consumequeue.Entry,
-) (offset int64, shouldWrite bool) {
-	existing, exists := q.Read(stated)
-	lastRecordEnd := q.MaxPhysical() // a log offset
-	switch {
-	case lastRecordEnd == 0: // the first entry of the queue
-		return stated, true
-	case d.repairing() && lastRecordEnd <= d.log.MinOffset() && stated > q.Max():
-		// All entries have expired. The gap before stated may be due to expired records too.
-		return stated, true
-	case e.End() > lastRecordEnd: // a new entry
-		return q.Max(), true
-	case exists: // write the entry again only if it belongs to the same record
-		return stated, existing.PhysicalOffset == e.PhysicalOffset
-	}
-	restoresLostEntry := d.replaying && stated < q.Max()
-	return stated, restoresLostEntry
-}
 
 // enqueue writes the queue entry of a record, and creates the queue if necessary.
 //

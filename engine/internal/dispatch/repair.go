@@ -227,8 +227,8 @@ func (d *Dispatcher) replayBatch(b *batch) (err error) {
 }
 
 // replayRecord writes a record to those of its destinations that are being repaired and may be
-// missing it. The destinations are the index, the record's own queue, and any additional "light"
-// queues that it lists. If a write fails, that destination waits for the next repair attempt.
+// missing it. The destinations are the index and the record's queue. If a write fails, that
+// destination waits for the next repair attempt.
 func (d *Dispatcher) replayRecord(job *job) {
 	rec := &job.record
 	p := d.quarantine.pass
@@ -241,18 +241,6 @@ func (d *Dispatcher) replayRecord(job *job) {
 		key := commitlog.QueueKey{Topic: string(rec.Topic), ID: rec.QueueID}
 		if m := p.memberNeeding(key, rec.PhysicalOffset); m != nil {
 			if err := d.enqueueAndNotify(job); err != nil {
-				d.quarantine.failRepair(m, rec.PhysicalOffset, err)
-			}
-		}
-	}
-	if job.hasLightQueues {
-		for position := range rec.LightPositions() {
-			key := commitlog.QueueKey{Topic: string(position.Topic), ID: position.QueueID}
-			m := p.memberNeeding(key, rec.PhysicalOffset)
-			if m == nil {
-				continue
-			}
-			if err := d.enqueueLight(job, position); err != nil {
 				d.quarantine.failRepair(m, rec.PhysicalOffset, err)
 			}
 		}

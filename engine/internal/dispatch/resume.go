@@ -7,7 +7,7 @@ import (
 
 // Resume is the last phase of recovery. It corrects the first offset of each queue and tells the
 // commit log which queue offsets to assign next. Undispatched records have used up queue offsets
-// too. Resume skips these offsets in light queues (LMQ); the caller must do so in all other queues.
+// too, which the caller must skip.
 //
 // wholeLogDispatched means that the queues already hold every entry that the log can supply.
 // Entries that are still missing are then treated as lost.
@@ -22,7 +22,7 @@ func (d *Dispatcher) Resume(wholeLogDispatched bool) error {
 	}
 	d.resumeQueueOffsets()
 	if d.CompleteBelow() < d.log.Committed() {
-		return d.raiseLightOffsets()
+		return d.countBacklog()
 	}
 	return nil
 }
@@ -49,28 +49,12 @@ func (d *Dispatcher) resumeQueueOffsets() {
 	}
 }
 
-// raiseLightOffsets keeps new messages from reusing the queue offsets of records that Open could
-// not dispatch. It handles light message queues (RocketMQ's LMQ), which the recovery scan does not
-// track. It reads those records, and advances the next offset of each light queue that they list.
-//
-// It also counts the undispatched records in d.backlogAtOpen, for Lag.
-func (d *Dispatcher) raiseLightOffsets() (err error) {
+// countBacklog counts the records that Open could not dispatch in d.backlogAtOpen, for Lag.
+func (d *Dispatcher) countBacklog() (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	for at := d.CompleteBelow(); at < d.recoveryEnd; at = d.batch.next {
+	for at := d.nextOffset.Load(); at < d.recoveryEnd; at = d.batch.next {
 		d.read(d.batch, at, d.recoveryEnd)
-		for i := range d.batch.jobs {
-			job := &d.batch.jobs[i]
-			// If a queue is quarantined, d.CompleteBelow() may be below nextOffset. The records in
-			// between have already been dispatched, so do not count them.
-			if job.record.PhysicalOffset >= d.nextOffset.Load() {
-				d.backlogAtOpen++
-			}
-			if job.hasLightQueues {
-				for position := range job.record.LightPositions() {
-					d.log.RaiseQueueOffset(string(position.Topic), position.QueueID, position.QueueOffset+1)
-				}
-			}
-		}
+		d.backlogAtOpen += int64(len(d.batch.jobs))
 		d.batch.view.Release()
 		if d.batch.readNothing() {
 			return d.batch.err // nil if the next record only extends past recoveryEnd

@@ -85,22 +85,9 @@ func (r *Reader) SkipPlaceholders(q consumequeue.NamedQueue, offset int64) (next
 	return next, commitlog.Corruption(file, position, reason)
 }
 
-// IsMessageAt reports whether rec is the message at the given offset of a queue. For a light queue,
-// it checks only that rec lists the queue.
+// IsMessageAt reports whether rec is the message at the given offset of a queue.
 func IsMessageAt(rec *message.Record, topic string, queueID int32, offset int64) bool {
-	inOwnQueue := rec.QueueOffset == offset && rec.QueueID == queueID && rec.Topic.Is(topic)
-	return inOwnQueue || listsLightQueue(rec, topic, queueID)
-}
-
-// listsLightQueue reports whether a record lists the given queue as one of its light message queues
-// (RocketMQ's LMQ).
-func listsLightQueue(rec *message.Record, topic string, queueID int32) bool {
-	for position := range rec.LightPositions() {
-		if position.QueueID == queueID && position.Topic.Is(topic) {
-			return true
-		}
-	}
-	return false
+	return rec.QueueOffset == offset && rec.QueueID == queueID && rec.Topic.Is(topic)
 }
 
 // IsEntryLost reports whether a queue entry is lost and must be rebuilt. e is the entry at the

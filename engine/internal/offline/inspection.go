@@ -115,8 +115,8 @@ func (in *Inspection) CountQueues(topic string) int {
 	return len(ids)
 }
 
-// AwaitsDelayed reports whether a delayed message has yet to be delivered to a topic or light
-// queue. It checks the messages in the delay queues, and then the ones that the log scan found.
+// AwaitsDelayed reports whether a delayed message has yet to be delivered to a topic.
+// It checks the messages in the delay queues, and then the ones that the log scan found.
 func (in *Inspection) AwaitsDelayed(topic string) bool {
 	for logOffset := range in.delays.DeliveryTimes {
 		if in.isPendingFor(topic, logOffset) {
@@ -147,12 +147,7 @@ func (in *Inspection) isPendingFor(topic string, logOffset int64) bool {
 	}
 	m := rec.Message()
 	destination, _ := m.Properties.Get(message.PropertyRealTopic)
-	if string(destination) == topic {
-		return true
-	}
-	// The message also goes to the light queues that it lists. If it lists none, LightQueues
-	// returns one empty name, which must not count as a match.
-	return topic != "" && slices.Contains(m.LightQueues(), topic)
+	return string(destination) == topic
 }
 
 // CountExpired returns the number and total size of the log files that the policy would delete as

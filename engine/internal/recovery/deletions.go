@@ -90,13 +90,8 @@ func (e *Evidence) anyQueueHasEntries() bool {
 }
 
 // deletable reports whether recovery is allowed to treat the topic as deleted by RocketMQ. It
-// returns false for system topics, which a broker never deletes. It also returns false for a light
-// message queue (LMQ) if this engine wrote the store last, because recovery then gathers no
-// evidence about such queues from the log.
+// returns false for system topics, which a broker never deletes.
 func (e *Evidence) deletable(topic string) bool {
-	if strings.HasPrefix(topic, message.LightTopicPrefix) {
-		return e.lastWrittenByRocketMQ()
-	}
 	return topic != message.ScheduleTopic && !strings.HasPrefix(strings.ToLower(topic), "rmq_sys_")
 }
 
@@ -219,12 +214,8 @@ func (e *Evidence) shutDownByRocketMQ() bool {
 }
 
 // brokerOmitsTopic reports whether a topic is missing from the broker's topic table. It returns
-// false if the table proves nothing: if there is no table, if no broker has run, or for a light
-// queue.
+// false if the table proves nothing: if there is no table, or if no broker has run.
 func (e *Evidence) brokerOmitsTopic(topic string) bool {
-	if strings.HasPrefix(topic, message.LightTopicPrefix) { // the table never lists light queues
-		return false
-	}
 	brokerMayHaveRun := e.shutDownByRocketMQ() || !e.CleanShutdown // an unclean shutdown may be a broker's crash
 	return brokerMayHaveRun && e.BrokerTopics != nil && !e.BrokerTopics[topic]
 }

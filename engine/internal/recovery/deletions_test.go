@@ -55,7 +55,6 @@ func TestFindDeletions(t *testing.T) {
 			e:    Evidence{RecordedDeletions: storedir.DeletedTopics{"t": {Before: 20}}},
 			want: "",
 		},
-		{"light queue", "%LMQ%l/0:3 %LMQ%l/0:0", Evidence{}, "%LMQ%l/0<10"},
 
 		{"fewer queues", "t/1:0 t/0:0 t/1:1 t/0:0", Evidence{}, "t/0<20 t/1<30"},
 		{"a queue that may be of the new topic", "t/0:0 t/1:0 t/0:0", Evidence{}, "t/0<10"},
@@ -115,7 +114,7 @@ func TestFindDeletions(t *testing.T) {
 			want: "",
 		},
 
-		{"unlisted", "t/0:0 o/0:0 %LMQ%l/0:0", Evidence{Checkpoint: rocketMQ, BrokerTopics: onlyOther}, "t/0<10"},
+		{"unlisted", "t/0:0 o/0:0", Evidence{Checkpoint: rocketMQ, BrokerTopics: onlyOther}, "t/0<10"},
 		{
 			name: "unlisted, partly dispatched again",
 			log:  "t/0:0 t/0:1",

@@ -2,7 +2,7 @@ package recovery
 
 import (
 	"path/filepath"
-	"sync/atomic"
+	"sync"
 
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/segment"
@@ -48,14 +48,19 @@ func (o *Opener) history() commitlog.History {
 }
 
 // scan verifies the log from o.start on, and passes each record to o.deliveries and Config.Visit.
-// It fails if a record is an inner batch, which is not supported.
+// It fails if a record uses an unsupported feature.
 func (o *Opener) scan() ([]commitlog.FileScan, error) {
-	var unsupported atomic.Pointer[storedir.UnsupportedError]
+	var mu sync.Mutex
+	var unsupported *storedir.UnsupportedError // for the oldest such file; guarded by mu
 	options := o.scanOptions()
 	options.Visit = func(rec *message.Record) {
-		if rec.SysFlag&message.FlagInnerBatch != 0 {
+		if feature, found := storedir.UnsupportedIn(rec); found {
 			path := o.logFileAt(rec.PhysicalOffset)
-			unsupported.Store(&storedir.UnsupportedError{Feature: storedir.InnerBatches, Path: path})
+			mu.Lock()
+			if unsupported == nil || path < unsupported.Path {
+				unsupported = &storedir.UnsupportedError{Feature: feature, Path: path}
+			}
+			mu.Unlock()
 		}
 		o.deliveries.Visit(rec)
 		if o.cfg.Visit != nil {
@@ -66,8 +71,8 @@ func (o *Opener) scan() ([]commitlog.FileScan, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := unsupported.Load(); err != nil {
-		return nil, err
+	if unsupported != nil {
+		return nil, unsupported
 	}
 	return scans, nil
 }
@@ -84,10 +89,6 @@ func (o *Opener) scanOptions() commitlog.ScanOptions {
 		SkipChecksums:  o.cfg.DisableCRC,
 		OnProgress:     service.Progress(o.cfg.Logger, "verifying the commit log", scanBytes),
 	}
-	// The scan collects the offsets of light message queues (LMQ) only if they are needed.
-	options.TrackLightQueues = o.Queues == nil || // without dispatch, only the log has their next offsets
-		!o.LoadedCheckpoint.Positions.Known || // RocketMQ wrote last, and may have deleted such queues
-		o.diskFull // recovery may delete files, but must keep each queue's last record
 	if !o.onDisk.CleanShutdown && o.Dispatch != nil {
 		// After a crash, the dispatcher reads the log again from o.start.DispatchFrom. Keep the
 		// start of that part in the page cache, and drop later data once it is verified.

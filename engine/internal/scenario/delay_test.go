@@ -451,8 +451,6 @@ func TestDelay_DeliversRegardlessOfSizeLimits(t *testing.T) {
 		},
 		"checksum, full file":  {16 << 10, "t", 16<<10 - 250, 0, func(o *Options) { o.AppendCRC = true }},
 		"checksum, properties": {64 << 10, "t", 10, 32700 - 70, func(o *Options) { o.AppendCRC = true }},
-		"light, full file":     {16 << 10, "t", 16<<10 - 520, 0, func(*Options) {}},
-		"light, properties":    {64 << 10, "t", 10, 32700 - 330, func(*Options) {}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := Options{DelayLevels: "1h", CommitLogFileBytes: c.file}
@@ -462,13 +460,6 @@ func TestDelay_DeliversRegardlessOfSizeLimits(t *testing.T) {
 				m := delayedMessage(c.topic, 0, 1, "")
 				m.Body = []byte(text(strconv.Itoa(more), c.body))
 				m.Properties, _ = m.Properties.Set("more", strings.Repeat("p", c.properties+more))
-				if strings.HasPrefix(name, "light") {
-					names := lightB
-					for i := range 29 {
-						names += fmt.Sprint(",", lightA, i)
-					}
-					m.Properties, _ = m.Properties.Set(message.PropertyLightQueues, names)
-				}
 				if _, err := s.Put(m); err != nil {
 					break
 				}
@@ -522,20 +513,6 @@ func TestDelay_DeliversAMessageLargerThanATransientBuffer(t *testing.T) {
 		if got := bodies(t, s, "t", 0); !slices.Equal(got, want) {
 			t.Errorf("%s: %d of %d messages arrived, or one was changed", flush, len(got), len(want))
 		}
-	}
-}
-
-// RocketMQ 4.9 accepts ordinary topics in the list of light queues, which Put rejects.
-func TestDelay_DeliversAMessageWithInvalidLightQueues(t *testing.T) {
-	var w warnings
-	s := openByHand(t, scratch(t), Options{DelayLevels: "1h", Logger: w.logger()})
-	m := newMessage(message.ScheduleTopic, 0, "body")
-	lightQueue := message.PropertyLightQueues + "\x01other\x02"
-	m.Properties = message.Properties("DELAY\x011\x02REAL_TOPIC\x01t\x02REAL_QID\x010\x02" + lightQueue)
-	put(t, s, m)
-	deliverAt(t, s, time.Now().Add(2*time.Hour).UnixMilli())
-	if got := bodies(t, s, "t", 0); !slices.Equal(got, []string{"body"}) || w.count("LMQ", "other") != 1 {
-		t.Errorf("arrived %q, want the message and a warning about its light queues:\n%s", got, w.String())
 	}
 }
 

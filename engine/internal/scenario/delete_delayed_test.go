@@ -7,7 +7,6 @@ import (
 	"time"
 
 	. "commitlab/engine"
-	"commitlab/engine/message"
 )
 
 // In apache/rocketmq#8537 a delayed message brought its deleted topic back.
@@ -17,12 +16,7 @@ func TestDeleteTopic_DeletesWaitingDelayedMessages(t *testing.T) {
 	putAll := func(s *Store, body string) {
 		put(t, s, delayedMessage("used", 0, 1, body))
 		put(t, s, delayedMessage("unused", 0, 1, body))
-		for _, m := range []*message.Message{
-			lightMessage("kept", 0, body, lightA, lightB), lightMessage("kept", 0, body, lightA),
-		} {
-			m.Properties, _ = m.Properties.Set(message.PropertyDelay, "1")
-			put(t, s, m)
-		}
+		put(t, s, delayedMessage("kept", 0, 1, body))
 	}
 	for _, how := range []string{"open", "restart", "kill", "offline"} {
 		t.Run(how, func(t *testing.T) {
@@ -42,7 +36,7 @@ func TestDeleteTopic_DeletesWaitingDelayedMessages(t *testing.T) {
 					return errors.Join(closed, err)
 				}
 			}
-			if err := errors.Join(deleteTopic("used"), deleteTopic("unused"), deleteTopic(lightA)); err != nil {
+			if err := errors.Join(deleteTopic("used"), deleteTopic("unused")); err != nil {
 				t.Fatal(err)
 			}
 			if err := deleteTopic("unused"); errors.Is(err, ErrTopic) != (how == "offline") {
@@ -62,9 +56,7 @@ func TestDeleteTopic_DeletesWaitingDelayedMessages(t *testing.T) {
 			for topic, want := range map[string][]string{
 				"used":   {"new"},
 				"unused": {"new"},
-				lightA:   {"new", "new"},
-				lightB:   {"old", "new"},
-				"kept":   {"old", "old", "new", "new"},
+				"kept":   {"old", "new"},
 			} {
 				if got := bodies(t, s, topic, 0); !slices.Equal(got, want) {
 					t.Errorf("%s has %q, want %q", topic, got, want)

@@ -362,16 +362,16 @@ func TestFullDisk_DoesNotForgetASkippedRangeThatCannotBeSaved(t *testing.T) {
 	}
 }
 
-// Messages that are put on a full disk, before the light queues are rebuilt, get light queue
+// Messages that are put on a full disk, before the queues are rebuilt, get queue
 // offsets after those already assigned in the log.
-func TestFullDisk_KeepsLightQueueOffsets(t *testing.T) {
+func TestFullDisk_KeepsTheOffsetsOfLostQueues(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
 	o := small(Options{CommitLogFileBytes: fileBytes, DisableIndex: true})
 	var old []*message.Message
 	for i := range 5 {
-		old = append(old, lightMessage("t", 0, body(i), lightA))
+		old = append(old, newMessage("t", 0, body(i)))
 	}
 	from, _ := written(t, o, true, old...)
 	dir := filepath.Join(mountMemory(t, "16m"), "store")
@@ -381,7 +381,7 @@ func TestFullDisk_KeepsLightQueueOffsets(t *testing.T) {
 	remove(t, storedir.Layout(dir).ConsumeQueueDir())
 	fillerPath := fill(t, filepath.Dir(dir), 0)
 	s := openStore(t, dir, o)
-	put(t, s, lightMessage("t", 0, "new", lightA))
+	put(t, s, newMessage("t", 0, "new"))
 	remove(t, fillerPath)
 	dispatched(t, s)
 	checkDerived(t, s)

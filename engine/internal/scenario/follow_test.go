@@ -110,8 +110,8 @@ func TestFollow_EndsWithOneError(t *testing.T) {
 // A consumer whose saved offset lies past the end of the queue would miss the messages up to it.
 func TestFollow_RejectsAnOffsetThatPutHasNotReached(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{}))
-	put(t, s, lightMessage("t", 0, "body", lightA))
-	for topic, from := range map[string]int64{"t": 2, lightA: 2, "unknown": 1} {
+	put(t, s, newMessage("t", 0, "body"))
+	for topic, from := range map[string]int64{"t": 2, "unknown": 1} {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		var results []error
@@ -130,15 +130,13 @@ func TestFollow_WaitsForAnOffsetThatIsNotDispatchedYet(t *testing.T) {
 	s := openStore(t, scratch(t), o)
 	followers := []<-chan error{followFor(t, s, "t", 0, 0)}
 	for i := range 2 {
-		put(t, s, lightMessage("t", 0, body(i), lightA))
+		put(t, s, newMessage("t", 0, body(i)))
 	}
-	for _, topic := range []string{"t", lightA} {
-		followers = append(followers, followFor(t, s, topic, 1, 1), followFor(t, s, topic, 2, 2))
-	}
+	followers = append(followers, followFor(t, s, "t", 1, 1), followFor(t, s, "t", 2, 2))
 	if _, next := s.QueueBounds("t", 0); next != 0 {
 		t.Fatalf("%d messages were dispatched before the flush", next)
 	}
-	put(t, s, lightMessage("t", 0, body(2), lightA))
+	put(t, s, newMessage("t", 0, body(2)))
 	dispatched(t, s)
 	for i, done := range followers {
 		if err := within(t, done); err != nil {

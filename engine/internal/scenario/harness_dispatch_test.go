@@ -47,10 +47,6 @@ func checkDerived(t testing.TB, s *Store) {
 			}
 			q := queue{topic, v.QueueID}
 			entries[q] = append(entries[q], placed{v.QueueOffset, queueEntry})
-			for place := range v.LightPositions() {
-				q := queue{string(place.Topic), place.QueueID}
-				entries[q] = append(entries[q], placed{place.QueueOffset, queueEntry})
-			}
 		}
 		if transaction.Indexed() {
 			enter := func(key []byte) {

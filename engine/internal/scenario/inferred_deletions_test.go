@@ -251,16 +251,3 @@ func TestPeerLostQueues_AreRebuilt(t *testing.T) {
 		p.check(t, p.open(t))
 	})
 }
-
-// RocketMQ up to 5.3.0 ends a light queue record with 20 bytes that it never writes
-// (apache/rocketmq#8350). They must not be mistaken for a sector lost in a power cut.
-func TestPeerPaddedRecords_AreNotTorn(t *testing.T) {
-	p := unpackPeer(t, "v5.3.0-padded-killed")
-	p.verify(t, audit.Recoverable)
-	s := p.open(t)
-	p.check(t, s)
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
-	p.expectQueues(t, "%LMQ%light/0:[0,200) padded/0:[0,200)")
-}

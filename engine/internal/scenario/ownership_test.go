@@ -11,13 +11,12 @@ import (
 // The properties may be a part of a larger buffer of the caller's.
 func TestPut_DoesNotWriteBehindTheProperties(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{}))
-	for _, properties := range []string{"DELAY\x0118\x02", "INNER_MULTI_DISPATCH\x01%LMQ%a\x02"} {
-		buffer := []byte(properties + text("other data", 100))
-		before := bytes.Clone(buffer)
-		put(t, s, &message.Message{Topic: "t", Properties: buffer[:len(properties)]})
-		if !bytes.Equal(buffer, before) {
-			t.Errorf("the caller's buffer changed to %q", buffer)
-		}
+	const properties = "DELAY\x0118\x02"
+	buffer := []byte(properties + text("other data", 100))
+	before := bytes.Clone(buffer)
+	put(t, s, &message.Message{Topic: "t", Properties: buffer[:len(properties)]})
+	if !bytes.Equal(buffer, before) {
+		t.Errorf("the caller's buffer changed to %q", buffer)
 	}
 }
 

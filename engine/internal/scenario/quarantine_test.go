@@ -89,18 +89,13 @@ func TestQuarantine_IndexFailureAffectsOnlyKeyQueries(t *testing.T) {
 	}
 }
 
-// This is apache/rocketmq#8041 for a consume queue or a light queue: its file is truncated
+// This is apache/rocketmq#8041 for a consume queue: its file is truncated
 // externally, or its directory is replaced by a file. All other queues continue, and the failed
 // queue has all its messages once the failure is over.
 func TestQuarantine_FailedQueueDoesNotBlockOthers(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
-	for _, failing := range []string{"sick", "%LMQ%sick"} {
-		t.Run(failing, func(t *testing.T) { testFailedQueue(t, failing) })
-	}
-}
-
-func testFailedQueue(t *testing.T, failing string) {
+	const failing = "sick"
 	s := openStore(t, t.TempDir(), small(Options{}))
 	dir := filepath.Join(layoutOf(s).ConsumeQueueDir(), failing)
 	const n = 250
@@ -108,12 +103,8 @@ func testFailedQueue(t *testing.T, failing string) {
 	putBoth := func() {
 		t.Helper()
 		for range n {
-			if failing == "sick" {
-				put(t, s, newMessage(failing, 0, body(puts)))
-				put(t, s, newMessage("well", 0, body(puts)))
-			} else {
-				put(t, s, lightMessage("well", 0, body(puts), failing))
-			}
+			put(t, s, newMessage(failing, 0, body(puts)))
+			put(t, s, newMessage("well", 0, body(puts)))
 			puts++
 		}
 		if err := s.Flush(); err != nil {
@@ -244,7 +235,6 @@ func TestGet_SkipsAnEntryLostWithItsRecord(t *testing.T) {
 	skipIfShort(t)
 	for topic, create := range map[string]func(body string) *message.Message{
 		"t":                   func(body string) *message.Message { return newMessage("t", 0, body) },
-		"%LMQ%t":              func(body string) *message.Message { return lightMessage("t", 0, body, "%LMQ%t") },
 		message.ScheduleTopic: func(body string) *message.Message { return delayedMessage("t", 0, 1, body) },
 	} {
 		for _, finder := range []string{"open", "reader"} {

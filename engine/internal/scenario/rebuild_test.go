@@ -155,11 +155,11 @@ func TestRebuild_QuarantinesAFailingQueue(t *testing.T) {
 	o := small(withSystem(Options{RecoverFrom: RecoverFirst, IndexSlots: 100, IndexItems: 5000}, disk))
 	var messages []*message.Message
 	for i := range 2000 {
-		messages = append(messages, lightMessage(fmt.Sprint("topic", i/700), 0, body(i), lightA))
+		messages = append(messages, newMessage(fmt.Sprint("topic", i/700), 0, body(i)))
 	}
 	dir, _ := written(t, o, true, messages...)
 	queues := storedir.Layout(dir).ConsumeQueueDir()
-	for round, failing := range []string{"topic1", lightA, ""} {
+	for round, failing := range []string{"topic1", ""} {
 		for workers := range 2 {
 			o = withRecoveryWorkers(o, 1+workers)
 			obstacle := filepath.Join(queues, failing)
@@ -178,7 +178,7 @@ func TestRebuild_QuarantinesAFailingQueue(t *testing.T) {
 			if why := s.Snapshot().Quarantined[failing+"/0"]; failing != "" && !strings.Contains(why, obstacle) {
 				t.Errorf("%d workers: %s is quarantined because of %q, want %s", 1+workers, failing, why, obstacle)
 			}
-			if p := put(t, s, lightMessage("topic1", 0, "new", lightA)); p.QueueOffset != int64(700+2*round+workers) {
+			if p := put(t, s, newMessage("topic1", 0, "new")); p.QueueOffset != int64(700+2*round+workers) {
 				t.Errorf("%d workers, %s: the next message of topic1 is number %d", 1+workers, failing, p.QueueOffset)
 			}
 			disk.SetRule(nil)
@@ -190,9 +190,6 @@ func TestRebuild_QuarantinesAFailingQueue(t *testing.T) {
 			}
 			s = openStore(t, dir, o)
 			checkDerived(t, s)
-			if _, next := s.QueueBounds(lightA, 0); next != int64(2001+2*round+workers) {
-				t.Errorf("%d workers, %s: the light queue ends at %d", 1+workers, failing, next)
-			}
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}

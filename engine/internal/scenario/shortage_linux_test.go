@@ -15,7 +15,6 @@ import (
 	. "commitlab/engine"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
-	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
 )
@@ -349,40 +348,32 @@ func TestRetention_KeepsOffsetsWithAllQueuesMapped(t *testing.T) {
 // Open finds a full disk and cannot write the queues that a kill has lost. It deletes the files
 // before the last record of the quiet queue, and no more.
 func TestOpen_KeepsOffsetsThatItCannotSave(t *testing.T) {
-	for _, light := range []bool{false, true} {
-		quiet := func(i int) *message.Message {
-			if light {
-				return lightMessage("busy", 0, body(i), lightA)
-			}
-			return newMessage("quiet", 0, body(i))
-		}
-		s := withUnsyncedQueues(t, oneMapped(Options{}), 0)
-		put(t, s, quiet(0))
-		dispatched(t, s)
-		noErrors(t, partsOf(s).QueueFlusher.SyncAll())
-		var last PutResult
-		for i := range 2 {
-			last = put(t, s, quiet(i+1))
-			grow(t, s, 2)
-		}
-		dispatched(t, s)
-		expire(t)
-		topic := map[bool]string{false: "quiet", true: lightA}[light]
-		_, want := s.QueueBounds(topic, 0)
+	s := withUnsyncedQueues(t, oneMapped(Options{}), 0)
+	put(t, s, newMessage("quiet", 0, body(0)))
+	dispatched(t, s)
+	noErrors(t, partsOf(s).QueueFlusher.SyncAll())
+	var last PutResult
+	for i := range 2 {
+		last = put(t, s, newMessage("quiet", 0, body(i+1)))
+		grow(t, s, 2)
+	}
+	dispatched(t, s)
+	expire(t)
+	const topic = "quiet"
+	_, want := s.QueueBounds(topic, 0)
 
-		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-		disk.Fail(syscall.ENOSPC, 1<<62, mmaptest.OpAllocate, mmaptest.OpWrite)
-		o := thresholds(s.Options(), &fakeDisk{percent: 100})
-		o.FileReserved = time.Millisecond
-		o.DeleteFileInterval = never
-		o = withDisk(o, disk)
-		full := openUnaudited(t, kill(t, s), o, "its disk stays full")
-		got, file := full.Snapshot().CommitLog.MinOffset, last.PhysicalOffset-last.PhysicalOffset%o.CommitLogFileBytes
-		if got != file {
-			t.Errorf("light %v: the log starts at %d, want %d", light, got, file)
-		}
-		if _, got := openStore(t, kill(t, full), s.Options()).QueueBounds(topic, 0); got != want {
-			t.Errorf("light %v: the queue continues at offset %d, want %d", light, got, want)
-		}
+	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+	disk.Fail(syscall.ENOSPC, 1<<62, mmaptest.OpAllocate, mmaptest.OpWrite)
+	o := thresholds(s.Options(), &fakeDisk{percent: 100})
+	o.FileReserved = time.Millisecond
+	o.DeleteFileInterval = never
+	o = withDisk(o, disk)
+	full := openUnaudited(t, kill(t, s), o, "its disk stays full")
+	got, file := full.Snapshot().CommitLog.MinOffset, last.PhysicalOffset-last.PhysicalOffset%o.CommitLogFileBytes
+	if got != file {
+		t.Errorf("the log starts at %d, want %d", got, file)
+	}
+	if _, got := openStore(t, kill(t, full), s.Options()).QueueBounds(topic, 0); got != want {
+		t.Errorf("the queue continues at offset %d, want %d", got, want)
 	}
 }

@@ -6,9 +6,11 @@ import (
 	"io/fs"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"syscall"
 
 	"commitlab/engine/fsutil"
+	"commitlab/engine/message"
 )
 
 // A Feature names a RocketMQ feature whose files this store does not support.
@@ -18,6 +20,7 @@ type Feature string
 const (
 	BatchQueues     Feature = "batch consume queues (queue.type=BatchCQ)"
 	InnerBatches    Feature = "inner batches (system flag 0x80)"
+	LightQueues     Feature = "light message queues (enableLmq)"
 	RocksDBQueues   Feature = "consume queues in RocksDB (storeType, rocksdbCQDoubleWriteEnable)"
 	RocksDBMessages Feature = "index, timers or transactions in RocksDB (indexRocksDBEnable, timerRocksDBEnable, transRocksDBEnable)"
 	Compaction      Feature = "compacted topics (cleanup.policy=COMPACTION)"
@@ -64,6 +67,7 @@ var rules = []rule{
 	{pattern: "consumequeue_ext"},
 	{pattern: "commitlog"}, // also checked by findExternalLog
 	{"consumequeue", RocksDBQueues, findFile("CURRENT")},
+	{"consumequeue", LightQueues, findLightQueue},
 
 	// The other files in config, and those in kvStore, are broker metadata such as topics, groups
 	// and consumer offsets. They refer to messages by queue offset, so they stay valid.
@@ -111,8 +115,7 @@ func rulesFor(name string) (matching []rule) {
 // support, each with a file as evidence. It changes nothing, and fails only if a read fails. A
 // missing directory has no unsupported features.
 //
-// It does not detect inner batches (several messages in one record), which only a scan of the log
-// can find.
+// Some features may show only in the records of the log; see [UnsupportedIn].
 func (l Layout) Unsupported() (found []*UnsupportedError, err error) {
 	seen := make(map[Feature]bool)
 	addIfFound := func(feature Feature, evidencePath string) {
@@ -147,6 +150,31 @@ func (l Layout) Unsupported() (found []*UnsupportedError, err error) {
 		addIfFound(LogElsewhere, evidencePath)
 	}
 	return found, nil
+}
+
+// UnsupportedIn returns the unsupported feature that a record uses, if any.
+func UnsupportedIn(rec *message.Record) (feature Feature, found bool) {
+	switch {
+	case rec.SysFlag&message.FlagInnerBatch != 0:
+		return InnerBatches, true
+	case rec.UsesLightQueues():
+		return LightQueues, true
+	}
+	return "", false
+}
+
+// findLightQueue returns the path of a light queue in queuesDir, or "" if there is none.
+func findLightQueue(_ Layout, queuesDir string) (string, error) {
+	topics, err := readDir(queuesDir)
+	if err != nil {
+		return "", err
+	}
+	for _, topic := range topics {
+		if strings.HasPrefix(topic.Name(), message.LightTopicPrefix) {
+			return filepath.Join(queuesDir, topic.Name()), nil
+		}
+	}
+	return "", nil
 }
 
 func matchesAny(name string, patterns ...string) bool {
