@@ -19,7 +19,7 @@
 // run go mod tidy.
 //
 // All methods of [Store] are safe for concurrent use. Only one process can have a directory open.
-// [Offline] repairs or cleans up a directory that is not open.
+// [Repair] rebuilds the queues and the index of a directory that is not open.
 //
 // # Guarantees
 //

@@ -110,7 +110,7 @@ type UnsupportedError = storedir.UnsupportedError
 //	Reason    error  // what is wrong with the bytes
 //
 // Queue entries and index items have no checksum. If one points to a wrong place in the log, the
-// error may report that place. Package audit finds the cause, and [Offline.Repair] rebuilds the
+// error may report that place. Package audit finds the cause, and [Repair] rebuilds the
 // queues and the index. To make all readers skip the corrupt parts of the log, open the store once
 // with [CorruptionSkip] and [RecoverFirst].
 type CorruptionError = commitlog.CorruptionError

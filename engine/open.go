@@ -46,12 +46,9 @@ func Open(dir string, o Options) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open store %s: %w", dir, err)
 	}
-	if err := lock.FinishRepair(); err != nil {
-		return nil, errors.Join(fmt.Errorf("open store %s: %w", dir, err), lock.Release())
-	}
-	s, err := openLocked(lock.Dir, o, lock, nil)
+	s, err := openLocked(lock, o)
 	if err != nil {
-		return nil, errors.Join(err, lock.Release())
+		return nil, errors.Join(fmt.Errorf("open store %s: %w", dir, err), lock.Release())
 	}
 	return s, nil
 }
@@ -72,31 +69,34 @@ func makeAndLock(path string, o Options) (*storedir.Locked, error) {
 }
 
 // openLocked opens a store like Open, for a caller that already holds the directory lock.
-// Store.Close releases the lock, except in an offline operation. For Open, offline is nil.
-func openLocked(dir storedir.Layout, o Options, lock *storedir.Locked, offline *offlineOpen) (*Store, error) {
-	opt, err := o.resolveForDir(dir)
+func openLocked(lock *storedir.Locked, o Options) (*Store, error) {
+	opt, err := o.resolveForDir(lock.Dir)
 	if err != nil {
-		return nil, fmt.Errorf("open store %s: %w", dir, err)
+		return nil, err
 	}
-	s := newStore(dir, opt, lock, offline)
+	s := newStore(lock, opt)
 	if err := s.loadAndRecover(); err != nil {
-		closeErr := s.closeFiles()
-		lock.UnpinSubdirectories()
-		return nil, errors.Join(fmt.Errorf("open store %s: %w", dir, err), closeErr)
+		return nil, errors.Join(err, s.abandon())
 	}
 	s.logSettings()
 	s.start()
 	return s, nil
 }
 
+// abandon closes the files of a store that could not be opened. It keeps the directory lock.
+func (s *Store) abandon() error {
+	defer s.lock.UnpinSubdirectories()
+	return s.closeFiles()
+}
+
 // newStore returns a store that has not opened any file yet. The options must be resolved.
-func newStore(dir storedir.Layout, opt Options, lock *storedir.Locked, offline *offlineOpen) *Store {
+func newStore(lock *storedir.Locked, opt Options) *Store {
 	delayLevels, err := message.ParseDelayLevels(opt.DelayLevels)
 	if err != nil {
 		panic("engine: resolved options have invalid delayLevels: " + opt.DelayLevels)
 	}
 	s := &Store{
-		dir:            dir,
+		dir:            lock.Dir,
 		opt:            opt,
 		delayLevels:    delayLevels,
 		readLimits:     defaultReadLimits,
@@ -104,7 +104,6 @@ func newStore(dir storedir.Layout, opt Options, lock *storedir.Locked, offline *
 		warningLimiter: logging.NewWarningLimiter(opt.Logger.Handler()),
 		lock:           lock,
 		budgetShare:    budget.NewShare(),
-		offline:        offline,
 		waiters:        new(dispatch.Waiters),
 		wakers:         newWakers(),
 		closing:        make(chan struct{}),
@@ -118,23 +117,32 @@ func newStore(dir storedir.Layout, opt Options, lock *storedir.Locked, offline *
 
 // loadAndRecover opens the store's files, verifies the log, and then repairs what a crash has left
 // incomplete. Between these steps, it connects the store's parts. If it fails, the caller must call
-// closeFiles.
+// abandon.
 func (s *Store) loadAndRecover() error {
 	began := time.Now()
+	opener, err := s.inspect()
+	if err != nil {
+		return err
+	}
+	return s.recoverInspected(opener, began)
+}
+
+// inspect opens the store's files and verifies the log. It changes nothing, unless a repair has
+// asked for the old queues and index to be removed.
+func (s *Store) inspect() (*recovery.Opener, error) {
+	if err := s.dir.ClearForRebuild(s.opt.disk.SyncDir); err != nil {
+		return nil, err
+	}
 	opener := recovery.NewOpener(s.recoveryConfig())
 	if err := s.load(opener); err != nil {
-		return err
+		return nil, err
 	}
-	if err := opener.Inspect(s.cleaner); err != nil {
-		return err
-	}
-	s.connectDelivery(opener) // the cleaner must know which delayed messages are undelivered
-	if s.offline != nil {
-		if err := s.approveOffline(opener); err != nil {
-			return err
-		}
-	}
+	return opener, opener.Inspect(s.cleaner)
+}
 
+// recoverInspected applies what inspect has decided.
+func (s *Store) recoverInspected(opener *recovery.Opener, began time.Time) error {
+	s.connectDelivery(opener) // the cleaner must know which delayed messages are undelivered
 	if err := opener.Recover(); err != nil {
 		return err
 	}
@@ -159,7 +167,6 @@ func (s *Store) load(opener *recovery.Opener) error {
 	if err != nil {
 		return err
 	}
-	s.opt.Replicated = opener.Replicated()
 	s.diskWatch = s.newDiskWatch()
 	s.cleaner = s.newCleaner()
 	s.reader = logio.NewReader(s.log, s.closing)
@@ -218,21 +225,15 @@ func (s *Store) warnDelayed() {
 		return
 	}
 	queues := s.newDelayQueues()
-	// An offline operation knows the levels only if the user has given them.
-	levelsKnown := s.offline == nil || s.offline.delays.LevelsGiven
-	if levelsKnown {
-		queues.WarnChangedLevels(s.delivery, s.opt.DelayLevels)
-	}
-	if !s.isRepairStaging() { // a repair warns only once, when it opens the real directory
-		queues.WarnTimers()
-	}
+	queues.WarnChangedLevels(s.delivery, s.opt.DelayLevels)
+	queues.WarnTimers()
 }
 
 // logSettings logs the settings for retention and memory, and warns if the existing files are too
-// large for them. An offline operation adds no messages, so it gets no warning.
+// large for them.
 func (s *Store) logSettings() {
 	o := &s.opt
-	if err := o.checkLogFilesFit(retention.VolumeOf(s.dir)); err != nil && s.offline == nil {
+	if err := o.checkLogFilesFit(retention.VolumeOf(s.dir)); err != nil {
 		o.Logger.Warn("the existing commit log files are too large for maxLogBytes or the volume, because the log needs room for two of them; raise the limit or enlarge the volume, or start a new directory, since the file size of this one cannot change",
 			"store", string(s.dir), "commitLogFileBytes", o.CommitLogFileBytes, "maxLogBytes", o.MaxLogBytes)
 	}

@@ -272,12 +272,11 @@ type Options struct {
 	// OnDestroy reports each phase of deleting a file, from the goroutine that ran it.
 	OnDestroy func(DestroyPhase)
 
-	// manualMaintenance is set for [Offline] operations. It turns off automatic file deletion and
-	// the delivery of delayed messages. File ages are computed directly from the system clock. The
-	// Replicated option is taken over from the last time the store was open.
+	// manualMaintenance is set by [Repair] and by tests. It turns off automatic file deletion and
+	// the delivery of delayed messages. File ages are computed directly from the system clock.
 	manualMaintenance bool
 	// disablePreallocate creates each commit log file only when it is needed, not in the background
-	// while the previous one is written. It is set for [Offline] operations.
+	// while the previous one is written. It is set by [Repair] and by tests.
 	disablePreallocate bool
 	// recoveryWorkers is the number of commit log files that Open verifies in parallel. It is
 	// GOMAXPROCS except in tests.

@@ -36,7 +36,6 @@ type Store struct {
 
 	lock        *storedir.Locked
 	budgetShare *budget.Share
-	offline     *offlineOpen // nil unless an Offline operation opened the store
 	reaper      *segment.Reaper
 	diskWatch   *retention.DiskWatch
 	cleaner     *retention.Cleaner
@@ -104,16 +103,24 @@ func (s *Store) Close() error {
 	return s.closeErr
 }
 
-// close implements Close. It stops the background jobs, which flushes all data. It then closes the
-// files and unlocks the directory.
+// close implements Close.
 func (s *Store) close() error {
+	if err := errors.Join(s.shutDown(), s.lock.Release()); err != nil {
+		return fmt.Errorf("close store %s: %w", s.dir, err)
+	}
+	return nil
+}
+
+// shutDown stops the background jobs, which flushes all data, and closes the files. It keeps the
+// directory lock.
+func (s *Store) shutDown() error {
 	close(s.closing)
 	// Let file deletion and the syncs of the queues run at full speed from now on.
 	s.reaper.StopPacing()
 	if s.queues != nil {
 		s.queues.StopPacing()
 	}
-	// An error does not end the shutdown: the files and the lock must be released in any case.
+	// An error does not end the shutdown: the files must be closed in any case.
 	stopErr := s.services.stop()
 	err := errors.Join(stopErr, s.closeFiles())
 	s.advanceModTimes()
@@ -123,13 +130,7 @@ func (s *Store) close() error {
 		s.dir.MakeSpares() // lets the next Open write its small files even on a full disk
 	}
 	s.lock.UnpinSubdirectories()
-	if s.offline == nil { // an offline operation releases the lock itself
-		err = errors.Join(err, s.lock.Release())
-	}
-	if err != nil {
-		return fmt.Errorf("close store %s: %w", s.dir, err)
-	}
-	return nil
+	return err
 }
 
 // finishQueues syncs the consume queues during Close.
@@ -185,7 +186,7 @@ func (s *Store) closeFiles() error {
 func (s *Store) advanceModTimes() {
 	// The log, the queues and the index update the times of the files that they have changed.
 	dirs := []string{s.dir.ConfigDir()}
-	if !s.recovery.Clean && !s.isRepairStaging() {
+	if !s.recovery.Clean {
 		// The previous process crashed, and may have changed any file without updating its time.
 		dirs = s.dir.Subdirectories()
 	}
@@ -193,12 +194,6 @@ func (s *Store) advanceModTimes() {
 		s.optionalCalls.RecordModTime(s.opt.modTimes.AdvanceAll(dir))
 	}
 	// The marker is the checkpoint file. Its modification time tells the next Open the latest time
-	// given to any file. It belongs to the real store, so a repair leaves it alone.
-	if !s.isRepairStaging() {
-		s.optionalCalls.RecordModTime(s.opt.modTimes.AdvanceMarker())
-	}
+	// given to any file.
+	s.optionalCalls.RecordModTime(s.opt.modTimes.AdvanceMarker())
 }
-
-// isRepairStaging reports whether s is the temporary store in which [Offline.Repair] builds the new
-// queues and index.
-func (s *Store) isRepairStaging() bool { return s.lock.IsStaging(s.dir) }

@@ -39,20 +39,11 @@ func (s *Store) recoveryConfig() recovery.Config {
 		OnCorruption:    string(s.opt.OnCorruption),
 		DisableCRC:      s.opt.DisableRecoverCRC,
 		Workers:         s.opt.recoveryWorkers,
-		Manual:          s.opt.manualMaintenance,
 		BeforeMapping:   s.expectMappings,
 	}
 	// The log wakes these jobs when it has new records.
 	cfg.Log.DispatchWaker = s.wakers.dispatch
 	cfg.Log.GrowthWakers = []*service.Waker{s.wakers.pageCache, s.wakers.queues}
-	if s.offline != nil {
-		cfg.LogOnly = s.opt.DisableDispatch
-		cfg.Visit = s.offline.inspection.Visit
-		cfg.Dispatch.DeliveryTimes = s.offline.delays.DeliveryTimes
-	}
-	if s.isRepairStaging() { // a repair is building temporary files, which is safe to interrupt
-		cfg.Canceled = s.offline.ctx.Err
-	}
 	return cfg
 }
 
@@ -211,7 +202,7 @@ func (s *Store) newReaper() *segment.Reaper {
 		Destroy: segment.Destruction(s.opt.Destroy),
 		Observe: s.opt.destroyObserver(),
 		Wake:    s.wakers.reaper.Wake,
-		Gradual: s.opt.Destroy == DestroyBackground && s.offline == nil,
+		Gradual: s.opt.Destroy == DestroyBackground,
 	})
 }
 

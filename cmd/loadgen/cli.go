@@ -29,7 +29,7 @@ type commandLine struct {
 	Doctor   doctorCommand   `cmd:"" group:"Measuring:" help:"Check a broker.conf for settings that RocketMQ ignores, misreads or does not start with, and exit with 1 unless all are harmless. Without a file, check this machine for conditions that distort measurements."`
 	Workload workloadCommand `cmd:"" group:"Measuring:" help:"Analyze the messages in a store directory and write a workload file that describes similar traffic. The file contains no topic names, message keys or payloads."`
 
-	Store storeCommand `cmd:"" group:"Store directories:" help:"Inspect or maintain a store directory: stat, query, verify, dump, delete-expired, delete-topic, repair."`
+	Store storeCommand `cmd:"" group:"Store directories:" help:"Inspect or repair a store directory: stat, query, verify, dump, repair."`
 
 	Torture tortureCommand `cmd:"" group:"Crash tests:" help:"Crash a store repeatedly (kill signal, simulated power failure, full disk, failed sync) and check every acknowledged message. Exits with 1 if data was lost or corrupted."`
 	Soak    soakCommand    `cmd:"" group:"Crash tests:" help:"Run a workload at a fixed rate for a long time, periodically killing the store with kill -9 and restarting it. Exits with 1 if an acknowledged message is lost, a step misses the objective, or resource usage keeps growing."`

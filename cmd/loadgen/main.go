@@ -18,7 +18,7 @@
 // Store directories:
 //
 //	loadgen store stat DIR       inspect a store directory; the other store commands are
-//	                             query, verify, dump, delete-expired, delete-topic and repair
+//	                             query, verify, dump and repair
 //
 // Crash tests:
 //

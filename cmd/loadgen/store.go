@@ -9,16 +9,14 @@ import (
 	"commitlab/engine/audit"
 )
 
-// storeCommand groups the commands that inspect and maintain a store directory.
+// storeCommand groups the commands that inspect and repair a store directory.
 type storeCommand struct {
 	Stat   storeStatCommand   `cmd:"" help:"Print the sizes, offsets and timestamps of the commit log, the index and each consume queue, and how many messages are not yet in their queue. Read-only."`
 	Query  storeQueryCommand  `cmd:"" help:"Find the messages of a topic by key, queue offset or time. Read-only."`
 	Verify storeVerifyCommand `cmd:"" help:"Check that the commit log, consume queues and index of a closed store are consistent. Read-only. Exits with 0 if the store has every durable record and opening it repairs any faults listed. Exits with 1 if it needs repair, is corrupt or cannot be checked completely."`
 	Dump   storeDumpCommand   `cmd:"" help:"Print commit log records, consume queue entries, index file headers and the checkpoint. Read-only."`
 
-	DeleteExpired storeDeleteExpiredCommand `cmd:"" help:"Delete expired commit log files, and the queue and index files that refer to them. The store must be closed."`
-	DeleteTopic   storeDeleteTopicCommand   `cmd:"" help:"Delete the consume queues of a topic. The store must be closed."`
-	Repair        storeRepairCommand        `cmd:"" help:"Rebuild the consume queues and the index from the commit log, without changing its records. The store must be closed."`
+	Repair storeRepairCommand `cmd:"" help:"Rebuild the consume queues and the index from the commit log, without changing its records. The store must be closed, and you must own its directory."`
 }
 
 // formatTime formats a store timestamp, in milliseconds since the Unix epoch, as UTC.

@@ -184,32 +184,6 @@ func TestStoreStat_ReportsDispatchLag(t *testing.T) {
 	}
 }
 
-func TestStoreCommands_DeleteOnlyTheRequestedData(t *testing.T) {
-	dir := sampleStore(t)
-	const levels = "--delay-levels=0s 1s"
-	end := statOf(t, dir).CommitLog.End
-	if out := runStore(t, exitOK, "delete-topic", dir, "audits", levels); !strings.Contains(out, "2 queues") {
-		t.Errorf("delete-topic: %s", out)
-	}
-	runStore(t, exitUsage, "delete-topic", dir, "audits", levels)
-	out := runStore(t, exitOK, "delete-expired", dir, levels)
-	if !strings.Contains(out, "deleted: 0 commit log files") {
-		t.Errorf("nothing is older than 72 h, but: %s", out)
-	}
-	out = runStore(t, exitOK, "delete-expired", dir, "--older-than", "1ms", levels)
-	if strings.Contains(out, "deleted: 0 commit log files") {
-		t.Errorf("files older than 1 ms: %s", out)
-	}
-	s := statOf(t, dir)
-	if s.CommitLog.Files != 1 || s.CommitLog.End != end {
-		t.Errorf("%+v, want the last file, up to %d: the delayed message that is due stays where it is",
-			s.CommitLog, end)
-	}
-	if len(s.Queues) != 3 {
-		t.Errorf("queues %+v, want those of the other topic and of the delayed message", s.Queues)
-	}
-}
-
 func TestStoreRepair_RebuildsQueuesAndIndexAndKeepsTheLog(t *testing.T) {
 	dir := sampleStore(t)
 	log := sumOf(t, filepath.Join(dir, "commitlog"))
@@ -266,7 +240,7 @@ func TestStoreCommands_RejectAnOpenStore(t *testing.T) {
 	dir := sampleStore(t)
 	s := openStore(t, dir, enginetest.Manual(engine.Options{}))
 	defer s.Close()
-	commands := [][]string{{"repair", dir}, {"delete-expired", dir}, {"delete-topic", dir, "orders"}, {"verify", dir}}
+	commands := [][]string{{"repair", dir}, {"verify", dir}}
 	for _, args := range commands {
 		runStore(t, exitUsage, args...)
 	}
@@ -274,44 +248,37 @@ func TestStoreCommands_RejectAnOpenStore(t *testing.T) {
 
 // Regression test: the store commands opened a replicated store without the Replicated option, and
 // so dispatched unconfirmed messages.
-func TestStoreCommands_DoNotExposeUnconfirmedMessages(t *testing.T) {
+func TestStoreRepair_DoesNotExposeUnconfirmedMessages(t *testing.T) {
 	skipIfShort(t)
 	for _, confirmed := range []int64{0, 3} {
-		for _, args := range [][]string{{"repair"}, {"delete-expired"}, {"delete-topic", "unknown"}} {
-			dir := t.TempDir()
-			s := openStore(t, dir, engine.Options{Replicated: true})
-			for i := range int64(5) {
-				p, err := s.Put(&message.Message{Topic: "orders", Body: []byte("body")})
-				if err != nil {
-					t.Fatal(err)
-				}
-				if i < confirmed {
-					s.Confirm(p.End())
-				}
+		dir := t.TempDir()
+		s := openStore(t, dir, engine.Options{Replicated: true})
+		for i := range int64(5) {
+			p, err := s.Put(&message.Message{Topic: "orders", Body: []byte("body")})
+			if err != nil {
+				t.Fatal(err)
 			}
-			check := func(o engine.Options, want int64) {
-				t.Helper()
-				code := exitOK
-				if args[0] == "delete-topic" {
-					code = exitUsage
-				}
-				if err := s.Close(); err != nil {
-					t.Fatal(err)
-				}
-				runStore(t, code, append([]string{args[0], dir}, args[1:]...)...)
-				runStore(t, exitOK, "verify", dir)
-				s = openStore(t, dir, o)
-				if _, got := s.QueueBounds("orders", 0); got != want {
-					t.Errorf("after %s with %d confirmed: readers see %d messages, want %d",
-						args[0], confirmed, got, want)
-				}
+			if i < confirmed {
+				s.Confirm(p.End())
 			}
-			check(engine.Options{Replicated: true}, confirmed)
-			check(engine.Options{}, 5) // no longer replicated
-			check(enginetest.Manual(engine.Options{}), 5)
+		}
+		check := func(o engine.Options, want int64) {
+			t.Helper()
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
+			runStore(t, exitOK, "repair", dir)
+			runStore(t, exitOK, "verify", dir)
+			s = openStore(t, dir, o)
+			if _, got := s.QueueBounds("orders", 0); got != want {
+				t.Errorf("with %d confirmed: readers see %d messages, want %d", confirmed, got, want)
+			}
+		}
+		check(engine.Options{Replicated: true}, confirmed)
+		check(engine.Options{}, 5) // no longer replicated
+		check(enginetest.Manual(engine.Options{}), 5)
+		if err := s.Close(); err != nil {
+			t.Fatal(err)
 		}
 	}
 }

@@ -49,78 +49,31 @@ func TestStoreVerify_DoesNotRateAnUnsupportedFeatureAsFatal(t *testing.T) {
 
 func TestStoreCommands_WarnOnlyAboutUndeliveredTimers(t *testing.T) {
 	dir := brokerStore(t, "timer-delivered")
-	for _, command := range []string{"verify", "repair", "delete-expired"} {
+	for _, command := range []string{"verify", "repair"} {
 		if got := warningsOf(t, command, dir); got != "" {
 			t.Errorf("%s: %s", command, got)
 		}
 	}
 	dir = brokerStore(t, "timer-pending")
 	must(t, os.Remove(filepath.Join(dir, "timerwheel"))) // without which the store is not rejected
-	if got := warningsOf(t, "delete-expired", dir); !strings.Contains(got, "messages=3") {
+	if got := warningsOf(t, "repair", dir); !strings.Contains(got, "messages=3") {
 		t.Errorf("no warning about 3 pending timers: %s", got)
 	}
 }
 
-func TestStoreRepair_KeepsTheIndexItemsForTags(t *testing.T) {
+func TestStoreRepair_IndexesTagsOnRequest(t *testing.T) {
 	dir := brokerStore(t, "tags-and-group")
 	tagItems := func() int64 {
 		r, err := audit.Verify(t.Context(), dir, audit.Options{})
 		must(t, err)
 		return r.Index.Tags
 	}
-	if out := runStore(t, exitOK, "repair", dir); tagItems() != 70 {
+	if out := runStore(t, exitOK, "repair", dir, "--index-tags"); tagItems() != 70 {
 		t.Errorf("%d items for tags, want 70: %s", tagItems(), out)
 	}
-	// Without the old index, the command cannot know, so it says what it did.
-	must(t, os.RemoveAll(filepath.Join(dir, "index")))
-	out := runStore(t, exitOK, "repair", dir, "--index-slots=100", "--index-items=400")
+	out := runStore(t, exitOK, "repair", dir)
 	if tagItems() != 0 || !strings.Contains(out, "--index-tags") {
 		t.Errorf("%d items for tags, want none and a hint: %s", tagItems(), out)
-	}
-	if out := runStore(t, exitOK, "repair", dir); tagItems() != 0 {
-		t.Errorf("%d items for tags were added: %s", tagItems(), out)
-	}
-}
-
-// The group G has read 10 of 70 messages, and the first log file holds 36.
-func TestStoreDelete_ReportsUnreadMessages(t *testing.T) {
-	dir := brokerStore(t, "tags-and-group")
-	must(t, os.Remove(filepath.Join(dir, "timerwheel"))) // large, and of no interest here
-	dirtest.Unchanged(t, dir, func() { warningsOf(t, "delete-expired", dir, "--older-than=1ms", "--dry-run") })
-	for _, c := range []struct{ command, want string }{
-		{"delete-topic T --dry-run", "T@G:60"},
-		{"delete-expired --older-than=1ms --dry-run", "T@G:26"},
-		{"delete-expired --older-than=1ms", "T@G:26"},
-		{"delete-expired --older-than=1ms", ""},
-		{"delete-topic T", "T@G:34"},
-	} {
-		words := strings.Fields(c.command)
-		got := warningsOf(t, append([]string{words[0], dir}, words[1:]...)...)
-		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
-			t.Errorf("%s: got %q, want %q", c.command, got, c.want)
-		}
-	}
-}
-
-func TestStoreDeleteExpired_ReportsUnreadableConsumerOffsets(t *testing.T) {
-	dir := brokerStore(t, "tags-and-group")
-	offsets := filepath.Join(dir, "config", "consumerOffset.json")
-	must(t, os.WriteFile(offsets, []byte("{"), 0o644), os.RemoveAll(offsets+".bak"))
-	if got := warningsOf(t, "delete-expired", dir, "--older-than=1ms"); !strings.Contains(got, offsets) {
-		t.Errorf("no warning that names %s: %s", offsets, got)
-	}
-}
-
-func TestStoreDeleteTopic_ReportsThatTheBrokerStillListsTheTopic(t *testing.T) {
-	dir := brokerStore(t, "default")
-	for _, flag := range []string{"--dry-run", "--format=json"} {
-		if got := warningsOf(t, "delete-topic", dir, "T", flag); !strings.Contains(got, "topics.json") {
-			t.Errorf("%s: no warning about topics.json: %s", flag, got)
-		}
-	}
-	got := warningsOf(t, "delete-topic", sampleStore(t), "audits", testLevels)
-	if strings.Contains(got, "topics.json") {
-		t.Errorf("a warning without a broker: %s", got)
 	}
 }
 

@@ -24,10 +24,10 @@ type tortureCommand struct {
 	MaxLog   string        `xor:"mode" placeholder:"SIZE" help:"Delete the oldest commit log files whenever the log exceeds this size, such as 16MiB. It must be larger than the data written in one round. Default: delete nothing."`
 	Large    bool          `xor:"mode" help:"Write up to about 100 MiB to a new store in each round, to reach what a store does only with large files and at high rates. Ignores --acks."`
 	Expiry   bool          `xor:"mode" help:"Use a new store with many queues and a very short log in each round, so that records are deleted before their queue entries are synced."`
-	Commands bool          `xor:"mode" help:"Kill the commands 'store repair', 'store delete-expired' and 'store delete-topic' instead of a running store. Each round uses a new store."`
+	Commands bool          `xor:"mode" help:"Kill the command 'store repair' instead of a running store. Each round uses a new store."`
 	Format   string        `default:"text" enum:"text,json" help:"Output format: text or json."`
 	Quiet    bool          `short:"q" help:"Do not show progress."`
-	Fault    torture.Fault `hidden:"" default:"" enum:",lie,drop,swap" help:"Inject a fault that the checks must detect."`
+	Fault    torture.Fault `hidden:"" default:"" enum:",lie,drop,abandon" help:"Inject a fault that the checks must detect."`
 }
 
 // Run repeatedly crashes and checks a store, and prints the report. It returns an error (exit code

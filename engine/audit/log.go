@@ -40,7 +40,6 @@ type logWalk struct {
 	lookupBuffer  window // for reads away from the scan position
 	report        *Report
 	startPosition int64 // position in the first file at which the scan begins; must start a record
-	stopOffset    int64 // a log offset
 	// hasExternalFiles states that RocketMQ keeps some files of the log in other directories.
 	hasExternalFiles bool
 	// visit is called for each record that can be decoded and has the correct offset and size. The
@@ -75,7 +74,6 @@ func newLogWalk(r *Report, root string) (*logWalk, error) {
 		scanBuffer:        window{minReadBytes: scanReadBytes},
 		lookupBuffer:      window{minReadBytes: lookupReadBytes},
 		report:            r,
-		stopOffset:        noLimit,
 		history:           commitlog.History{DurableOffset: noLimit}, // no record counts as torn
 		runsByFile:        make(map[int64][]commitlog.Run),
 		firstFaultOffset:  noLimit,
@@ -93,7 +91,7 @@ func newLogWalk(r *Report, root string) (*logWalk, error) {
 
 // scan reads the log and calls visit for each record. Corruption is added to the report. It returns
 // an error only if a read fails, ctx is canceled, or visit fails.
-// Ranges that the store skips are passed over, and the scan stops at l.stopOffset.
+// Ranges that the store skips are passed over.
 func (l *logWalk) scan(ctx context.Context) error {
 	fileIndex, position := 0, l.startPosition
 	for fileIndex < len(l.files) {
@@ -101,9 +99,6 @@ func (l *logWalk) scan(ctx context.Context) error {
 			return err
 		}
 		f := l.files[fileIndex]
-		if f.base+position >= l.stopOffset {
-			return nil
-		}
 		if position >= f.size {
 			fileIndex++
 			position = 0

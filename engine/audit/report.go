@@ -5,7 +5,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 )
 
 // maxListed is the maximum number of notes, and of faults in each Part, that a report lists.
@@ -77,7 +76,6 @@ type Report struct {
 	State      State        `json:"state"`
 
 	faultsPerPart map[Part]int // number of faults, including unlisted ones
-	faultyQueues  map[string]bool
 }
 
 // newReport returns an empty report. Its slices are not nil, so that JSON shows [] instead of null.
@@ -87,7 +85,6 @@ func newReport(dir string) *Report {
 		Faults:        []Fault{},
 		Notes:         []string{},
 		faultsPerPart: make(map[Part]int),
-		faultyQueues:  make(map[string]bool),
 	}
 }
 
@@ -96,16 +93,11 @@ func (r *Report) clone() *Report {
 	c.Faults = slices.Clone(r.Faults)
 	c.Notes = slices.Clone(r.Notes)
 	c.faultsPerPart = maps.Clone(r.faultsPerPart)
-	c.faultyQueues = maps.Clone(r.faultyQueues)
 	return &c
 }
 
 // Clean reports whether the store has no faults, as expected after a clean shutdown.
 func (r *Report) Clean() bool { return r.FaultCount == 0 }
-
-// FaultyQueues returns the names of all consume queues that have a fault, including faults omitted
-// from Faults. The names have the form "topic/queue id" and are sorted.
-func (r *Report) FaultyQueues() []string { return slices.Sorted(maps.Keys(r.faultyQueues)) }
 
 // A LogReport summarizes a scan of the commit log.
 type LogReport struct {
@@ -143,15 +135,10 @@ func (r *Report) addFault(s Severity, part Part, file string, position int64, fo
 	r.add(Fault{Part: part, File: file, Position: position, Severity: s}, format, args...)
 }
 
-// add counts a fault and updates the report's severity and its set of faulty queues. It lists the
-// fault with the given text, unless maxListed has been reached for that part of the store.
+// add counts a fault and updates the report's severity. It lists the fault with the given text,
+// unless maxListed has been reached for that part of the store.
 func (r *Report) add(f Fault, format string, args ...any) {
 	r.FaultCount++
-	pathParts := strings.Split(f.File, "/") // consumequeue/<topic>/<queue id>/…
-	if f.Part == ConsumeQueue && len(pathParts) >= 3 {
-		topic, queueID := pathParts[1], pathParts[2]
-		r.faultyQueues[topic+"/"+queueID] = true
-	}
 	if slices.Index(severities, f.Severity) > slices.Index(severities, r.Severity) {
 		r.Severity = f.Severity
 	}

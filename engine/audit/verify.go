@@ -24,9 +24,6 @@ type Options struct {
 	IndexSlots, IndexItems int
 	// EvenLocked allows Verify to run while another process has the store open.
 	EvenLocked bool
-	// LogEnd, if not nil, is the log offset at which recovery will truncate the log. Verify ignores
-	// the log from that offset on.
-	LogEnd *int64
 }
 
 // Errors that indicate an invalid argument.
@@ -116,7 +113,7 @@ func Verify(ctx context.Context, path string, o Options) (*Report, error) {
 	// The first pass may discover that RocketMQ has deleted topics. It has then reported false
 	// faults for their records, so a second pass must start again from this copy of the report.
 	secondPass := report.clone()
-	newDeletions, deletedTopics, err := report.audit(ctx, layout, o.LogEnd)
+	newDeletions, deletedTopics, err := report.audit(ctx, layout)
 	if err != nil {
 		return nil, err
 	}
@@ -125,7 +122,7 @@ func Verify(ctx context.Context, path string, o Options) (*Report, error) {
 		return report, nil
 	}
 	secondPass.State.DeletedTopics = deletedTopics
-	if _, _, err := secondPass.audit(ctx, layout, o.LogEnd); err != nil {
+	if _, _, err := secondPass.audit(ctx, layout); err != nil {
 		return nil, err
 	}
 	for _, d := range newDeletions {
@@ -138,20 +135,17 @@ func Verify(ctx context.Context, path string, o Options) (*Report, error) {
 }
 
 // audit checks the log, the queues and the index, and adds the results to r. The caller must have
-// set r.State. If logEnd is not nil, the log is ignored from that offset on.
+// set r.State.
 //
 // audit also infers which topics RocketMQ has deleted. newDeletions lists the deletions that are
 // missing from r.State, and deletedTopics includes both those and the known ones.
 func (r *Report) audit(
-	ctx context.Context, indexLayout index.Layout, logEnd *int64,
+	ctx context.Context, indexLayout index.Layout,
 ) (newDeletions []recovery.Deletion, deletedTopics storedir.DeletedTopics, err error) {
 	dir := r.Dir
 	log, err := newLogWalk(r, dir)
 	if err != nil {
 		return nil, nil, err
-	}
-	if logEnd != nil {
-		log.stopOffset = *logEnd
 	}
 	log.history = r.State.shutdownHistory()
 	logFileBytes := max(log.files.mostCommonSize(), storedir.MinLogFileBytes)

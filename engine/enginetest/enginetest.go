@@ -35,7 +35,7 @@ func Manual(o engine.Options) engine.Options {
 }
 
 // WithoutPreallocation returns options for a store that creates each commit log file only when it
-// is needed, as the offline operations do.
+// is needed.
 func WithoutPreallocation(o engine.Options) engine.Options {
 	*testhook.Hidden(&o).DisablePreallocate = true
 	return o

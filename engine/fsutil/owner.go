@@ -16,16 +16,6 @@ import (
 // directory without leaving files that the broker cannot open. A process that is not allowed to
 // change the owner keeps the file, and sets only the group if it is a member of that group.
 
-// SetOwner gives the file or directory at path the owner, group and mode of template, and syncs the
-// change. It fails if the process does not have permission.
-func SetOwner(path string, template fs.FileInfo) error {
-	f, err := open(path, os.O_RDONLY|syscall.O_NOFOLLOW, 0)
-	if err != nil {
-		return fmt.Errorf("fsutil: set owner: %w", err)
-	}
-	return errors.Join(setOwner(f, template, template.Mode()), f.Sync(), f.Close())
-}
-
 // setOwner sets the mode of f, and gives f the owner and group of template. If the owner cannot be
 // changed, setOwner still tries to set the group and mode.
 func setOwner(f *os.File, template fs.FileInfo, mode fs.FileMode) error {

@@ -45,17 +45,6 @@ func RealPath(path string) (string, error) { return withOSPathValue(path, filepa
 // Unlink is like os.Remove. Unlike [Remove], it does not sync the directory.
 func Unlink(path string) error { return withOSPath(path, os.Remove) }
 
-// RemoveAll is like os.RemoveAll.
-func RemoveAll(path string) error { return withOSPath(path, os.RemoveAll) }
-
-// Symlink is like os.Symlink.
-func Symlink(target, path string) error {
-	if err := withOSPath(path, func(osPath string) error { return unix.Symlink(target, osPath) }); err != nil {
-		return &os.LinkError{Op: "symlink", Old: target, New: path, Err: err}
-	}
-	return nil
-}
-
 // Rename is like os.Rename. The change is durable after SyncDir.
 func Rename(from, to string) error { return withOSPaths("rename", from, to, unix.Rename) }
 

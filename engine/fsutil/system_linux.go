@@ -142,20 +142,6 @@ func MapCountLimit() (int, error) {
 	return limit, nil
 }
 
-func exchange(a, b string) error {
-	return unix.Renameat2(unix.AT_FDCWD, a, unix.AT_FDCWD, b, unix.RENAME_EXCHANGE)
-}
-
-// isMountRoot asks statx whether path is a mount point, which also detects bind mounts. known is
-// false before Linux 5.8.
-func isMountRoot(path string) (isMountPoint, known bool) {
-	var stat unix.Statx_t
-	err := unix.Statx(unix.AT_FDCWD, path, 0, 0, &stat)
-	isMountPoint = stat.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0
-	known = err == nil && stat.Attributes_mask&unix.STATX_ATTR_MOUNT_ROOT != 0
-	return isMountPoint, known
-}
-
 // OpenUncached opens a file or directory for reading in a way that disturbs the page cache as
 // little as possible. The result direct reports whether reads bypass the page cache (O_DIRECT). If
 // so, the offset, length and buffer address of each read must be multiples of the device's block

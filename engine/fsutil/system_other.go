@@ -47,10 +47,6 @@ func MapCountLimit() (int, error) {
 	return 0, fmt.Errorf("fsutil: read vm.max_map_count: %w", errors.ErrUnsupported)
 }
 
-func exchange(string, string) error { return errors.ErrUnsupported }
-
-func isMountRoot(string) (isMountPoint, known bool) { return false, false }
-
 // OpenUncached opens a file or directory for reading. On this platform, reads do not bypass the
 // page cache, so the result direct is always false.
 func OpenUncached(path string) (f *os.File, direct bool, err error) {

@@ -36,7 +36,7 @@ type childSpec struct {
 	// is needed if a later process simulates a power failure.
 	RecordSyncs bool  `json:"record,omitempty"`
 	Fault       Fault `json:"fault,omitempty"`
-	// Command, if set, makes the child run a maintenance command. The child then ignores the other
+	// Command, if set, makes the child run a repair. The child then ignores the other
 	// fields and does not exit when standard input closes.
 	Command *commandSpec `json:"command,omitempty"`
 }
@@ -44,7 +44,7 @@ type childSpec struct {
 // Child is the main function of the child process that the crash test crashes. It reads its
 // instructions from the reader and reports events to the writer. It exits the process when the
 // planned crash occurs or its input is closed. It returns an error if it could not start or a
-// maintenance command failed.
+// repair failed.
 func Child(in io.Reader, out io.Writer) error {
 	var spec childSpec
 	if err := json.NewDecoder(in).Decode(&spec); err != nil {

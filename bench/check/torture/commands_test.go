@@ -2,18 +2,18 @@ package torture
 
 import "testing"
 
-// Nine rounds cover each of the three maintenance commands with each of the three kill modes.
-func TestCommands_LeaveOldOrNewStateWhenKilled(t *testing.T) {
+// Six rounds cover each of the three kill modes twice.
+func TestCommands_OpenFinishesAKilledRepair(t *testing.T) {
 	skipIfShort(t)
-	r := torture(t, Options{Dir: scratch(t), Seed: 1, Rounds: 9, KillCommands: true})
+	r := torture(t, Options{Dir: scratch(t), Seed: 1, Rounds: 6, KillCommands: true})
 	mustPass(t, r)
-	if r.Kills["repair: killed during the directory swap"] == 0 {
-		t.Errorf("no repair was killed during its directory swap: %v", r.Kills)
+	if r.Kills[killedInRemoval] == 0 {
+		t.Errorf("no repair was killed while it removed the old files: %v", r.Kills)
 	}
 }
 
-func TestCommands_DetectNonAtomicSwap(t *testing.T) {
-	r := torture(t, Options{Dir: scratch(t), Seed: 1, Rounds: 1, KillCommands: true, Fault: faultAbandonSwap})
+func TestCommands_DetectAnUnfinishedRepair(t *testing.T) {
+	r := torture(t, Options{Dir: scratch(t), Seed: 1, Rounds: 7, KillCommands: true, Fault: faultAbandonRepair})
 	if len(r.Violations) == 0 {
 		t.Errorf("the injected fault was not reported:\n%s", text(t, r))
 	}

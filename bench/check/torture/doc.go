@@ -78,14 +78,13 @@
 // check that no record is put where the file has no disk blocks, because on a full disk that would be
 // a memory fault. They corrupt no data, are independent of each other, and use DIR/large as DIR.
 //
-// # Maintenance commands
+// # Repairs
 //
-// With Options.KillCommands, each round writes a new store and kills the repair, delete-expired or
-// delete-topic command while it runs on that store. The kill occurs at a random disk call, after a
-// random delay, or while a repair swaps in its rebuilt directories. The next Open must find either
-// the old or the new state, with every message that was not expired or deleted, and running the
-// command again must produce the new state. These rounds are independent of each other and use
-// DIR/commands.
+// With Options.KillCommands, each round writes a new store, corrupts it, and kills a repair of it.
+// The kill occurs at a random disk call, after a random delay, or while the old files are removed.
+// The next Open must find every unexpired message, and the next offset of every queue. It must
+// finish a repair that had begun to remove files. Any other repair must succeed when it is run
+// again. These rounds are independent of each other and use DIR/commands.
 //
 // # Repeating a round
 //

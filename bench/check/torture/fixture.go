@@ -3,14 +3,12 @@ package torture
 import (
 	"bytes"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"time"
 
 	"commitlab/engine"
 	"commitlab/engine/audit"
@@ -19,20 +17,16 @@ import (
 )
 
 const (
-	topicToDelete    = "doomed"
 	fixtureFileBytes = 16 << 10
-	fixtureRetention = time.Hour
-	storeTimeAt      = 56 // byte position of the store timestamp in a record with IPv4 hosts
 )
 
-// A fixture is a test store on which a maintenance command is run and killed. It includes the list
+// A fixture is a test store on which a repair is run and killed. It includes the list
 // of the store's acknowledged messages. The older half of the messages has expired, including all
 // messages of one topic.
 type fixture struct {
-	dir, command      string
-	messages          []fixtureMessage
-	unexpiredLogStart int64           // log offset of the first unexpired commit log file
-	deliveryTimes     map[int64]int64 // of the delayed messages, by log offset
+	dir      string
+	messages []fixtureMessage
+	logMin   int64 // log offset of the first record that has not expired
 }
 
 type fixtureMessage struct {
@@ -42,74 +36,48 @@ type fixtureMessage struct {
 	key  string
 }
 
-// operatorOptions returns the options with which maintenance commands open a fixture. They
-// deliberately omit the fixture's file sizes and delay levels, which an operator may not know.
+// operatorOptions returns the options with which a fixture is repaired. They deliberately omit the
+// fixture's file sizes, which an operator may not know.
 func operatorOptions() engine.Options {
 	o := enginetest.Manual(engine.Options{Logger: slog.New(slog.DiscardHandler)})
 	o = enginetest.WithoutPreallocation(o)
-	o.FileReserved = fixtureRetention
+	o.DelayLevels = "1h 2h"
 	// Disk usage must not cause any deletion.
 	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
 	return o
 }
 
 // writeFixture replaces dir with a new store of random messages: first expired ones, then recent
-// and delayed ones. If the command is repair, it also corrupts one queue entry and one index item.
-func writeFixture(dir, command string, rng *rand.Rand) (*fixture, error) {
-	f := &fixture{dir: dir, command: command}
+// and delayed ones. It also corrupts one queue entry and one index item.
+func writeFixture(dir string, rng *rand.Rand) (*fixture, error) {
+	f := &fixture{dir: dir}
 	options := operatorOptions()
 	options.CommitLogFileBytes = fixtureFileBytes
 	options.ConsumeQueueFileBytes = 400
 	options.ConsumeQueueExtFileBytes = 1000
 	options.IndexSlots = 50
 	options.IndexItems = 150
-	options.DelayLevels = "1h 2h"
-	options.AppendCRC = false // backdate changes records without updating a checksum
-	options.DisableDispatch = true
 	options.ConsumeQueueExt = rng.IntN(2) == 1
-	if err := errors.Join(os.RemoveAll(dir), f.openAndPut(options, rng, "old", "kept", topicToDelete)); err != nil {
+	if err := errors.Join(os.RemoveAll(dir), f.openAndPut(options, rng, "old", "kept", "other")); err != nil {
 		return nil, err
 	}
-	// Nothing is dispatched yet, so the queues and the index will get the changed store times.
-	if err := f.backdate(); err != nil {
+	f.logMin = f.messages[len(f.messages)-1].PhysicalOffset/fixtureFileBytes*fixtureFileBytes + fixtureFileBytes
+	if err := f.openAndPut(options, rng, "kept", "other", message.ScheduleTopic); err != nil {
 		return nil, err
 	}
-	options.DisableDispatch = false
-	err := f.openAndPut(options, rng, "kept", topicToDelete, message.ScheduleTopic)
-	if err != nil {
-		return nil, err
-	}
-	f.deliveryTimes, err = audit.DeliveryTimes(dir)
-	if err != nil {
-		return nil, err
-	}
-	if command == repair {
-		return f, f.corrupt(options.IndexSlots)
-	}
-	return f, nil
-}
-
-// backdate makes all messages so far expire, by overwriting their store times in the log files. It
-// sets f.unexpiredLogStart to the start of the last log file. That file must not be deleted,
-// because recent messages will be appended to it.
-func (f *fixture) backdate() error {
-	for _, m := range f.messages {
-		expiredMs := time.Now().Add(-2 * fixtureRetention).UnixMilli()
-		storeTime := binary.BigEndian.AppendUint64(nil, uint64(expiredMs))
-		posInFile := m.PhysicalOffset % fixtureFileBytes
-		fileLogOffset := m.PhysicalOffset - posInFile
-		if err := overwrite(logFile(f.dir, fileLogOffset), posInFile+storeTimeAt, storeTime); err != nil {
-			return err
+	for base := int64(0); base < f.logMin; base += fixtureFileBytes {
+		if err := os.Remove(logFile(dir, base)); err != nil {
+			return nil, err
 		}
-		f.unexpiredLogStart = fileLogOffset // the last iteration sets the final value
 	}
-	return nil
+	return f, f.corrupt(options)
 }
 
 // corrupt gives the repair command something to fix. It overwrites the tags code of a queue entry
 // and the key hash of an index item. Open detects neither change.
-func (f *fixture) corrupt(indexSlots int) error {
+func (f *fixture) corrupt(o engine.Options) error {
 	const (
+		entryBytes       = 20
 		tagsCodeAt       = 12
 		indexHeaderBytes = 40
 		indexSlotBytes   = 4
@@ -119,11 +87,21 @@ func (f *fixture) corrupt(indexSlots int) error {
 	if err != nil {
 		return err
 	}
-	queueFile := filepath.Join(f.dir, "consumequeue", "kept", "0", fileName(0))
-	thirdItemAt := int64(indexHeaderBytes + indexSlots*indexSlotBytes + 2*indexItemBytes)
+	// Choose a recent message, because the entries of expired ones are not checked.
+	var m fixtureMessage
+	for _, candidate := range f.messages[:len(f.messages)-10] {
+		if candidate.Topic == "kept" {
+			m = candidate
+		}
+	}
+	entryAt := m.QueueOffset * entryBytes
+	inFile := entryAt % o.ConsumeQueueFileBytes
+	queueFile := filepath.Join(f.dir, "consumequeue", m.Topic, fmt.Sprint(m.ID), fileName(entryAt-inFile))
+	item, itemsPerFile := len(f.messages)-10, o.IndexItems-1 // item 0 of each file is unused
+	itemAt := int64(indexHeaderBytes + o.IndexSlots*indexSlotBytes + (1+item%itemsPerFile)*indexItemBytes)
 	return errors.Join(
-		overwrite(queueFile, tagsCodeAt, []byte("\x00corrupt")),
-		overwrite(indexFiles[0], thirdItemAt, []byte("\x00bad")),
+		overwrite(queueFile, inFile+tagsCodeAt, []byte("\x00corrupt")),
+		overwrite(indexFiles[item/itemsPerFile], itemAt, []byte("\x00bad")),
 	)
 }
 
@@ -177,9 +155,8 @@ func overwrite(path string, at int64, b []byte) error {
 	return errors.Join(err, f.Close())
 }
 
-// check opens the store after a maintenance command was killed, and reports whether the command
-// took full effect. The test fails unless the store is in the state from either before or after the
-// command. For delete-expired, a partial deletion counts as the state before.
+// check opens the store after a repair was killed, and reports whether the repair took full effect.
+// Every message must be readable from its queue in any case.
 func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (tookEffect bool, err error) {
 	o := operatorOptions()
 	if exists(enginetest.Layout(f.dir).ConsumeQueueExtDir()) {
@@ -191,96 +168,36 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (too
 		return false, nil
 	}
 	logMin := s.Snapshot().CommitLog.MinOffset
-	topicDeleted := !hasTopic(s, topicToDelete)
-	f.checkDeletions(v, logMin, topicDeleted)
-	unindexed := f.checkMessages(v, counts, s, logMin, topicDeleted)
+	if logMin != f.logMin {
+		v.failf("the commit log starts at offset %d, want %d", logMin, f.logMin)
+	}
+	unindexed := f.checkMessages(v, counts, s, logMin)
 	if err := s.Close(); err != nil {
 		v.failf("cannot close the store: %v", err)
-	}
-	if staging := string(enginetest.Layout(f.dir).Staging()); exists(staging) {
-		v.failf("the repair's staging directory %s still exists after the store was reopened", staging)
-	}
-	if err := f.checkDeliveryTimes(v); err != nil {
-		return false, err
 	}
 	report, err := audit.Verify(ctx, f.dir, audit.Options{})
 	if err != nil {
 		return false, err
 	}
 	counts.Audits++
-	// Before a repair, writeFixture corrupted one queue entry and the index item of one message.
-	// If both faults remain, the store is still in its old state, which is allowed.
-	unrepaired := hasFaultIn(report, audit.ConsumeQueue) && hasFaultIn(report, audit.Index) && unindexed == 1
-	if f.command == repair && unrepaired {
+	// writeFixture corrupted one queue entry and the index item of one message. If the repair was
+	// killed before it removed any file, they may remain. The corrupt item can also hide other keys.
+	if !report.Clean() && report.Severity != audit.Fatal {
 		return false, nil
 	}
 	if !report.Clean() || unindexed > 0 {
 		v.failf("the killed command left the store partly changed: %d messages are not found by key; problems found by the file audit: %v",
 			unindexed, report.Faults)
 	}
-	repaired := f.command == repair // the unrepaired case has returned above
-	expiredFilesDeleted := logMin == f.unexpiredLogStart
-	return repaired || topicDeleted || expiredFilesDeleted, nil
-}
-
-func hasFaultIn(report *audit.Report, part audit.Part) bool {
-	for _, fault := range report.Faults {
-		if fault.Part == part {
-			return true
-		}
-	}
-	return false
-}
-
-// hasTopic reports whether the store has a queue of the topic.
-func hasTopic(s *engine.Store, topic string) bool {
-	for _, q := range s.Queues() {
-		if q.Topic == topic {
-			return true
-		}
-	}
-	return false
-}
-
-// checkDeletions checks that the maintenance command has not deleted too much. Only delete-expired
-// may delete log files, and these must have expired. Only delete-topic may delete the topic. logMin
-// is the offset at which the log now starts.
-func (f *fixture) checkDeletions(v *violations, logMin int64, topicDeleted bool) {
-	lostFiles := logMin > 0 && f.command != deleteExpired
-	lostUnexpired := logMin > f.unexpiredLogStart
-	lostTopic := topicDeleted && f.command != deleteTopic
-	if lostFiles || lostUnexpired || lostTopic {
-		v.failf("the command deleted too much: "+
-			"the commit log starts at offset %d, unexpired files start at %d, topic %s deleted: %t",
-			logMin, f.unexpiredLogStart, topicToDelete, topicDeleted)
-	}
-}
-
-// checkDeliveryTimes checks that every delayed message is still due at its original time.
-func (f *fixture) checkDeliveryTimes(v *violations) error {
-	times, err := audit.DeliveryTimes(f.dir)
-	if err != nil {
-		return err
-	}
-	for offset, want := range f.deliveryTimes {
-		if times[offset] != want {
-			v.failf("the delayed message at log offset %d has delivery time %d, want %d", offset, times[offset], want)
-		}
-	}
-	return nil
+	return true, nil
 }
 
 // checkMessages checks that every message at or after the given log offset can be read from its
 // queue. It also checks the next offset of every queue. It returns the number of messages that a
 // query by key does not find.
-func (f *fixture) checkMessages(
-	v *violations, counts *Checks, s *engine.Store, logMin int64, topicDeleted bool,
-) (unindexed int) {
+func (f *fixture) checkMessages(v *violations, counts *Checks, s *engine.Store, logMin int64) (unindexed int) {
 	nextOffsets := make(map[engine.QueueName]int64)
 	for _, m := range f.messages {
-		if topicDeleted && m.Topic == topicToDelete {
-			continue
-		}
 		nextOffsets[m.QueueName] = m.QueueOffset + 1 // expired messages count too
 		if m.PhysicalOffset < logMin {
 			continue

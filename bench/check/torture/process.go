@@ -114,7 +114,7 @@ func (h *history) endedAsPlanned(status syscall.WaitStatus) bool {
 	succeeded := status.Exited() && status.ExitStatus() == 0
 	finished := succeeded && h.finishedCleanly
 	switch {
-	case h.Command != nil: // a maintenance command may finish before the kill
+	case h.Command != nil: // a repair may finish before the kill
 		return killed || finished
 	case h.Session.Ending == endClose:
 		return finished

@@ -94,7 +94,7 @@ type Round struct {
 	CheckOverrides Overrides `json:"check"` // options used when the store is opened for the check
 	// Corruption, if not empty, is applied to old data after the check, and is then undone.
 	Corruption Corruption `json:"corruption,omitempty"`
-	// Command names the maintenance command to kill in this round of the crash test, if any. If it
+	// Command names the store command to kill in this round of the crash test, if any. If it
 	// is set, the OptionSet, Sessions and CheckOverrides fields are unused.
 	Command string `json:"command,omitempty"`
 }
@@ -210,7 +210,7 @@ func logUniform(rng *rand.Rand, limit int) int {
 	return int(math.Exp(rng.Float64() * math.Log(float64(limit))))
 }
 
-// String describes a round of the crash test for progress output. It names the maintenance command,
+// String describes a round of the crash test for progress output. It names the store command,
 // if there is one. Otherwise it lists the store configuration, how each child process terminates,
 // and any corruption that follows.
 func (r Round) String() string {

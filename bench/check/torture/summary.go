@@ -33,7 +33,7 @@ type Summary struct {
 	// Disturbances counts how often each additional adverse condition was tested, such as a deleted
 	// index file or a shortage of space.
 	Disturbances map[string]int `json:"disturbances"`
-	// Kills counts the rounds by maintenance command and outcome. It is used only with
+	// Kills counts the rounds by the moment of the kill. It is used only with
 	// Options.KillCommands.
 	Kills map[string]int `json:"kills,omitempty"`
 	// Lost counts the unsynced messages that crashes lost, which is allowed. Each key is an option
@@ -78,7 +78,7 @@ func (s *Summary) Text(out io.Writer) error {
 	lastRound := s.FirstRound + s.Rounds - 1
 	fmt.Fprintf(w, "Ran rounds %d to %d with seed %d in %.0f s.\n\n", s.FirstRound, lastRound, s.Seed, s.Seconds)
 	fmt.Fprintf(w, "Messages acknowledged:\t%d\n", s.Acked)
-	if len(s.Sessions) > 0 { // rounds that kill maintenance commands have no sessions
+	if len(s.Sessions) > 0 { // rounds that kill repairs have no sessions
 		fmt.Fprintf(w, "Delayed messages delivered:\t%d\n", s.Delivered)
 		var failedPuts int64
 		for _, count := range s.FailedPuts {
@@ -92,7 +92,7 @@ func (s *Summary) Text(out io.Writer) error {
 	fmt.Fprintf(w, "Reads verified:\t%d by queue, %d by tag, %d by key\n",
 		s.Checks.ByQueue, s.Checks.ByTag, s.Checks.ByKey)
 	fmt.Fprintf(w, "Audits of all files:\t%d\n", s.Checks.Audits)
-	writeCounts(w, "Rounds by command and outcome:", s.Kills)
+	writeCounts(w, "Rounds by outcome of the repair:", s.Kills)
 	writeCounts(w, "Exits of the store process, by cause:", s.Sessions)
 	writeCounts(w, "Other conditions tested (number of times):", s.Disturbances)
 	writeCounts(w, lossHeader, s.Lost)

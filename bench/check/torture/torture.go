@@ -33,8 +33,8 @@ type Options struct {
 	// Expiry makes each round write to many queues of a new store whose log is so short that records
 	// are deleted before their queue entries are durable. MaxLogBytes must be zero.
 	Expiry bool
-	// KillCommands makes the test kill maintenance commands (repair, delete-expired and
-	// delete-topic) instead of a store that is serving puts. The MaxAcks and MaxLogBytes fields are
+	// KillCommands makes the test kill a repair instead of a store that is serving puts.
+	// The MaxAcks and MaxLogBytes fields are
 	// then ignored.
 	KillCommands bool
 	// ChildCommand returns the command that starts a child process to be crashed. The command must
@@ -53,9 +53,9 @@ type Options struct {
 type Fault string
 
 const (
-	faultSkipSyncs   Fault = "lie"  // syncs before a power failure report success but do nothing
-	faultDropMessage Fault = "drop" // the last message that must survive is erased from the commit log
-	faultAbandonSwap Fault = "swap" // with Options.KillCommands, a killed repair never completes its swap
+	faultSkipSyncs     Fault = "lie"     // syncs before a power failure report success but do nothing
+	faultDropMessage   Fault = "drop"    // the last message that must survive is erased from the commit log
+	faultAbandonRepair Fault = "abandon" // with Options.KillCommands, Open does not finish a killed repair
 )
 
 // Run repeatedly crashes the store in o.Dir and checks it after recovery. It stops after the
@@ -162,7 +162,7 @@ func (r *run) runRounds(ctx context.Context, start time.Time) error {
 func (r *run) plan(number int) Round {
 	switch {
 	case r.KillCommands:
-		return Round{Number: number, Command: commands[number%len(commands)]}
+		return Round{Number: number, Command: "repair"}
 	case r.Large:
 		return planLargeRound(r.Seed, number)
 	case r.Expiry:

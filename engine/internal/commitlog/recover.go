@@ -70,22 +70,16 @@ type RecoveryPlan struct {
 	// CheckWholeTail searches the whole rest of the last file for stale data to erase, instead of
 	// only the bytes just after End.
 	CheckWholeTail bool
-	// ReadOnly applies the plan in memory only. The log must then not be appended to.
-	ReadOnly bool
 }
 
 // ApplyRecovery truncates the log as the plan specifies. It must be called before Start, with no
-// concurrent use of the log, and be followed by SyncRecovered. Unless the plan is read-only, it
-// deletes the files after the new end and erases the rest of the last file.
+// concurrent use of the log, and be followed by SyncRecovered. It deletes the files after the new
+// end and erases the rest of the last file.
 func (l *Log) ApplyRecovery(plan RecoveryPlan) error {
 	filesBefore := l.files.Files()
 	l.skippedRanges = plan.Skipped
 	l.committedOffset.Store(plan.End)
 	l.flushedOffset.Store(min(plan.DurableOffset, plan.End))
-	if plan.ReadOnly {
-		l.files.TruncateInMemory(plan.End)
-		return nil
-	}
 	if err := l.files.Truncate(plan.End); err != nil {
 		return fmt.Errorf("truncate the commit log at offset %d: %w", plan.End, err)
 	}

@@ -57,9 +57,6 @@ type batchReader struct {
 	indexTags bool
 	extended  bool // queues have extension files
 	delays    message.DelayLevels
-	// deliveryTimes maps the log offsets of delayed messages to their delivery times. A time in
-	// this map overrides the one computed from the delay level. The map is usually nil.
-	deliveryTimes map[int64]int64
 	// queuedBelow is the log offset below which records are already in their queues.
 	queuedBelow int64
 	// indexedBelow is the log offset below which records are already in the index. The reader saves
@@ -223,11 +220,6 @@ func (r *batchReader) prepare(job *job) {
 			PhysicalOffset: rec.PhysicalOffset,
 			Size:           int32(rec.Size),
 			TagsCode:       rec.TagsCodeOf(properties.Tags, r.delays),
-		}
-		// For a delayed message, the TagsCode field holds the delivery time. A valid time in
-		// r.deliveryTimes overrides the computed one.
-		if len(r.deliveryTimes) > 0 && rec.IsTagsCode(r.deliveryTimes[rec.PhysicalOffset]) {
-			job.entry.TagsCode = r.deliveryTimes[rec.PhysicalOffset]
 		}
 	}
 	if r.index == nil {

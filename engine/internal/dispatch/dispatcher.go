@@ -75,9 +75,8 @@ type Config struct {
 	// that a power failure could remove.
 	DurableOnly bool
 	// Delays holds the delay of each level, from which the delivery time of a delayed message is
-	// computed. DeliveryTimes overrides that time for individual messages, keyed by log offset.
-	Delays        message.DelayLevels
-	DeliveryTimes map[int64]int64
+	// computed.
+	Delays message.DelayLevels
 	// OnArrived, if not nil, is called after an entry has been added to a consume queue.
 	OnArrived func(topic message.Topic, id int32, offset int64)
 }
@@ -141,14 +140,13 @@ type Dispatcher struct {
 func New(c Config) (d *Dispatcher, err error) {
 	d = &Dispatcher{
 		batchReader: batchReader{
-			log:           c.Log,
-			queues:        c.Queues,
-			index:         c.Index,
-			indexTags:     c.IndexTags,
-			extended:      c.Extended,
-			delays:        c.Delays,
-			deliveryTimes: c.DeliveryTimes,
-			readAhead:     new(segment.ReadAhead),
+			log:       c.Log,
+			queues:    c.Queues,
+			index:     c.Index,
+			indexTags: c.IndexTags,
+			extended:  c.Extended,
+			delays:    c.Delays,
+			readAhead: new(segment.ReadAhead),
 		},
 		waiters:         c.Waiters,
 		waker:           c.Waker,

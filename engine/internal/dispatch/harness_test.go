@@ -126,7 +126,7 @@ func (f *fixture) restart(plan Plan) {
 	d, err := New(f.config)
 	f.must(err)
 	f.Dispatcher = d
-	plan.Progress = func(int64) error { return nil }
+	plan.Progress = func(int64) {}
 	wholeLog := plan.From == 0
 	f.must(d.RecoverDeletions(d.log.Committed()))
 	f.must(d.Rebuild(plan))

@@ -17,8 +17,8 @@ type Plan struct {
 	// dispatched.
 	Replicated bool
 	Confirmed  int64
-	// Progress is called with the size in bytes of each finished batch. An error stops the rebuild.
-	Progress func(bytes int64) error
+	// Progress is called with the size in bytes of each finished batch.
+	Progress func(bytes int64)
 }
 
 // Rebuild dispatches the records that the queues and the index may be missing after a restart. It
@@ -66,7 +66,7 @@ type rebuild struct {
 	dispatcher *Dispatcher // only the reading goroutine uses its batchReader
 	end        int64       // log offset
 	// progress is Plan.Progress. It is called on the goroutine that called run.
-	progress func(bytes int64) error
+	progress func(bytes int64)
 
 	full, free chan *batch // each can buffer all batches
 	quit       chan struct{}
@@ -142,7 +142,8 @@ func (r *rebuild) dispatchAndReport(b *batch) error {
 	if _, err := r.dispatcher.dispatchBatch(b); err != nil {
 		return err
 	}
-	return r.progress(b.next - b.from)
+	r.progress(b.next - b.from)
+	return nil
 }
 
 // endRecoveryIfDone leaves recovery mode if all records that were in the log at Open have been

@@ -10,12 +10,11 @@ import (
 	"commitlab/engine/internal/index"
 	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/storedir"
-	"commitlab/engine/message"
 )
 
 // Config tells an Opener what to open and how to recover it.
 type Config struct {
-	Dir    storedir.Layout // the directory of Lock, or its staging directory
+	Dir    storedir.Layout // the directory of Lock
 	Lock   *storedir.Locked
 	Logger *slog.Logger
 
@@ -35,17 +34,8 @@ type Config struct {
 	DisableCRC   bool   // verify only the lengths and offsets of records
 	Workers      int    // number of log files that are verified in parallel
 
-	// Manual keeps expired files, and takes Replicated over from the checkpoint.
-	Manual bool
-	// LogOnly means that only the log is inspected, so the other files may be unreadable.
-	LogOnly bool
-
 	// BeforeMapping is called before the first file is mapped. Without dispatch, queues is nil.
 	BeforeMapping func(queues *consumequeue.Table)
-	// Visit, if not nil, is called concurrently for the records that are verified.
-	Visit func(*message.Record)
-	// Canceled, if not nil, is polled during the rebuild, which ends if it returns an error.
-	Canceled func() error
 }
 
 // An Opener recovers one store directory. Call Load, Inspect, Recover and Finish in this order.
@@ -97,7 +87,7 @@ func NewOpener(cfg Config) *Opener { return &Opener{cfg: cfg} }
 // Load opens the consume queues, the commit log and the index without changing them. It also
 // creates the dispatcher and reads the delivery progress. Without dispatch, it opens only the log.
 func (o *Opener) Load() error {
-	if err := o.cfg.Lock.HoldSubdirectories(o.cfg.Dir); err != nil {
+	if err := o.cfg.Lock.HoldSubdirectories(); err != nil {
 		return err
 	}
 	if err := o.loadLastState(); err != nil {
@@ -156,7 +146,7 @@ func (o *Opener) Recover() error {
 	if err := o.claimDirectory(); err != nil {
 		return err
 	}
-	if !o.cfg.Manual { // in manual mode, expired files are kept
+	if !o.cleaner.Manual {
 		if err := o.makeRoom(); err != nil {
 			return err
 		}
@@ -180,17 +170,6 @@ func (o *Opener) Finish() error {
 	return o.Checkpoint.Save(o.Checkpoint.Current())
 }
 
-// Replicated reports whether messages must be confirmed by replication. With Config.Manual, the
-// store also inherits this setting from its checkpoint. Call it only after Load.
-func (o *Opener) Replicated() bool {
-	inherited := o.cfg.Manual && o.LoadedCheckpoint.Replicated
-	return o.cfg.Replicated || inherited
-}
-
 // Delivered returns the delayed messages that Inspect found to be delivered already. It maps each
 // delay level to the log offsets of its messages, in ascending order.
 func (o *Opener) Delivered() map[int][]int64 { return o.deliveries.OriginalOffsets(o.End) }
-
-// isStaged reports whether the directory is the staging directory of a repair, which shares the
-// lock and the commit log of the real store.
-func (o *Opener) isStaged() bool { return o.cfg.Lock.IsStaging(o.cfg.Dir) }

@@ -8,18 +8,12 @@ import (
 )
 
 // claimDirectory makes the first changes to a store directory, after Inspect has found it
-// acceptable. It creates the lock file, removes the remains of an interrupted repair, and creates
-// any missing subdirectories and the checkpoint file. The directory entries are synced later, when
-// the abort marker is created.
+// acceptable. It creates the lock file, any missing subdirectories and the checkpoint file. The
+// directory entries are synced later, when the abort marker is created.
 func (o *Opener) claimDirectory() error {
 	dir := o.cfg.Dir
-	if !o.isStaged() { // a repair's staging directory shares the lock of the real store
-		if err := o.cfg.Lock.Claim(); err != nil {
-			return err
-		}
-	}
-	if err := dir.FinishStaging(o.cfg.Log.Files.Disk.SyncDir); err != nil {
-		o.cfg.Logger.Warn("cannot remove the files of an interrupted repair", "dir", dir.Staging(), "err", err)
+	if err := o.cfg.Lock.Claim(); err != nil {
+		return err
 	}
 	if err := fsutil.MkdirAll(dir.CommitLogDir()); err != nil {
 		return err
@@ -29,7 +23,7 @@ func (o *Opener) claimDirectory() error {
 			return err
 		}
 	}
-	if err := o.cfg.Lock.HoldSubdirectories(dir); err != nil { // the commit log directory may be new
+	if err := o.cfg.Lock.HoldSubdirectories(); err != nil { // the commit log directory may be new
 		return err
 	}
 	if o.Index != nil {

@@ -81,17 +81,6 @@ func (o *Opener) discardDeleted(queues *consumequeue.Table, deleted storedir.Del
 	}
 }
 
-// DeletedTopics returns the deleted topics, including those that Inspect has detected.
-func (o *Opener) DeletedTopics() storedir.DeletedTopics {
-	if o.inferredDeletions != nil { // includes the recorded deletions
-		return o.inferredDeletions
-	}
-	if o.Dispatch == nil { // only the dispatcher keeps the recorded deletions in memory
-		return nil
-	}
-	return o.Dispatch.Deletions()
-}
-
 // saveInferredDeletions saves the list of topics that RocketMQ is inferred to have deleted. It must
 // run before Recover writes the abort marker and the checkpoint, because the inference depends on
 // their previous state. If the disk is full, the list is saved later by the cleaner.

@@ -22,7 +22,7 @@ func (o *Opener) mustTruncateDisabled() bool {
 // checkDisabledParts verifies that the disabled index and queue files can be loaded, if recovery
 // will have to truncate them. An error is thus reported before the directory is changed.
 func (o *Opener) checkDisabledParts() error {
-	if !o.mustTruncateDisabled() || o.cfg.LogOnly {
+	if !o.mustTruncateDisabled() {
 		return nil
 	}
 	keyIndex, err := o.openDisabledIndex()

@@ -23,7 +23,7 @@ func (o *Opener) loadLastState() error {
 	if err != nil && !errors.Is(err, os.ErrNotExist) { // a new store has no checkpoint
 		return err
 	}
-	o.Checkpoint = checkpoint.NewWriter(dir, o.LoadedCheckpoint, o.Replicated())
+	o.Checkpoint = checkpoint.NewWriter(dir, o.LoadedCheckpoint, o.cfg.Replicated)
 	o.Report.Clean = !aborted
 	o.onDisk = Directory{
 		CleanShutdown:     !aborted,

@@ -56,7 +56,7 @@ func (o *Opener) redispatch() error {
 	plan := dispatch.Plan{
 		From:       Clamp(logStart, o.start.DispatchFrom, logEnd),
 		QueuesFrom: o.start.QueuesFrom,
-		Replicated: o.Replicated(),
+		Replicated: o.cfg.Replicated,
 		Confirmed:  Clamp(logStart, o.LoadedCheckpoint.ConfirmOffset, logEnd),
 	}
 	if plan.From == o.LoadedCheckpoint.Positions.QueuesDurable {
@@ -64,13 +64,9 @@ func (o *Opener) redispatch() error {
 		plan.StoreMs = o.LoadedCheckpoint.ConsumeQueueMs
 	}
 	logProgress := service.Progress(o.cfg.Logger, "dispatching the commit log", logEnd-plan.From)
-	plan.Progress = func(bytes int64) error {
+	plan.Progress = func(bytes int64) {
 		logProgress(bytes)
 		o.evictDispatched(bytes)
-		if o.cfg.Canceled != nil {
-			return o.cfg.Canceled()
-		}
-		return nil
 	}
 	if err := o.Dispatch.Rebuild(plan); err != nil {
 		return fmt.Errorf("rebuild consume queues and index from commit log offset %d: %w", plan.From, err)

@@ -47,7 +47,7 @@ func (o *Opener) history() commitlog.History {
 	return h
 }
 
-// scan verifies the log from o.start on, and passes each record to o.deliveries and Config.Visit.
+// scan verifies the log from o.start on, and passes each record to o.deliveries.
 // It fails if a record uses an unsupported feature.
 func (o *Opener) scan() ([]commitlog.FileScan, error) {
 	var mu sync.Mutex
@@ -63,9 +63,6 @@ func (o *Opener) scan() ([]commitlog.FileScan, error) {
 			mu.Unlock()
 		}
 		o.deliveries.Visit(rec)
-		if o.cfg.Visit != nil {
-			o.cfg.Visit(rec)
-		}
 	}
 	scans, err := o.Log.Scan(options)
 	if err != nil {

@@ -64,7 +64,6 @@ func (o *Opener) truncateLog(savedDurable int64) error {
 		End:           o.End.Offset,
 		DurableOffset: o.End.Offset,
 		Skipped:       o.Report.Skipped,
-		ReadOnly:      o.isStaged(),
 	}
 	if !o.onDisk.CleanShutdown {
 		plan.CheckWholeTail = true

@@ -119,6 +119,11 @@ func (q *QueueEnds) save(logStart int64) error {
 			}
 		}
 	}
+	return q.Replace(ends)
+}
+
+// Replace makes ends the contents of the file.
+func (q *QueueEnds) Replace(ends []storedir.QueueEnd) error {
 	if slices.Equal(ends, q.Saved) {
 		return nil
 	}

@@ -18,7 +18,7 @@ func TestDeleteTopic_DeletesWaitingDelayedMessages(t *testing.T) {
 		put(t, s, delayedMessage("unused", 0, 1, body))
 		put(t, s, delayedMessage("kept", 0, 1, body))
 	}
-	for _, how := range []string{"open", "restart", "kill", "offline"} {
+	for _, how := range []string{"open", "restart", "kill"} {
 		t.Run(how, func(t *testing.T) {
 			dir := scratch(t)
 			s := openByHand(t, dir, o)
@@ -28,18 +28,10 @@ func TestDeleteTopic_DeletesWaitingDelayedMessages(t *testing.T) {
 				put(t, s, newMessage("filler", 0, text("", 7000)))
 			}
 			deliverAt(t, s, time.Now().UnixMilli())
-			deleteTopic := s.DeleteTopic
-			if how == "offline" {
-				deleteTopic = func(topic string) error {
-					closed := s.Close()
-					_, err := Offline{Dir: dir, Options: o}.DeleteTopic(t.Context(), topic)
-					return errors.Join(closed, err)
-				}
-			}
-			if err := errors.Join(deleteTopic("used"), deleteTopic("unused")); err != nil {
+			if err := errors.Join(s.DeleteTopic("used"), s.DeleteTopic("unused")); err != nil {
 				t.Fatal(err)
 			}
-			if err := deleteTopic("unused"); errors.Is(err, ErrTopic) != (how == "offline") {
+			if err := s.DeleteTopic("unused"); err != nil {
 				t.Errorf("second deletion: %v", err)
 			}
 			if how == "kill" {

@@ -55,8 +55,8 @@ func TestOpen_KeepsTheLockWhateverHappensToTheLockFile(t *testing.T) {
 			put(t, s, newMessage("t", 0, "acknowledged"))
 			disturb(t, dir, filepath.Join(dir, "lock"))
 			wantLockedElsewhere(t, dir)
-			if _, err := (Offline{Dir: dir}).DeleteExpired(t.Context()); !errors.As(err, new(*LockedError)) {
-				t.Errorf("offline operation: got %v, want a LockedError", err)
+			if _, err := Repair(t.Context(), dir, Options{}); !errors.As(err, new(*LockedError)) {
+				t.Errorf("Repair: got %v, want a LockedError", err)
 			}
 			if _, err := audit.Verify(t.Context(), dir, audit.Options{}); !errors.As(err, new(*LockedError)) {
 				t.Errorf("audit: got %v, want a LockedError", err)
@@ -214,7 +214,7 @@ func TestOpen_OpensTheDirectoryThatReplacedAnOpenOne(t *testing.T) {
 	first := openUnaudited(t, path, twinOptions(), "the path leads to another store at the end")
 	swapPaths(t, path, moved)
 	wantSound(t, path)
-	_, err := Offline{Dir: path, Options: twinOptions()}.Repair(t.Context())
+	_, err := Repair(t.Context(), path, twinOptions())
 	succeed(t, err)
 	second := openUnaudited(t, path, twinOptions(), "audited below")
 	wantTwin(t, first, "ours")
@@ -240,13 +240,14 @@ func (c *movingContext) Err() error {
 	return nil
 }
 
-func TestOfflineAndAudit_KeepToTheDirectoryThatTheyOpened(t *testing.T) {
-	for name, run := range map[string]func(context.Context, Offline) error{
-		"repair":         func(ctx context.Context, f Offline) error { _, err := f.Repair(ctx); return err },
-		"delete topic":   func(ctx context.Context, f Offline) error { _, err := f.DeleteTopic(ctx, "t"); return err },
-		"delete expired": func(ctx context.Context, f Offline) error { _, err := f.DeleteExpired(ctx); return err },
-		"verify": func(ctx context.Context, f Offline) error {
-			r, err := audit.Verify(ctx, f.Dir, audit.Options{})
+func TestRepairAndAudit_KeepToTheDirectoryThatTheyOpened(t *testing.T) {
+	for name, run := range map[string]func(context.Context, string) error{
+		"repair": func(ctx context.Context, dir string) error {
+			_, err := Repair(ctx, dir, twinOptions())
+			return err
+		},
+		"verify": func(ctx context.Context, dir string) error {
+			r, err := audit.Verify(ctx, dir, audit.Options{})
 			if err == nil && len(r.Faults) > 0 {
 				err = fmt.Errorf("faults: %v", r.Faults)
 			}
@@ -260,7 +261,7 @@ func TestOfflineAndAudit_KeepToTheDirectoryThatTheyOpened(t *testing.T) {
 			other, _ := written(t, small(Options{}), false, newMessage("t", 0, "another store"))
 			before := dirtest.Checksum(t, other)
 			ctx := &movingContext{t.Context(), func() { swapPaths(t, path, other) }}
-			succeed(t, run(ctx, Offline{Dir: path, Options: twinOptions()}))
+			succeed(t, run(ctx, path))
 			wantChecksum(t, before, path)
 			wantSound(t, other)
 		})

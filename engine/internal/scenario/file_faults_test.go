@@ -88,7 +88,7 @@ func checkBrokenFile(t *testing.T, broken files, name string, o Options) {
 		return s.Close()
 	}
 	repair := func(dir string) error {
-		_, err := Offline{Dir: dir, Options: o}.Repair(t.Context())
+		_, err := Repair(t.Context(), dir, o)
 		return err
 	}
 	opened := scratch(t)

@@ -11,7 +11,6 @@ import (
 	"commitlab/bench/check/interop"
 	. "commitlab/engine"
 	"commitlab/engine/audit"
-	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/storedir"
 )
 
@@ -131,15 +130,7 @@ func TestPeerDeletedTopics_StayDeletedInARepair(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	eachDeletedPack(t, shutDown, func(t *testing.T, p *peerPack) {
-		store := Offline{Dir: p.dir, Options: Options{Logger: discard}}
-		dirtest.Unchanged(t, p.dir, func() {
-			if _, err := store.DeleteTopic(t.Context(), "deleted"); !errors.Is(err, ErrTopic) {
-				t.Errorf("deleting the deleted topic: got %v, want %v", err, ErrTopic)
-			}
-		})
-		if _, err := store.Repair(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		p.repair(t)
 		p.verify(t, "")
 		p.expectQueues(t, liveQueues)
 	})
@@ -147,7 +138,7 @@ func TestPeerDeletedTopics_StayDeletedInARepair(t *testing.T) {
 
 func (p *peerPack) repair(t *testing.T) {
 	t.Helper()
-	if _, err := (Offline{Dir: p.dir, Options: Options{Logger: discard}}).Repair(t.Context()); err != nil {
+	if _, err := Repair(t.Context(), p.dir, Options{Logger: discard}); err != nil {
 		t.Fatal(err)
 	}
 }

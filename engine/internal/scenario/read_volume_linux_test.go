@@ -144,7 +144,7 @@ func TestOpen_AfterAKillOmitsDurableQueueEntries(t *testing.T) {
 	}
 }
 
-func TestOffline_ReadsNoHoles(t *testing.T) {
+func TestRepairAndAudit_ReadNoHoles(t *testing.T) {
 	const size = 40_000_000 // of each kind of file
 	o := small(Options{
 		CommitLogFileBytes: 40 << 20, ConsumeQueueFileBytes: size, IndexSlots: size / 80, IndexItems: size / 20,
@@ -164,7 +164,7 @@ func TestOffline_ReadsNoHoles(t *testing.T) {
 		"stat":         func() { _, err = audit.ReadStat(ctx, dir) },
 		"dump records": func() { err = audit.Dump{}.Records(ctx, dir, discard) },
 		"dump entries": func() { err = audit.Dump{}.Entries(ctx, dir, discard) },
-		"repair":       func() { _, err = Offline{Dir: dir, Options: o}.Repair(ctx) },
+		"repair":       func() { _, err = Repair(ctx, dir, o) },
 	} {
 		n := bytesRead(t, bySystemCalls, command)
 		if err != nil || n > size/2 {

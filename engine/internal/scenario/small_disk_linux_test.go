@@ -124,11 +124,9 @@ func TestDeletion_NeedsNoFreeBlocksOrInodes(t *testing.T) {
 		return
 	}
 	disk := mountMemory(t, "8m,nr_inodes=200")
-	f := Offline{
-		Dir:     filepath.Join(disk, "store"),
-		Options: small(enginetest.Manual(Options{CommitLogFileBytes: 64 << 10, FileReserved: time.Millisecond})),
-	}
-	s := openStore(t, f.Dir, f.Options)
+	dir := filepath.Join(disk, "store")
+	o := small(enginetest.Manual(Options{CommitLogFileBytes: 64 << 10, FileReserved: time.Millisecond}))
+	s := openStore(t, dir, o)
 	for i := range 50 {
 		put(t, s, keyedMessage(fmt.Sprint("t", i%5), "", "key", text(body(i), 10_000)))
 	}
@@ -143,16 +141,17 @@ func TestDeletion_NeedsNoFreeBlocksOrInodes(t *testing.T) {
 	}
 	noErrors(t, s.Close())
 	exhaust(t, disk)
-	_, err := f.DeleteTopic(t.Context(), "t2")
-	noErrors(t, err)
+	s = openStore(t, dir, o)
+	noErrors(t, s.DeleteTopic("t2"))
 	eventually(t, "expired files are deleted", func() bool {
 		exhaust(t, disk)
-		d, err := f.DeleteExpired(t.Context())
+		d, err := s.DeleteExpired()
 		noErrors(t, err)
 		return d.Files > 0
 	})
+	noErrors(t, s.Close())
 	exhaust(t, disk)
-	if queues := openStore(t, f.Dir, f.Options).Queues(); len(queues) != 2 {
+	if queues := openStore(t, dir, o).Queues(); len(queues) != 2 {
 		t.Errorf("queues %v, want those of t3 and t4", queues)
 	}
 }

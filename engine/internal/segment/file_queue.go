@@ -229,24 +229,6 @@ func (f *File) recoverTo(pos int64) error {
 	return nil
 }
 
-// TruncateInMemory makes the log end at the given offset in memory only, without changing anything
-// on disk. Later files are closed rather than deleted. The queue is read-only afterwards.
-func (q *Queue) TruncateInMemory(end int64) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	var keptFiles []*File
-	for _, f := range q.Files() {
-		if f.base > end {
-			f.Shutdown()
-			continue
-		}
-		keptBytes := min(end-f.base, f.size)
-		f.setPositions(keptBytes)
-		keptFiles = append(keptFiles, f)
-	}
-	q.files.Store(&keptFiles)
-}
-
 // MarkUnsynced marks the data from the given log offset onward as not durable, so that the next
 // Sync of each file includes it. It is used by recovery.
 func (q *Queue) MarkUnsynced(from int64) {

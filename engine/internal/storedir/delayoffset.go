@@ -30,7 +30,7 @@ func (l Layout) DelayOffsetsPath() string { return l.configFile("delayOffset.jso
 // LoadDelayOffsets reads the delivery progress of delayed messages. If the file cannot be read or
 // parsed, it uses the backup (.bak). If neither file exists, the result is empty.
 func (l Layout) LoadDelayOffsets() (DelayOffsets, error) {
-	offsets, err := loadOffsetTable[DelayOffsets](l.DelayOffsetsPath())
+	offsets, err := loadOffsetTable(l.DelayOffsetsPath())
 	if err != nil {
 		return nil, fmt.Errorf("load the delivery progress of delayed messages: %w; if the file is corrupt, "+
 			"restore it or remove it and its backup, in which case delayed messages may be delivered twice", err)
@@ -59,7 +59,7 @@ func (l Layout) backUpDelayOffsets(path string) error {
 	if err != nil {
 		return err
 	}
-	if _, err := parseOffsetTable[DelayOffsets](path, content); err != nil {
+	if _, err := parseOffsetTable(path, content); err != nil {
 		return nil // keep the older backup, which may be the only valid copy
 	}
 	return l.replaceFile(path+".bak", content)

@@ -72,14 +72,14 @@ func TestDelayOffsets_SaveKeepsTheBackupOfACorruptFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := loadOffsetTable[DelayOffsets](l.DelayOffsetsPath() + ".bak"); err != nil || !maps.Equal(got, want) {
+	if got, err := loadOffsetTable(l.DelayOffsetsPath() + ".bak"); err != nil || !maps.Equal(got, want) {
 		t.Fatalf("backup: got %v, %v; want %v", got, err, want)
 	}
 }
 
 func TestDelayOffsets_AcceptAByteOrderMark(t *testing.T) {
 	edited := []byte("\ufeff" + `{"offsetTable":{3:7}}`)
-	if got, err := parseOffsetTable[DelayOffsets]("edited", edited); err != nil || got[3] != 7 {
+	if got, err := parseOffsetTable("edited", edited); err != nil || got[3] != 7 {
 		t.Errorf("got %v, %v, want offset 7 for level 3", got, err)
 	}
 }

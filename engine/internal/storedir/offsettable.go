@@ -11,25 +11,15 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// ConsumerOffsets holds the queue offset of the next message that each consumer group will read.
-// The keys are "topic@group" and the queue ID.
-type ConsumerOffsets map[string]map[int32]int64
-
-// LoadConsumerOffsets reads config/consumerOffset.json, which a RocketMQ broker writes, or else its
-// backup (.bak). If neither file exists, the result is empty.
-func (l Layout) LoadConsumerOffsets() (ConsumerOffsets, error) {
-	return loadOffsetTable[ConsumerOffsets](l.configFile("consumerOffset.json"))
-}
-
 // loadOffsetTable reads the field offsetTable of a JSON file in RocketMQ's format. If the file
 // cannot be read or parsed, it uses the backup (.bak). If neither exists, the table is empty.
-func loadOffsetTable[T ~map[K]V, K comparable, V any](path string) (T, error) {
-	load := func(path string) (T, error) {
+func loadOffsetTable(path string) (DelayOffsets, error) {
+	load := func(path string) (DelayOffsets, error) {
 		b, err := fsutil.ReadFile(path)
 		if err != nil {
 			return nil, err
 		}
-		return parseOffsetTable[T](path, b)
+		return parseOffsetTable(path, b)
 	}
 	table, err := load(path)
 	if err == nil {
@@ -40,7 +30,7 @@ func loadOffsetTable[T ~map[K]V, K comparable, V any](path string) (T, error) {
 	case backupErr == nil:
 		return backup, nil
 	case errors.Is(err, fs.ErrNotExist) && errors.Is(backupErr, fs.ErrNotExist):
-		return T{}, nil
+		return DelayOffsets{}, nil
 	}
 	return nil, fmt.Errorf("%w; the backup also failed to load: %w", err, backupErr)
 }
@@ -50,9 +40,9 @@ func loadOffsetTable[T ~map[K]V, K comparable, V any](path string) (T, error) {
 var unquotedKey = regexp.MustCompile(`([{,]\s*)(-?\d+)(\s*:)`)
 
 // parseOffsetTable returns the field offsetTable of the JSON text b. path is used only in errors.
-func parseOffsetTable[T ~map[K]V, K comparable, V any](path string, b []byte) (T, error) {
+func parseOffsetTable(path string, b []byte) (DelayOffsets, error) {
 	var f struct {
-		OffsetTable T `json:"offsetTable"`
+		OffsetTable DelayOffsets `json:"offsetTable"`
 	}
 	b = bytes.TrimPrefix(b, []byte("\ufeff")) // an editor may have added a byte order mark
 	// RocketMQ writes numeric keys without quotes. Turn {1:5} into {"1":5}.

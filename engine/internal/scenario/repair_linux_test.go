@@ -30,23 +30,16 @@ func withoutPrivileges(f func() error) error {
 	return <-done
 }
 
-// These operations failed partway, after they had swapped the queues or recorded the deletion.
-func TestOffline_RejectsAPartlyReadOnlyStoreWithoutAChange(t *testing.T) {
-	f, _ := toRepair(t)
+func TestRepair_RejectsAPartlyReadOnlyStoreWithoutAChange(t *testing.T) {
+	f := toRepair(t)
 	for _, name := range []string{"checkpoint", "commitlog", "consumequeue", "consumequeue/old/0", "index"} {
 		path := filepath.Join(f.Dir, name)
 		info, err := os.Stat(path)
 		noErrors(t, err)
 		noErrors(t, os.Chmod(path, info.Mode()&^0o222))
 		dirtest.Unchanged(t, f.Dir, func() {
-			for operation, run := range map[string]func() error{
-				"Repair":        func() error { _, err := f.Repair(t.Context()); return err },
-				"DeleteTopic":   func() error { _, err := f.DeleteTopic(t.Context(), "old"); return err },
-				"DeleteExpired": func() error { _, err := f.DeleteExpired(t.Context()); return err },
-			} {
-				if err := withoutPrivileges(run); !errors.Is(err, fs.ErrPermission) {
-					t.Errorf("%s with a read-only %s: got %v, want a permission error", operation, name, err)
-				}
+			if err := withoutPrivileges(func() error { return f.repair(t) }); !errors.Is(err, fs.ErrPermission) {
+				t.Errorf("with a read-only %s: got %v, want a permission error", name, err)
 			}
 		})
 		noErrors(t, os.Chmod(path, info.Mode()))

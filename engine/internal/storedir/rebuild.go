@@ -1,0 +1,99 @@
+package storedir
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+
+	"commitlab/engine/fsutil"
+)
+
+// RebuildPath returns the path of the rebuild marker. This empty file tells Open to remove the files
+// of the queues and the index, so that recovery rebuilds them.
+func (l Layout) RebuildPath() string { return l.join("commitlab-rebuild") }
+
+// CheckRepairable returns an error unless the process owns the store's directory, and may write the
+// checkpoint and the directories that a repair changes.
+func (l Layout) CheckRepairable() error {
+	info, err := fsutil.Stat(string(l))
+	if err != nil {
+		return err
+	}
+	if owner := int(info.Sys().(*syscall.Stat_t).Uid); owner != os.Geteuid() {
+		return fmt.Errorf("%w: run the repair as user %d, who owns the directory", fs.ErrPermission, owner)
+	}
+	for _, path := range []string{string(l), l.CheckpointPath(), l.CommitLogDir(), l.ConfigDir()} {
+		if err := fsutil.CheckWritable(path); err != nil {
+			return err
+		}
+	}
+	return l.eachDerivedDir(func(dir string, _ []fs.DirEntry) error { return fsutil.CheckWritable(dir) })
+}
+
+// RequestRebuild saves the ends of the queues that cannot be rebuilt from the log, and then durably
+// creates the rebuild marker.
+func (l Layout) RequestRebuild(ends []QueueEnd) error {
+	if err := l.SaveQueueEnds(ends); err != nil {
+		return err
+	}
+	f, err := fsutil.OpenFile(l.RebuildPath(), os.O_WRONLY|os.O_CREATE)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close(), fsutil.SyncDir(string(l)))
+}
+
+// ClearForRebuild removes the files of the queues and the index if the rebuild marker exists, and
+// then removes the marker. It keeps the directories, which may be links or mount points.
+func (l Layout) ClearForRebuild(syncDir func(dir string) error) error {
+	if _, err := fsutil.Stat(l.RebuildPath()); err != nil {
+		return ignoreMissing(err)
+	}
+	err := l.eachDerivedDir(func(dir string, entries []fs.DirEntry) error {
+		for _, e := range entries {
+			numbered := strings.Trim(e.Name(), "0123456789") == "" // other files are not the store's
+			if e.IsDir() || !numbered {
+				continue
+			}
+			if err := fsutil.Unlink(filepath.Join(dir, e.Name())); err != nil {
+				return err
+			}
+		}
+		return syncDir(dir)
+	})
+	if err != nil {
+		return fmt.Errorf("remove the old queues and index for a repair: %w", err)
+	}
+	return fsutil.Remove(l.RebuildPath())
+}
+
+// eachDerivedDir calls visit for each existing directory that holds the files of a queue or of the
+// index, and for its parents within the store. It follows symbolic links.
+func (l Layout) eachDerivedDir(visit func(dir string, entries []fs.DirEntry) error) error {
+	const queueDepth = 2 // <topic>/<queue id>
+	return errors.Join(
+		walkDirs(l.ConsumeQueueDir(), queueDepth, visit),
+		walkDirs(l.ConsumeQueueExtDir(), queueDepth, visit),
+		walkDirs(l.IndexDir(), 0, visit),
+	)
+}
+
+func walkDirs(dir string, depth int, visit func(dir string, entries []fs.DirEntry) error) error {
+	entries, err := fsutil.ReadDir(dir)
+	if err != nil {
+		return ignoreMissing(err)
+	}
+	for _, e := range entries {
+		if depth == 0 || !e.IsDir() || e.Name() == "lost+found" {
+			continue
+		}
+		if err := walkDirs(filepath.Join(dir, e.Name()), depth-1, visit); err != nil {
+			return err
+		}
+	}
+	return visit(dir, entries)
+}

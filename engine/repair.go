@@ -1,0 +1,159 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"commitlab/engine/audit"
+	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/delayqueue"
+	"commitlab/engine/internal/recovery"
+	"commitlab/engine/internal/storedir"
+	"commitlab/engine/message"
+)
+
+// ErrDelayLevels means that [Repair] needs Options.DelayLevels, because delayed messages are
+// waiting. The log does not record their delays, and the default could deliver them too early.
+var ErrDelayLevels = errors.New("the store's delay levels must be specified")
+
+// Repair rebuilds the consume queues and the index of a closed store from its commit log, and
+// returns the number of records in the log. Only the owner of dir may call it.
+//
+// Repair neither deletes nor delivers messages, and every queue keeps its next offset. Delivery
+// times are computed again from o.DelayLevels. The filter bitmaps of RocketMQ's queue extensions are
+// lost. Like every Open, Repair truncates a partly written last record.
+//
+// Repair first verifies the whole log. It leaves the directory unchanged if it rejects it, with an
+// error of [Open], [ErrDelayLevels], audit.ErrNoStore or fs.ErrPermission. The same holds if ctx has
+// ended by then; later, ctx is ignored. If Repair is killed or fails after it has begun to remove
+// the old files, the next Open finishes the work, with its own options.
+func Repair(ctx context.Context, dir string, o Options) (records int64, err error) {
+	if err := audit.CheckStore(dir); err != nil {
+		return 0, err
+	}
+	lock, err := storedir.Lock(dir)
+	if err != nil {
+		return 0, fmt.Errorf("repair store %s: %w", dir, err)
+	}
+	records, err = repairLocked(ctx, lock, o)
+	if corrupt, ok := errors.AsType[*CorruptionError](err); ok && corrupt.NextValid < 0 { // at the end of the log
+		err = fmt.Errorf("%w; if the directory is a copy of a running store, or the loss of the last messages is acceptable, remove %s and try again",
+			err, lock.Dir.CheckpointPath())
+	}
+	if err := errors.Join(err, lock.Release()); err != nil {
+		return 0, fmt.Errorf("repair store %s: %w", dir, err)
+	}
+	return records, nil
+}
+
+func repairLocked(ctx context.Context, lock *storedir.Locked, o Options) (records int64, err error) {
+	dir := lock.Dir
+	if err := dir.CheckRepairable(); err != nil {
+		return 0, err
+	}
+	// Resolve the options once, while the old files still show their sizes.
+	opt, err := o.forRepair(dir).resolveForDir(dir)
+	if err != nil {
+		return 0, err
+	}
+
+	// Recover with the old queues first, because they may show which topics RocketMQ has deleted.
+	s := newStore(lock, opt)
+	ends, err := s.recoverForRepair(ctx, o.DelayLevels != "")
+	if err != nil {
+		return 0, errors.Join(err, s.abandon())
+	}
+	s.start()
+	if err := s.shutDown(); err != nil {
+		return 0, err
+	}
+
+	if err := dir.RequestRebuild(ends); err != nil {
+		return 0, err
+	}
+	s, err = openLocked(lock, opt)
+	if err != nil {
+		return 0, err
+	}
+	if err := s.shutDown(); err != nil {
+		return 0, err
+	}
+	if s.indexIncomplete {
+		return 0, errors.New("the index could not be written completely; the next Open completes it")
+	}
+	return s.recovery.RecordsScanned, nil
+}
+
+// forRepair returns the options with which Repair opens the store in dir. It ignores read errors,
+// which opening the store reports.
+func (o Options) forRepair(dir storedir.Layout) Options {
+	o.RecoverFrom = RecoverFirst
+	o.DisableDispatch = false
+	o.DisableIndex = false
+	o.Populate = PopulateNone
+	o.Destroy = DestroyBlocking
+	o.manualMaintenance = true
+	o.disablePreallocate = true
+	if topics, _ := fsutil.List(dir.ConsumeQueueExtDir()); len(topics) > 0 {
+		o.ConsumeQueueExt = true
+	}
+	if checkpoint, _ := dir.ReadCheckpoint(); checkpoint.Replicated {
+		o.Replicated = true // unconfirmed messages must not become readable
+	}
+	return o
+}
+
+// recoverForRepair is like loadAndRecover, but also returns the ends of the queues whose records
+// have all expired. It saves them before recovery, which may truncate a queue at a corrupt entry.
+func (s *Store) recoverForRepair(ctx context.Context, levelsGiven bool) ([]storedir.QueueEnd, error) {
+	began := time.Now()
+	opener, err := s.inspect()
+	if err != nil {
+		return nil, err
+	}
+	if !levelsGiven && hasWaitingMessages(opener) {
+		return nil, ErrDelayLevels
+	}
+	ends, err := s.expiredQueueEnds(opener)
+	if err := errors.Join(err, ctx.Err()); err != nil {
+		return nil, err
+	}
+	if err := s.lock.Claim(); err != nil {
+		return nil, err
+	}
+	if err := s.cleaner.QueueEnds.Replace(ends); err != nil {
+		return nil, err
+	}
+	return ends, s.recoverInspected(opener, began)
+}
+
+// hasWaitingMessages reports whether the log has delayed messages past the saved delivery progress.
+func hasWaitingMessages(opener *recovery.Opener) bool {
+	for queue, span := range opener.End.QueueSpans {
+		if queue.Topic == message.ScheduleTopic && span.NextQueueOffset > opener.DelayOffsets[delayqueue.LevelOf(queue.ID)] {
+			return true
+		}
+	}
+	return false
+}
+
+// expiredQueueEnds returns the queue ends that are already saved, and the ends of all queues that
+// have no record in the log. If a queue is listed twice, recovery uses the higher offset.
+func (s *Store) expiredQueueEnds(opener *recovery.Opener) ([]storedir.QueueEnd, error) {
+	entries, err := audit.LastExpired(string(s.dir), s.log.MinOffset())
+	if err != nil {
+		return nil, err
+	}
+	ends := slices.Clone(s.cleaner.QueueEnds.Saved)
+	for _, e := range entries {
+		if span := opener.End.QueueSpans[commitlog.QueueKey{Topic: e.Topic, ID: e.QueueID}]; span.To > 0 {
+			continue
+		}
+		ends = append(ends, storedir.QueueEnd{Topic: e.Topic, ID: e.QueueID, NextOffset: e.QueueOffset + 1, LogEnd: e.End()})
+	}
+	return ends, nil
+}
