@@ -61,7 +61,8 @@ func repairLocked(ctx context.Context, lock *storedir.Locked, o Options) (record
 		return 0, err
 	}
 
-	// Recover with the old queues first, because they may show which topics RocketMQ has deleted.
+	// Recover with the old queues first. They distinguish a topic that was created again from a
+	// record with a corrupt queue offset.
 	s := newStore(lock, opt)
 	ends, err := s.recoverForRepair(ctx, o.DelayLevels != "")
 	if err != nil {

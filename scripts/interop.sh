@@ -11,6 +11,7 @@
 #   - after every step both stores read the same data, including every acknowledged message,
 #     except that RocketMQ may lose keys when it is killed;
 #   - Go finds every acknowledged message under exactly the keys that were put;
+#   - Go rebuilds the queues that Java deleted and did not write to again;
 #   - after topics were deleted and recreated, `loadgen store repair` rebuilds the same queues as
 #     Java has.
 #
@@ -127,11 +128,22 @@ deleted() {
     puts=()
   fi
   put "$2" delete.script close
+  [ "$2" = go ] || rebuild_deleted
   same closed
   repaired
   put "$1" more.script close
   same closed
   repaired
+}
+
+# rebuild_deleted lets Go open ./store after Java's deletions, and checks where the queues continue.
+# Queue 0 of "recreated", "fewer" and "twice" has restarted. Go rebuilds the other deleted queues.
+rebuild_deleted() {
+  "$interop" steps recreated/1/1 {deleted,fewer,twice}/2/2 > rebuild.script
+  put go rebuild.script close
+  local got want="3 5 5 2 3 1 3"
+  got=$(grep -o '"queueOffset":[0-9]*' rebuild.script.results | cut -d : -f 2 | xargs)
+  [ "$got" = "$want" ] || fail "go continues the queues at $got, want $want"
 }
 
 # recreated_killed kills Java after it has deleted and recreated a topic.

@@ -128,22 +128,13 @@ func (l *logWalk) lostRecordAtEnd(end recovery.End, queues *queueTable) bool {
 	return hasQueueEntry && wasFlushed
 }
 
-// findDeletions infers which topics RocketMQ has deleted, in the same way as engine.Open; see
+// findDeletions finds the queues whose offsets restart at 0, in the same way as engine.Open; see
 // [recovery.FindDeletions]. It returns the deletions that are missing from r.State, and the updated
 // list of all deleted topics.
 func (r *Report) findDeletions(end recovery.End, queues *queueTable) ([]recovery.Deletion, storedir.DeletedTopics) {
-	evidence := recovery.Evidence{
-		CleanShutdown:     !r.State.Abort,
-		RecordSpans:       end.QueueSpans,
-		BrokerTopics:      storedir.Layout(r.Dir).BrokerTopics(),
-		RecordedDeletions: r.State.DeletedTopics,
-		EntryRanges:       make(map[commitlog.QueueKey]commitlog.Range),
-	}
-	if c := r.State.Checkpoint; c != nil {
-		evidence.Checkpoint = *c
-	}
+	entryRanges := make(map[commitlog.QueueKey]commitlog.Range)
 	for _, q := range queues.all {
-		evidence.EntryRanges[commitlog.QueueKey{Topic: q.topic, ID: q.id}] = q.logRange
+		entryRanges[commitlog.QueueKey{Topic: q.topic, ID: q.id}] = q.logRange
 	}
-	return recovery.FindDeletions(evidence)
+	return recovery.FindDeletions(end.QueueSpans, entryRanges, r.State.DeletedTopics)
 }

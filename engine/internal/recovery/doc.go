@@ -4,7 +4,7 @@
 //
 //   - [FindStart] decides where to start verifying and dispatching the commit log.
 //   - [FindEnd] decides where the log ends and how to handle corruption.
-//   - [FindDeletions] infers the topics that RocketMQ has deleted.
+//   - [FindDeletions] finds the queues that RocketMQ has deleted and created again.
 //   - [Deliveries] finds the delayed messages that have already been delivered.
 //
 // An [Opener] gathers their inputs and applies them, in four steps:

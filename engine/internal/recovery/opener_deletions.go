@@ -1,75 +1,67 @@
 package recovery
 
 import (
+	"slices"
+
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/commitlog"
-	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/storedir"
 )
 
-// findDeletions infers which topics RocketMQ has deleted, and marks their queues for a rebuild. If
-// any deletion is new, it logs a warning and sets o.inferredDeletions. It changes no file.
-func (o *Opener) findDeletions() (err error) {
-	queues := o.Queues
-	if queues == nil {
-		// Dispatch is disabled, so open the queues only for this check. The check cannot wait for a
-		// later Open: the next checkpoint no longer shows that RocketMQ was the last writer.
-		lastWrittenByRocketMQ := !o.LoadedCheckpoint.Positions.Known
-		if !lastWrittenByRocketMQ || !fsutil.MayExist(o.cfg.Dir.ConsumeQueueDir()) {
-			return nil
-		}
-		queues, err = o.openDisabledQueues()
-		if err != nil { // the commit log is still usable
-			o.cfg.Logger.Warn("cannot read the consume queues, so topics that RocketMQ has deleted are not detected",
-				"err", err)
-			return nil
-		}
-		defer queues.Close()
+// findDeletions finds the queues that RocketMQ has deleted and created again. If any deletion is
+// new, it logs a warning and sets o.inferredDeletions. It changes no file.
+func (o *Opener) findDeletions() error {
+	if o.Queues == nil { // dispatch is disabled
+		return nil
 	}
-
-	evidence, err := o.gatherEvidence(queues)
+	recorded, err := o.cfg.Dir.LoadDeletedTopics()
 	if err != nil {
 		return err
 	}
-	newDeletions, allDeletions := FindDeletions(evidence)
+	entryRanges := make(map[commitlog.QueueKey]commitlog.Range)
+	for _, q := range o.Queues.All() {
+		key := commitlog.QueueKey{Topic: q.Topic, ID: q.ID}
+		entryRanges[key] = commitlog.Range{From: q.FirstPhysical(), To: q.MaxPhysical()}
+	}
+	newDeletions, allDeletions := FindDeletions(o.End.QueueSpans, entryRanges, recorded)
 	for _, d := range newDeletions {
-		o.cfg.Logger.Warn("detected a topic that RocketMQ has deleted; its old messages are not added to the consume queue",
-			"topic", d.Topic, "queue", d.ID, "beforeOffset", d.Before,
-			"evidence", d.Reason, "recordedIn", o.cfg.Dir.DeletedTopicsPath())
+		o.cfg.Logger.Warn("the offsets of a consume queue restart at 0; its older messages count as deleted with their topic",
+			"topic", d.Topic, "queue", d.ID, "beforeOffset", d.Before, "recordedIn", o.cfg.Dir.DeletedTopicsPath())
 	}
 	if len(newDeletions) > 0 {
 		o.inferredDeletions = allDeletions
 	}
-	o.discardDeleted(queues, allDeletions)
+	o.discardDeleted(allDeletions)
+	o.warnOfMissingQueues(allDeletions)
 	return nil
 }
 
-// gatherEvidence returns the facts from which FindDeletions infers the topics that RocketMQ has
-// deleted.
-func (o *Opener) gatherEvidence(queues *consumequeue.Table) (Evidence, error) {
-	recorded, err := o.cfg.Dir.LoadDeletedTopics()
-	if err != nil {
-		return Evidence{}, err
+// warnOfMissingQueues logs a warning for each topic that has undeleted records of a missing queue.
+func (o *Opener) warnOfMissingQueues(deleted storedir.DeletedTopics) {
+	if o.cfg.StartRule == FromFirstFile && len(o.Queues.All()) == 0 {
+		return // a deliberate rebuild of all queues, as in a repair
 	}
-	entryRanges := make(map[commitlog.QueueKey]commitlog.Range) // the log range that each queue points to
-	for _, q := range queues.All() {
-		key := commitlog.QueueKey{Topic: q.Topic, ID: q.ID}
-		entryRanges[key] = commitlog.Range{From: q.FirstPhysical(), To: q.MaxPhysical()}
+	saved := o.LoadedCheckpoint.Positions
+	missing := make(map[string][]int32)
+	for key, span := range o.End.QueueSpans {
+		hasLiveRecords := span.To > deleted[key.Topic].BeforeIn(key.ID)
+		// It is normal for a crash to lose a queue that is newer than the checkpoint.
+		neverSynced := !o.onDisk.CleanShutdown && saved.Known && span.From >= saved.QueuesDurable
+		if hasLiveRecords && !neverSynced && o.Queues.Get(key.Topic, key.ID) == nil {
+			missing[key.Topic] = append(missing[key.Topic], key.ID)
+		}
 	}
-	return Evidence{
-		CleanShutdown:     o.onDisk.CleanShutdown,
-		Checkpoint:        o.LoadedCheckpoint,
-		RecordSpans:       o.End.QueueSpans,
-		EntryRanges:       entryRanges,
-		BrokerTopics:      o.cfg.Dir.BrokerTopics(),
-		RecordedDeletions: recorded,
-	}, nil
+	for topic, ids := range missing {
+		slices.Sort(ids)
+		o.cfg.Logger.Warn("consume queues are missing and are rebuilt from the commit log; if RocketMQ deleted them, their messages reappear",
+			"topic", topic, "queues", ids)
+	}
 }
 
 // discardDeleted discards each queue that still has entries for deleted records. It moves the start
 // of dispatch back to the deletion, so that the queue is rebuilt from the later records.
-func (o *Opener) discardDeleted(queues *consumequeue.Table, deleted storedir.DeletedTopics) {
-	for _, q := range queues.All() {
+func (o *Opener) discardDeleted(deleted storedir.DeletedTopics) {
+	for _, q := range o.Queues.All() {
 		deletedBefore := deleted[q.Topic].BeforeIn(q.ID)
 		hasEntries := q.MaxPhysical() > 0
 		if hasEntries && q.FirstPhysical() < deletedBefore {
@@ -81,17 +73,13 @@ func (o *Opener) discardDeleted(queues *consumequeue.Table, deleted storedir.Del
 	}
 }
 
-// saveInferredDeletions saves the list of topics that RocketMQ is inferred to have deleted. It must
-// run before Recover writes the abort marker and the checkpoint, because the inference depends on
-// their previous state. If the disk is full, the list is saved later by the cleaner.
+// saveInferredDeletions saves the deletions that Inspect has found, because a later Open may not
+// read that part of the log. If the disk is full, the list is saved later by the cleaner.
 func (o *Opener) saveInferredDeletions() error {
 	if o.inferredDeletions == nil {
 		return nil
 	}
 	err := o.cfg.Dir.SaveDeletedTopics(o.inferredDeletions)
-	if o.Dispatch == nil { // only the dispatcher can keep the list for a later save
-		return err
-	}
 	saved := err == nil
 	if !saved && !fsutil.IsDiskFull(err) {
 		return err

@@ -92,9 +92,6 @@ func TestVerify_AgreesWithOpenOnBrokerStores(t *testing.T) {
 			}
 		})
 	}
-	if listed := storedir.Layout(brokerStore(t, "default")).BrokerTopics(); !listed["T"] {
-		t.Errorf("the broker's table has topic T, got %v", listed)
-	}
 }
 
 // A torn record after the durable offset is normal after a crash and needs no operator. The same

@@ -1,10 +1,14 @@
 package scenario
 
 import (
+	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -14,14 +18,16 @@ import (
 	"commitlab/engine/internal/storedir"
 )
 
-// These are the queue bounds of the archives with deleted topics when RocketMQ stopped; see
+// These are the queue bounds after opening an archive with deleted topics; see
 // bench/target/rocketmq/pack.sh.
 const (
-	liveQueues = "fewer/0:[0,2) kept/0:[0,4) recreated/0:[0,3) twice/0:[0,1)"
-	// These bounds include the deleted topic, for cases in which it cannot be distinguished from a
-	// lost one.
-	liveAndDeleted = "deleted/0:[0,5) deleted/1:[0,5) " + liveQueues
+	otherQueues = "fewer/0:[0,2) fewer/1:[0,3) fewer/2:[0,3) kept/0:[0,4) recreated/0:[0,3) twice/0:[0,1) twice/1:[0,3)"
+	allQueues   = "deleted/0:[0,5) deleted/1:[0,5) " + otherQueues
 )
+
+// rebuiltQueueLines matches the lines of a dump about the queues that are missing in these archives.
+var rebuiltQueueLines = regexp.MustCompile(
+	`(?m)^\{"kind":"\w+","topic":("deleted","queueId":|"(fewer|twice)","queueId":[12]).*\n`)
 
 func queueBounds(s *Store) string {
 	var all []string
@@ -65,22 +71,6 @@ func (p *peerPack) remove(t *testing.T, name string) {
 	}
 }
 
-// list writes a broker's topic table with the given topics.
-func (p *peerPack) list(t *testing.T, topics ...string) {
-	t.Helper()
-	var table []string
-	for _, topic := range topics {
-		table = append(table, fmt.Sprintf(`%q:{"topicName":%[1]q,"perm":6}`, topic))
-	}
-	text := `{"dataVersion":{"counter":3},"topicConfigTable":{` + strings.Join(table, ",") + "}}"
-	if err := storedir.Layout(p.dir).MakeConfigDir(); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(p.dir, "config", "topics.json"), []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func eachDeletedPack(t *testing.T, kinds []string, test func(t *testing.T, p *peerPack)) {
 	for _, version := range []string{"v4.9.8", "v5.5.1"} {
 		for _, kind := range kinds {
@@ -93,26 +83,49 @@ var shutDown = []string{"deleted", "deleted-expired"}
 
 // apache/rocketmq#4774, #1852: RocketMQ leaves the records of a deleted topic in the log and
 // assigns its queue offsets again.
-func TestPeerDeletedTopics_StayDeleted(t *testing.T) {
+func TestPeerDeletedTopics_AreRebuiltFromTheirLastRestart(t *testing.T) {
+	skipIfShort(t)
+	t.Parallel()
+	eachDeletedPack(t, []string{"deleted", "deleted-expired", "deleted-killed"}, func(t *testing.T, p *peerPack) {
+		p.verify(t, audit.Recoverable)
+		p.expectQueues(t, allQueues)
+		p.remove(t, "consumequeue")
+		p.expectQueues(t, allQueues)
+	})
+}
+
+func TestPeerDeletedTopics_MatchRocketMQExceptInRebuiltQueues(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	eachDeletedPack(t, shutDown, func(t *testing.T, p *peerPack) {
-		p.verify(t, "")
-		s := p.open(t)
-		p.check(t, s)
-		if err := s.Close(); err != nil {
-			t.Fatal(err)
+		var dump bytes.Buffer
+		noErrors(t, interop.WriteDump(p.open(t), p.release, &dump))
+		want := rebuiltQueueLines.ReplaceAll(p.answers, nil)
+		got := rebuiltQueueLines.ReplaceAll(dump.Bytes(), nil)
+		if _, err := interop.CompareDumps(bytes.NewReader(want), bytes.NewReader(got), p.release); err != nil {
+			t.Error(err)
 		}
-		p.expectQueues(t, liveQueues)
-		// The deletions were recorded, so a rebuild does not need the old queues.
-		p.remove(t, "consumequeue")
-		p.expectQueues(t, liveQueues)
 	})
+}
+
+func TestPeerDeletedTopics_ReappearWithAWarningUntilDeletedAgain(t *testing.T) {
+	p := unpackPeer(t, "v5.5.1-deleted")
+	for _, wantWarning := range []bool{true, false} {
+		var log lines
+		s, err := Open(p.dir, p.script.Header.Options(Options{Logger: log.logger(), RecoverFrom: RecoverFirst}))
+		noErrors(t, err)
+		warned := regexp.MustCompile(`level=WARN .* topic=deleted`).MatchString(log.String())
+		if warned != wantWarning {
+			t.Errorf("warned of the topic: %t, want %t\n%s", warned, wantWarning, log.String())
+		}
+		noErrors(t, s.DeleteTopic("deleted"), s.Close())
+	}
+	p.expectQueues(t, otherQueues)
 }
 
 // RocketMQ 5 can store messages and stop without changing the times in the checkpoint, which then
 // still looks as this engine left it.
-func TestPeerDeletedTopics_StayDeletedUnderAnUnchangedCheckpoint(t *testing.T) {
+func TestPeerDeletedTopics_AreRebuiltUnderAnUnchangedCheckpoint(t *testing.T) {
 	p := unpackPeer(t, "v5.5.1-deleted")
 	file, c, err := storedir.Layout(p.dir).OpenCheckpoint()
 	if err != nil {
@@ -122,17 +135,17 @@ func TestPeerDeletedTopics_StayDeletedUnderAnUnchangedCheckpoint(t *testing.T) {
 	if err := errors.Join(file.Save(c), file.Close()); err != nil {
 		t.Fatal(err)
 	}
-	p.expectQueues(t, liveQueues)
+	p.expectQueues(t, allQueues)
 }
 
 // apache/rocketmq#4774: a repair left the live messages of a recreated topic in no queue.
-func TestPeerDeletedTopics_StayDeletedInARepair(t *testing.T) {
+func TestPeerDeletedTopics_KeepTheirNewMessagesInARepair(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	eachDeletedPack(t, shutDown, func(t *testing.T, p *peerPack) {
 		p.repair(t)
 		p.verify(t, "")
-		p.expectQueues(t, liveQueues)
+		p.expectQueues(t, allQueues)
 	})
 }
 
@@ -143,24 +156,34 @@ func (p *peerPack) repair(t *testing.T) {
 	}
 }
 
-// No record is lost if a lost queue is mistaken for a deleted topic.
-func TestPeerDeletedTopics_CanBeRestored(t *testing.T) {
-	t.Parallel()
+// At startup, RocketMQ may dispatch only the last records of a deleted topic again. It then writes
+// filler entries in place of the earlier ones.
+func TestPeerDeletedTopics_AreCompletedIfPartlyDispatchedAgain(t *testing.T) {
+	const queueFile = "consumequeue/deleted/0/00000000000000000000"
+	rebuilt := unpackPeer(t, "v5.5.1-deleted")
+	rebuilt.expectQueues(t, allQueues)
+	entries, err := os.ReadFile(filepath.Join(rebuilt.dir, queueFile))
+	noErrors(t, err)
+	// A filler has the log offset 0 and the largest size.
+	binary.BigEndian.PutUint64(entries, 0)
+	binary.BigEndian.PutUint32(entries[8:], math.MaxInt32)
+
 	p := unpackPeer(t, "v5.5.1-deleted")
-	p.repair(t)
-	deleted, err := storedir.Layout(p.dir).LoadDeletedTopics()
-	if err != nil {
-		t.Fatal(err)
-	}
-	delete(deleted, "deleted")
-	if err := storedir.Layout(p.dir).SaveDeletedTopics(deleted); err != nil {
-		t.Fatal(err)
-	}
-	p.repair(t)
-	p.expectQueues(t, liveAndDeleted)
+	create(t, p.dir, queueFile, string(entries))
+	p.verify(t, audit.Recoverable)
+	p.expectQueues(t, allQueues)
 }
 
-func TestPeerDeletedTopics_ContinueWithRocketMQsOffsets(t *testing.T) {
+// Release 0.3 also recorded deletions of single queues whose offsets did not restart.
+func TestPeerDeletedTopics_StayDeletedIfRecorded(t *testing.T) {
+	p := unpackPeer(t, "v5.5.1-deleted")
+	const before = 76192 // the end of the topic's records
+	recorded := storedir.DeletedTopics{"deleted": {QueueBefore: map[int32]int64{0: before, 1: before}}}
+	noErrors(t, storedir.Layout(p.dir).SaveDeletedTopics(recorded))
+	p.expectQueues(t, otherQueues)
+}
+
+func TestPeerDeletedTopics_ContinueAfterTheirLastRecord(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	eachDeletedPack(t, shutDown, func(t *testing.T, p *peerPack) {
@@ -175,7 +198,8 @@ func TestPeerDeletedTopics_ContinueWithRocketMQsOffsets(t *testing.T) {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		const want = "deleted/0:[0,1) fewer/0:[0,3) fewer/1:[0,1) kept/0:[0,4) recreated/0:[0,4) twice/0:[0,1)"
+		const want = "deleted/0:[0,6) deleted/1:[0,5) fewer/0:[0,3) fewer/1:[0,4) fewer/2:[0,3) " +
+			"kept/0:[0,4) recreated/0:[0,4) twice/0:[0,1) twice/1:[0,3)"
 		p.expectQueues(t, want)
 		p.remove(t, "consumequeue")
 		p.expectQueues(t, want)
@@ -198,43 +222,19 @@ func TestPeerDeletedTopics_SurviveEveryWayToOpen(t *testing.T) {
 				if err := s.Close(); err != nil {
 					t.Fatal(err)
 				}
-				p.expectQueues(t, liveQueues)
-			})
-		})
-	}
-}
-
-// After a kill, or if all queues are lost, a missing queue does not prove that its topic was
-// deleted.
-func TestPeerDeletedTopics_WithoutCleanQueuesNeedTheTopicTable(t *testing.T) {
-	skipIfShort(t)
-	t.Parallel()
-	for _, listed := range []bool{false, true} {
-		t.Run(fmt.Sprint("listed=", listed), func(t *testing.T) {
-			test := func(t *testing.T, p *peerPack) {
-				want := liveAndDeleted
-				if listed {
-					p.list(t, "recreated", "fewer", "twice", "kept")
-					want = liveQueues
-				}
-				p.verify(t, audit.Recoverable)
-				p.expectQueues(t, want)
-			}
-			eachDeletedPack(t, []string{"deleted-killed"}, test)
-			eachDeletedPack(t, shutDown, func(t *testing.T, p *peerPack) {
-				p.remove(t, "consumequeue")
-				test(t, p)
+				p.expectQueues(t, allQueues)
 			})
 		})
 	}
 }
 
 func TestPeerLostQueues_AreRebuilt(t *testing.T) {
-	t.Run("of a listed topic", func(t *testing.T) {
-		p := unpackPeer(t, "v5.5.1-deleted")
-		p.list(t, "recreated", "fewer", "twice", "kept")
-		p.remove(t, "consumequeue/kept")
-		p.expectQueues(t, liveQueues)
+	t.Run("all of them", func(t *testing.T) {
+		eachDeletedPack(t, shutDown, func(t *testing.T, p *peerPack) {
+			p.remove(t, "consumequeue")
+			p.verify(t, audit.Recoverable)
+			p.expectQueues(t, allQueues)
+		})
 	})
 	t.Run("next to another queue of the topic", func(t *testing.T) {
 		p := unpackPeer(t, "v5.5.1-clean")

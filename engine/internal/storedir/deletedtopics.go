@@ -3,7 +3,7 @@ package storedir
 import "maps"
 
 // DeletedTopics holds, by name, the deleted topics that may still have records in the commit log.
-// It includes deletions made by this engine and deletions by RocketMQ that recovery has inferred.
+// It includes deletions made by this engine and queues that RocketMQ deleted and created again.
 // RocketMQ does not read this list, so its recovery may put those records back into queues.
 type DeletedTopics map[string]DeletedTopic
 
@@ -15,8 +15,7 @@ type DeletedTopic struct {
 	// offsets continue after the queue files have been removed.
 	Next map[int32]int64 `json:"next"`
 	// QueueBefore maps a queue id to the log offset below which that queue's records are deleted.
-	// It is used for topics deleted by RocketMQ, where recovery has to infer an offset for each
-	// queue.
+	// Recovery sets it when the offsets of a queue restart at 0 in the log.
 	QueueBefore map[int32]int64 `json:"queueBefore,omitempty"`
 }
 
