@@ -19,6 +19,7 @@ const (
 	Sync          Cause = "sync to disk"
 	Discard       Cause = "discarding freed blocks"
 	NoCPU         Cause = "waiting for a CPU"
+	Quota         Cause = "CPU quota"
 	Hypervisor    Cause = "stopped by the hypervisor"
 	Signal        Cause = "stopped by a signal"
 )
@@ -39,6 +40,18 @@ const (
 	StoreSpace   Cause = "store: next file or buffer"
 	StoreReads   Cause = "store: queue of reads"
 	StorePause   Cause = "store: pause"
+)
+
+// These causes, and GC, are the pauses of a JVM. They appear only under the operation Machine.
+const (
+	// Safepoint lasts from the request for a pause until the last Java thread has stopped.
+	Safepoint Cause = "JVM pause: slow safepoint"
+	// SafepointFault is the same, if the last thread was late because of a page fault.
+	SafepointFault Cause = "JVM pause: page fault delays safepoint"
+	// VMOperation is a pause without a collection, such as a thread dump.
+	VMOperation Cause = "JVM pause: thread dump or similar"
+	// JVMPause is a pause whose kind is not known, as in a JVM that does not share its counters.
+	JVMPause Cause = "JVM pause of unknown kind"
 )
 
 const (

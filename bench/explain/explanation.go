@@ -30,6 +30,8 @@ const (
 	Pipe = "pipe"
 	// Machine has the stalls that hit any thread of the process, inside or outside of a call. They also
 	// delay requests and replies on their way. Its time overlaps with that of the other operations.
+	// Quota, Signal, GC and the pauses of a JVM stop the whole process, and their totals here are
+	// wall-clock time.
 	Machine = "machine"
 )
 
@@ -50,6 +52,16 @@ type Explanation struct {
 	LostEvents uint64 `json:"lost_events"`
 	// Exited reports that a watched process ended before the trace did.
 	Exited bool `json:"exited,omitempty"`
+	// QuotaCPUs is the CPU quota that throttled the process, or 0 if none did. Throttled is the time
+	// that cpu.stat reports for it, which is a sum over all CPUs. The wall-clock time is the total of
+	// Machine and Quota.
+	QuotaCPUs float64       `json:"-"`
+	Throttled time.Duration `json:"-"`
+	// IOLimit describes the I/O limits of the process's cgroup and its parents, such as
+	// "8:0 rbps=1048576". It is empty if there are none. They need not have been reached.
+	IOLimit string `json:"-"`
+	// Unseen has a sentence for each source that could not be read, such as the counters of a JVM.
+	Unseen []string `json:"-"`
 	// Profile has the lost time by stack, with the labels "operation" and "cause".
 	Profile *profile.Profile `json:"-"`
 }
