@@ -1,10 +1,6 @@
 package engine
 
-import (
-	"fmt"
-
-	"commitlab/engine/internal/logio"
-)
+import "fmt"
 
 // A View holds the single message that [Store.At] returns. Its bytes are valid until the view is
 // released. The rules of [Result] for copies and concurrent use apply to a View too.
@@ -53,7 +49,7 @@ func (s *Store) At(offset int64) (v View, err error) {
 	if s.reader.IsClosing() {
 		return View{}, fmt.Errorf("read commit log: %w", ErrClosing)
 	}
-	view, err := s.reader.ReadRecord(&v.Record, offset, logio.UnknownSize)
+	view, err := s.reader.ReadRecord(&v.Record, offset, unknownSize)
 	if err != nil {
 		// Reading from the middle of an intact record also looks like corruption.
 		if isCorruption(err) && s.log.IsInterior(offset) {

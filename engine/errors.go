@@ -2,12 +2,14 @@ package engine
 
 import (
 	"errors"
+	"fmt"
 
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/commitlog"
-	"commitlab/engine/internal/delayqueue"
 	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/retention"
+	"commitlab/engine/internal/schedule"
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 )
@@ -26,7 +28,7 @@ var (
 	ErrRecordTooLarge = message.ErrRecordTooLarge
 	// ErrNoTimer means that the message asks for an exact delivery time with the property
 	// TIMER_DELIVER_MS, TIMER_DELAY_SEC or TIMER_DELAY_MS. Only delay levels are supported.
-	ErrNoTimer = delayqueue.ErrNoTimer
+	ErrNoTimer = schedule.ErrNoTimer
 
 	// ErrDiskFull means that the disk has no space or is fuller than Options.DiskWarningPercent,
 	// and that no file may be deleted. A retry may succeed once space has been freed.
@@ -120,3 +122,17 @@ func isCorruption(err error) bool {
 	_, ok := errors.AsType[*CorruptionError](err)
 	return ok
 }
+
+// classify wraps a commit log error in ErrDiskFull or ErrClosing where one of them applies.
+func classify(err error) error {
+	switch {
+	case fsutil.IsDiskFull(err):
+		return fmt.Errorf("%w: %w", ErrDiskFull, err)
+	case errors.Is(err, segment.ErrClosed), errors.Is(err, segment.ErrBuffersClosed):
+		return fmt.Errorf("%w: %w", ErrClosing, err)
+	}
+	return err
+}
+
+// unreadable wraps err in ErrUnreadable.
+func unreadable(err error) error { return fmt.Errorf("%w: %w", ErrUnreadable, err) }

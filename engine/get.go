@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"commitlab/engine/internal/consumequeue"
-	"commitlab/engine/internal/logio"
 	"commitlab/engine/mmap"
 )
 
@@ -169,7 +168,7 @@ func (s *Store) readQueue(r *GetResult, req *getRequest) error {
 	}
 	if err != nil {
 		s.dispatch.QuarantineIfTruncated(q.Queue, q.Topic, q.ID, req.startOffset)
-		return fmt.Errorf("get from queue %s: %w", q.Dir(), s.reader.OrClosing(logio.Unreadable(err)))
+		return fmt.Errorf("get from queue %s: %w", q.Dir(), s.reader.OrClosing(unreadable(err)))
 	}
 	defer entries.Release()
 
@@ -185,7 +184,7 @@ func (s *Store) readQueue(r *GetResult, req *getRequest) error {
 	if r.Status == Found {
 		return nil // deliver the earlier messages; the next Get reports the fault
 	}
-	return readError(q.Queue, r.Next, logio.Unreadable(err))
+	return readError(q.Queue, r.Next, unreadable(err))
 }
 
 func readError(q *consumequeue.Queue, offset int64, err error) error {
@@ -216,7 +215,7 @@ func (s *Store) readMessages(r *GetResult, req *getRequest, entries *consumequeu
 		source.unusedCopies = s.gatherOldRecords(r, req, entries)
 	} else if req.filter == nil {
 		// Without a filter, every record is needed, so prefetch them into the CPU cache.
-		source.prefetcher.EntryCount = min(req.maxMessages, s.readLimits.cached.messages, entries.Len())
+		source.prefetcher.entryCount = min(req.maxMessages, s.readLimits.cached.messages, entries.Len())
 	}
 	return s.addMessages(r, req, entries, &source)
 }
@@ -237,7 +236,7 @@ func (s *Store) addMessages(r *GetResult, req *getRequest, entries *consumequeue
 			return nil
 		}
 		source.prefetcher.Advance(s.log, entries, entry)
-		if logio.IsEntryLost(q, entries, offset, entry) {
+		if q.IsEntryLost(entries, offset, entry) {
 			return s.endAtMissingEntry(r, req.queue)
 		}
 		isPlaceholder := entry.IsPrefill()
@@ -272,7 +271,7 @@ func (s *Store) addMessages(r *GetResult, req *getRequest, entries *consumequeue
 }
 
 // wasDeleted reports whether reading the message of entry failed with err because retention has
-// deleted a file. The caller must have ruled out a lost entry (logio.IsEntryLost), which is invalid
+// deleted a file. The caller must have ruled out a lost entry (Queue.IsEntryLost), which is invalid
 // too.
 func wasDeleted(entry consumequeue.Entry, err error) bool {
 	queueFileDeleted := !entry.Valid() // its entries then read as zeros
@@ -282,7 +281,7 @@ func wasDeleted(entry consumequeue.Entry, err error) bool {
 // endAtMissingEntry ends a Get because the queue entry at r.Next is lost, and asks the dispatcher
 // to rebuild the queue. It returns an error only if r has no messages yet.
 func (s *Store) endAtMissingEntry(r *GetResult, q consumequeue.NamedQueue) error {
-	lostErr := logio.RequestRebuild(s.dispatch, q.Topic, q.ID, r.Next) // never nil
+	lostErr := requestRebuild(s.dispatch, q.Topic, q.ID, r.Next) // never nil
 	if r.Status == Found {
 		return nil // deliver the earlier messages; the next Get reports the error
 	}

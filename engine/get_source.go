@@ -4,7 +4,7 @@ import (
 	"commitlab/engine/internal/blockcache"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
-	"commitlab/engine/internal/logio"
+	"commitlab/engine/message"
 )
 
 // A recordSource supplies the records of one Get, in the order of their queue entries.
@@ -13,8 +13,8 @@ type recordSource struct {
 	unusedCopies []blockcache.Item
 	// heldSpan is the part of the log that the result's newest view covers. Reading a record in
 	// this span needs no new view.
-	heldSpan   logio.Span
-	prefetcher logio.Prefetcher
+	heldSpan   logSpan
+	prefetcher prefetcher
 }
 
 // hasCopy reports whether gatherOldRecords has already copied the next record into memory.
@@ -23,21 +23,21 @@ func (s *recordSource) hasCopy() bool {
 }
 
 // addMessage reads one message of a Get, and adds it to r unless the filter rejects it. Calls must
-// be in queue order. The errors are those of logio.Reader.ReadQueued. The caller must guard against
+// be in queue order. The errors are those of recordReader.ReadQueued. The caller must guard against
 // memory faults.
 func (s *recordSource) addMessage(
-	reader *logio.Reader, r *Result, req *getRequest, queueOffset, logOffset int64,
+	reader *recordReader, r *Result, req *getRequest, queueOffset, logOffset int64,
 ) (kept bool, err error) {
 	// First look in memory that r already holds: the next copy that gatherOldRecords has made, or
 	// else the view of the log that an earlier call has taken.
 	span := s.heldSpan
 	if len(s.unusedCopies) > 0 && s.unusedCopies[0].Offset == logOffset {
-		span = reader.Span(logOffset, s.unusedCopies[0].Bytes)
+		span = reader.span(logOffset, s.unusedCopies[0].Bytes)
 		s.unusedCopies = s.unusedCopies[1:]
 	}
 	m := r.nextSlot()
 	m.bytes = span.Read(&m.Record, logOffset)
-	alreadyHeld := m.bytes != nil && logio.IsMessageAt(&m.Record, req.queue.Topic, req.queue.ID, queueOffset)
+	alreadyHeld := m.bytes != nil && isMessageAt(&m.Record, req.queue.Topic, req.queue.ID, queueOffset)
 	if alreadyHeld {
 		if req.filter != nil && !req.filter.MatchRecord(&m.Record) {
 			m.dropBytes()
@@ -59,7 +59,7 @@ func (s *recordSource) addMessage(
 		return false, nil
 	}
 	r.keepSlotAndView(view)
-	s.heldSpan = reader.Span(logOffset, view.Bytes()) // may contain the next messages too
+	s.heldSpan = reader.span(logOffset, view.Bytes()) // may contain the next messages too
 	return true, nil
 }
 
@@ -168,4 +168,29 @@ func (g *coldGet) needsRecord(e consumequeue.Entry) bool {
 		return false
 	}
 	return !rejectsEntry(g.request.filter, g.request.queue.Queue, e.TagsCode)
+}
+
+// A logSpan is a part of the commit log that is in memory and to which the caller holds a reference.
+type logSpan struct {
+	from     int64 // log offset
+	bytes    []byte
+	checksum message.Checksum // to verify for its records
+}
+
+// span returns the logSpan for bytes that start at a log offset.
+func (r *recordReader) span(from int64, bytes []byte) logSpan {
+	return logSpan{from, bytes, r.log.ChecksumAt(from)}
+}
+
+// Read decodes the record at a log offset into rec and returns its bytes, or nil if the span holds
+// no valid record there. The caller must guard against memory faults.
+func (s logSpan) Read(rec *message.Record, offset int64) []byte {
+	if offset < s.from || offset-s.from >= int64(len(s.bytes)) {
+		return nil
+	}
+	rest := s.bytes[offset-s.from:]
+	if commitlog.Decode(rec, rest, offset, s.checksum) != nil {
+		return nil
+	}
+	return rest[:rec.Size:rec.Size]
 }

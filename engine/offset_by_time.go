@@ -7,7 +7,6 @@ import (
 	"math"
 
 	"commitlab/engine/internal/consumequeue"
-	"commitlab/engine/internal/logio"
 	"commitlab/engine/message"
 )
 
@@ -93,14 +92,14 @@ func (s *Store) searchByTime(times *storeTimes, timeMs int64, bound Bound) (int6
 		return 0, ErrClosing
 	}
 	if err != nil && !errors.Is(err, ErrUnreadable) { // do not wrap it twice
-		return 0, logio.Unreadable(err)
+		return 0, unreadable(err)
 	}
 	return offset, err
 }
 
 // storeTimes reads the store times of a queue's messages for one search.
 type storeTimes struct {
-	reader       *logio.Reader
+	reader       *recordReader
 	queue        consumequeue.NamedQueue
 	corruptionAt map[int64]error // the corrupt messages that the search has met, by queue offset
 }

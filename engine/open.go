@@ -11,7 +11,6 @@ import (
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/logging"
-	"commitlab/engine/internal/logio"
 	"commitlab/engine/internal/recovery"
 	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/segment"
@@ -169,7 +168,7 @@ func (s *Store) load(opener *recovery.Opener) error {
 	}
 	s.diskWatch = s.newDiskWatch()
 	s.cleaner = s.newCleaner()
-	s.reader = logio.NewReader(s.log, s.closing)
+	s.reader = recordReader{log: s.log, closing: s.closing}
 	s.writer = s.newWriter()
 	return nil
 }

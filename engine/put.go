@@ -6,8 +6,7 @@ import (
 	"slices"
 
 	"commitlab/engine/internal/commitlog"
-	"commitlab/engine/internal/delayqueue"
-	"commitlab/engine/internal/logio"
+	"commitlab/engine/internal/schedule"
 	"commitlab/engine/message"
 )
 
@@ -61,7 +60,7 @@ func (r PutResult) End() int64 { return r.PhysicalOffset + int64(r.Size) }
 // If Put fails and the result's Size is 0, nothing was stored. If Size is not 0, the message was
 // appended but may not be on disk. The error is then [ErrFlushTimeout], [ErrSyncFailed], or
 // [ErrDiskFull] if a transient buffer could not be written to a sparse file.
-func (s *Store) Put(m *message.Message) (PutResult, error) { return s.put(logio.NoContext, m) }
+func (s *Store) Put(m *message.Message) (PutResult, error) { return s.put(noContext, m) }
 
 // PutContext is like [Store.Put], but waits until ctx ends instead of the timeouts in the options.
 // The error then wraps the cause of ctx, and the result's Size says whether the message was stored.
@@ -98,7 +97,7 @@ func (s *Store) planRecord(m *message.Message, plan *message.Plan) (*message.Mes
 	if !plan.Delayed && !plan.Timed { // neither a delay level nor an exact delivery time
 		return m, nil
 	}
-	delayed, err := delayqueue.Redirect(m, s.delayLevels, plan.Timed)
+	delayed, err := schedule.Redirect(m, s.delayLevels, plan.Timed)
 	if err != nil {
 		return nil, err
 	}
@@ -117,7 +116,7 @@ func (s *Store) planRecord(m *message.Message, plan *message.Plan) (*message.Mes
 // contain messages with the property DELAY or transactional messages. It must fit in one log file,
 // and with SyncPwrite in one buffer, or the error is [ErrRecordTooLarge].
 func (s *Store) PutBatch(batch []message.Message) ([]PutResult, error) {
-	return s.putBatch(logio.NoContext, batch)
+	return s.putBatch(noContext, batch)
 }
 
 // PutBatchContext is like [Store.PutBatch], but waits like [Store.PutContext]. The result is nil if

@@ -10,7 +10,6 @@ import (
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/index"
-	"commitlab/engine/internal/logio"
 	"commitlab/engine/message"
 )
 
@@ -263,7 +262,7 @@ func (s *Store) checkSearch(cursor *index.Cursor, q *Query, firstCorruption *err
 		return q.wrapErr(ErrClosing)
 	}
 	if err := cursor.Err(); err != nil {
-		return q.wrapErr(logio.Unreadable(err))
+		return q.wrapErr(unreadable(err))
 	}
 	if fault := cursor.Fault(); fault != nil {
 		err := commitlog.Corruption(fault.Path, fault.Position, fault.Reason)

@@ -10,8 +10,8 @@ import (
 	"commitlab/engine/audit"
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/commitlog"
-	"commitlab/engine/internal/delayqueue"
 	"commitlab/engine/internal/recovery"
+	"commitlab/engine/internal/schedule"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 )
@@ -135,7 +135,7 @@ func (s *Store) recoverForRepair(ctx context.Context, levelsGiven bool) ([]store
 // hasWaitingMessages reports whether the log has delayed messages past the saved delivery progress.
 func hasWaitingMessages(opener *recovery.Opener) bool {
 	for queue, span := range opener.End.QueueSpans {
-		if queue.Topic == message.ScheduleTopic && span.NextQueueOffset > opener.DelayOffsets[delayqueue.LevelOf(queue.ID)] {
+		if queue.Topic == message.ScheduleTopic && span.NextQueueOffset > opener.DelayOffsets[schedule.LevelOf(queue.ID)] {
 			return true
 		}
 	}

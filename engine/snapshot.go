@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/putwait"
 	"commitlab/engine/internal/recovery"
-	"commitlab/engine/internal/waits"
 )
 
 // A Snapshot holds a store's counters and state at one moment, for monitoring and reports. It can
@@ -231,16 +231,16 @@ type PutWaits struct {
 	Flush Timing `json:"flush"`
 }
 
-func putWaits(c *waits.Counters) PutWaits {
+func putWaits(c *putwait.Counters) PutWaits {
 	return PutWaits{
-		FlushBacklog:    Timing(c[waits.FlushBacklog].Timing()),
-		DispatchBacklog: Timing(c[waits.DispatchBacklog].Timing()),
-		Retention:       Timing(c[waits.Retention].Timing()),
-		Lock:            Timing(c[waits.Lock].Timing()),
-		NextFile:        Timing(c[waits.NextFile].Timing()),
-		DiskBlocks:      Timing(c[waits.DiskBlocks].Timing()),
-		Buffer:          Timing(c[waits.Buffer].Timing()),
-		Flush:           Timing(c[waits.Flush].Timing()),
+		FlushBacklog:    Timing(c[putwait.FlushBacklog].Timing()),
+		DispatchBacklog: Timing(c[putwait.DispatchBacklog].Timing()),
+		Retention:       Timing(c[putwait.Retention].Timing()),
+		Lock:            Timing(c[putwait.Lock].Timing()),
+		NextFile:        Timing(c[putwait.NextFile].Timing()),
+		DiskBlocks:      Timing(c[putwait.DiskBlocks].Timing()),
+		Buffer:          Timing(c[putwait.Buffer].Timing()),
+		Flush:           Timing(c[putwait.Flush].Timing()),
 	}
 }
 

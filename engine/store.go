@@ -14,7 +14,6 @@ import (
 	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/index"
 	"commitlab/engine/internal/logging"
-	"commitlab/engine/internal/logio"
 	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/schedule"
 	"commitlab/engine/internal/segment"
@@ -43,8 +42,8 @@ type Store struct {
 	queues      *consumequeue.Table // nil if dispatch is disabled
 	index       *index.Set          // nil if dispatch or the index is disabled
 	waiters     *dispatch.Waiters
-	reader      logio.Reader
-	writer      logio.Writer
+	reader      recordReader
+	writer      recordWriter
 
 	dispatch     *dispatch.Dispatcher  // nil if dispatch is disabled
 	queueFlusher *consumequeue.Flusher // nil if dispatch is disabled
@@ -83,7 +82,7 @@ func (s *Store) Flush() error {
 		return fmt.Errorf("flush: %w", ErrClosing)
 	}
 	if err := s.log.Flush(); err != nil {
-		return logio.Classify(err)
+		return classify(err)
 	}
 	if err := s.dispatch.Failure(); err != nil {
 		return fmt.Errorf("flush: %w", err)

@@ -7,17 +7,15 @@ import (
 	"commitlab/engine/internal/checkpoint"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
-	"commitlab/engine/internal/delayqueue"
 	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/index"
-	"commitlab/engine/internal/logio"
+	"commitlab/engine/internal/putwait"
 	"commitlab/engine/internal/recovery"
 	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/schedule"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/service"
 	"commitlab/engine/internal/storedir"
-	"commitlab/engine/internal/waits"
 	"commitlab/engine/message"
 )
 
@@ -249,7 +247,7 @@ func (s *Store) newCleaner() *retention.Cleaner {
 }
 
 // newWriter returns the writer for puts, with its back-pressure.
-func (s *Store) newWriter() logio.Writer {
+func (s *Store) newWriter() recordWriter {
 	gate := backpressure.NewGate(backpressure.Config{
 		Log:         s.log,
 		Cleaner:     s.cleaner,
@@ -257,11 +255,11 @@ func (s *Store) newWriter() logio.Writer {
 		VolumeBytes: retention.VolumeOf(s.dir).CapacityBytes,
 		Closing:     s.closing,
 	})
-	return logio.Writer{
+	return recordWriter{
 		Log:           s.log,
 		Cleaner:       s.cleaner,
 		Gate:          gate,
-		Waits:         new(waits.Counters),
+		Waits:         new(putwait.Counters),
 		SyncFlush:     s.opt.Flush == FlushSync,
 		FlushTimeout:  s.opt.PutTimeout,
 		AppendTimeout: max(s.opt.PutTimeout, s.opt.AppendStallTimeout),
@@ -293,18 +291,27 @@ func (s *Store) newDelivery(saved storedir.DelayOffsets, delivered map[int][]int
 
 // newDelayQueues returns access to the system queues in which delayed messages wait until they are
 // due.
-func (s *Store) newDelayQueues() *delayqueue.Queues {
+func (s *Store) newDelayQueues() *schedule.Queues {
 	writer := s.writer
 	writer.Gate = nil // delivery waits for back-pressure in waitWhileOverloaded, not in each put
-	return &delayqueue.Queues{
+	return &schedule.Queues{
 		Dir:      s.dir,
 		Log:      s.log,
 		Table:    s.queues,
 		Dispatch: s.dispatch,
-		Reader:   s.reader,
-		Writer:   writer,
+		Reader:   &s.reader,
+		Limits:   writer.Limits,
 		Delays:   s.delayLevels,
 		Logger:   s.opt.Logger,
+		Put: func(m *message.Message, plan *message.Plan) (commitlog.Position, error) {
+			return writer.Put(noContext, m, plan)
+		},
+		AwaitDurable: func(last commitlog.Position) error {
+			if !writer.SyncFlush {
+				return nil
+			}
+			return writer.AwaitDurable(noContext, last)
+		},
 	}
 }
 

@@ -11,9 +11,8 @@ import (
 
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/dispatch"
+	"commitlab/engine/internal/putwait"
 	"commitlab/engine/internal/retention"
-	"commitlab/engine/internal/segment"
-	"commitlab/engine/internal/waits"
 )
 
 // The first waiting put polls. Between two polls, it sleeps for 1/pollDivisor of the time that it
@@ -45,8 +44,8 @@ type Gate struct {
 	// nextCheckOffset is the log offset below which no backlog can exceed its bound. It spares most
 	// puts from reading watermarks that other CPUs write.
 	nextCheckOffset atomic.Int64
-	waitingPuts     *waits.Line  // only the first one polls
-	cause           atomic.Int64 // the waits.Cause that has last held up a put
+	waitingPuts     *putwait.Line // only the first one polls
+	cause           atomic.Int64  // the putwait.Cause that has last held up a put
 }
 
 // NewGate returns a Gate for the given parts.
@@ -55,13 +54,13 @@ func NewGate(cfg Config) *Gate {
 	if maxUndispatchedBytes == 0 { // the size of the volume is unknown
 		maxUndispatchedBytes = math.MaxInt64
 	}
-	return &Gate{cfg: cfg, maxUndispatchedBytes: maxUndispatchedBytes, waitingPuts: waits.NewLine()}
+	return &Gate{cfg: cfg, maxUndispatchedBytes: maxUndispatchedBytes, waitingPuts: putwait.NewLine()}
 }
 
 // Wait blocks a put until the background work has caught up, and records the wait in d. A nil d
-// means no deadline. Wait fails with segment.ErrOverloaded at the deadline, or with
+// means no deadline. Wait fails with putwait.ErrOverloaded at the deadline, or with
 // dispatch.ErrStopped or commitlog.ErrClosing.
-func (g *Gate) Wait(d *segment.Deadline) error {
+func (g *Gate) Wait(d *putwait.Deadline) error {
 	// While the line is reserved, a new put must not overtake the waiting ones.
 	mayPass := !g.waitingPuts.Reserved() && !g.mustWait()
 	if mayPass {
@@ -78,7 +77,7 @@ func (g *Gate) Wait(d *segment.Deadline) error {
 
 // waitInLine waits for the earlier puts to leave the line, and then polls until the background work
 // has caught up. The polling interval grows with the wait.
-func (g *Gate) waitInLine(d *segment.Deadline) error {
+func (g *Gate) waitInLine(d *putwait.Deadline) error {
 	if !g.waitingPuts.Join(d.Done()) { // the deadline came before this put's turn
 		return d.Err(g.lastCause())
 	}
@@ -96,7 +95,7 @@ func (g *Gate) waitInLine(d *segment.Deadline) error {
 
 // pause makes the first put in the line sleep until its next poll. It fails if the store closes or
 // the deadline passes first.
-func (g *Gate) pause(interval time.Duration, d *segment.Deadline) error {
+func (g *Gate) pause(interval time.Duration, d *putwait.Deadline) error {
 	// Keep new puts from overtaking the puts that are in the line now.
 	g.waitingPuts.Reserve()
 	defer g.waitingPuts.Reserve() // again, to protect the puts that join during the sleep
@@ -114,7 +113,7 @@ func (g *Gate) pause(interval time.Duration, d *segment.Deadline) error {
 // If the log or dispatch has failed, it returns false, so that the put proceeds and gets the error.
 func (g *Gate) mustWait() bool {
 	cause := g.waitCause()
-	if cause == waits.None || g.cfg.Log.SyncFailure() != nil {
+	if cause == putwait.None || g.cfg.Log.SyncFailure() != nil {
 		return false
 	}
 	if g.cfg.Dispatch.Failure() != nil {
@@ -124,30 +123,30 @@ func (g *Gate) mustWait() bool {
 	return true
 }
 
-func (g *Gate) lastCause() waits.Cause { return waits.Cause(g.cause.Load()) }
+func (g *Gate) lastCause() putwait.Cause { return putwait.Cause(g.cause.Load()) }
 
-// waitCause returns the background work that puts must wait for, or waits.None.
-func (g *Gate) waitCause() waits.Cause {
+// waitCause returns the background work that puts must wait for, or putwait.None.
+func (g *Gate) waitCause() putwait.Cause {
 	if g.cfg.Cleaner.MustWait() {
-		return waits.Retention
+		return putwait.Retention
 	}
 	logEnd := g.cfg.Log.Appended()
 	if logEnd < g.nextCheckOffset.Load() { // still within the room that an earlier call found
-		return waits.None
+		return putwait.None
 	}
 	room, cause := g.leastRoom(logEnd)
 	if room <= 0 {
 		return cause
 	}
 	g.nextCheckOffset.Store(logEnd + room)
-	return waits.None
+	return putwait.None
 }
 
 // leastRoom returns how many more bytes may be appended before puts must wait. The flush and
 // dispatch may each lag behind the log by a limited amount, and cause is the one that is closer to
 // its limit. room is 0 or negative if that limit has been reached.
-func (g *Gate) leastRoom(logEnd int64) (room int64, cause waits.Cause) {
-	room, cause = g.cfg.Log.FlushRoom(logEnd), waits.FlushBacklog
+func (g *Gate) leastRoom(logEnd int64) (room int64, cause putwait.Cause) {
+	room, cause = g.cfg.Log.FlushRoom(logEnd), putwait.FlushBacklog
 	dispatcher := g.cfg.Dispatch
 	if dispatcher == nil { // dispatch is disabled, so only the flush can lag
 		return room, cause
@@ -156,7 +155,7 @@ func (g *Gate) leastRoom(logEnd int64) (room int64, cause waits.Cause) {
 	maxBacklog := g.cfg.Log.MaxUnflushedBytes()
 	dispatchRoom := min(maxBacklog, g.maxUndispatchedBytes) - dispatcher.BacklogBytes()
 	if dispatchRoom < room {
-		room, cause = dispatchRoom, waits.DispatchBacklog
+		room, cause = dispatchRoom, putwait.DispatchBacklog
 	}
 	return room, cause
 }

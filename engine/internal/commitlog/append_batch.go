@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/putwait"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 )
@@ -13,7 +13,7 @@ import (
 // the process is killed. They must have the same topic and queue, and must not be transactional.
 // The plans and out slices must have one element per message. Each record's position is stored in
 // out.
-func (l *Log) AppendBatch(batch []message.Message, plans []message.Plan, out []Position, d *segment.Deadline) error {
+func (l *Log) AppendBatch(batch []message.Message, plans []message.Plan, out []Position, d *putwait.Deadline) error {
 	if err := l.lockForAppend(d); err != nil {
 		return err
 	}
@@ -35,7 +35,7 @@ func (l *Log) AppendBatch(batch []message.Message, plans []message.Plan, out []P
 // appendBatch assigns offsets to the messages, stores their positions in out, and writes their
 // records at the end of the log. The caller holds the append lock.
 func (l *Log) appendBatch(
-	batch []message.Message, plans []message.Plan, out []Position, totalBytes int64, d *segment.Deadline,
+	batch []message.Message, plans []message.Plan, out []Position, totalBytes int64, d *putwait.Deadline,
 ) (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults()) // a memory fault becomes the error
 	tail, err := l.fileWithRoom(totalBytes, d)

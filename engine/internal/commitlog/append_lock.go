@@ -4,8 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"commitlab/engine/internal/segment"
-	"commitlab/engine/internal/waits"
+	"commitlab/engine/internal/putwait"
 )
 
 const (
@@ -24,12 +23,12 @@ type appendLock struct {
 	held           atomic.Bool
 	firstIsStarved atomic.Bool // the first waiter may no longer be overtaken
 	firstIsAsleep  atomic.Bool // the first waiter needs a wake-up
-	line           *waits.Line
+	line           *putwait.Line
 	wake           chan struct{}
 }
 
 func newAppendLock() appendLock {
-	return appendLock{line: waits.NewLine(), wake: make(chan struct{}, 1)}
+	return appendLock{line: putwait.NewLine(), wake: make(chan struct{}, 1)}
 }
 
 // acquireIfFree acquires the lock if it is free, even if other goroutines are waiting. Loading
@@ -46,7 +45,7 @@ func (m *appendLock) Lock() { m.lockBefore(nil) }
 
 // lockBefore acquires the lock, or returns false if the deadline passes first. It spins briefly,
 // and then joins the line of waiting goroutines.
-func (m *appendLock) lockBefore(d *segment.Deadline) bool {
+func (m *appendLock) lockBefore(d *putwait.Deadline) bool {
 	// Spinning is useless while the lock is reserved for the goroutines in the line.
 	for i := 0; i < lockSpins && !m.line.Reserved(); i++ {
 		if m.TryLock() {
@@ -54,7 +53,7 @@ func (m *appendLock) lockBefore(d *segment.Deadline) bool {
 		}
 	}
 	began := time.Now()
-	defer d.RecordWait(waits.Lock, began)
+	defer d.RecordWait(putwait.Lock, began)
 	if !m.line.Join(d.Done()) {
 		return false
 	}
@@ -71,7 +70,7 @@ func (m *appendLock) lockBefore(d *segment.Deadline) bool {
 //   - When this goroutine has waited for starvedAfter in total, no new arrival may overtake it.
 //   - When it has waited for starvedAfter at the front, no new arrival may overtake any goroutine
 //     that is in the line at that time.
-func (m *appendLock) lockAsFirst(waitStart time.Time, d *segment.Deadline) bool {
+func (m *appendLock) lockAsFirst(waitStart time.Time, d *putwait.Deadline) bool {
 	defer m.firstIsStarved.Store(false)
 	defer m.firstIsAsleep.Store(false)
 	becameFirstAt := time.Now()

@@ -8,12 +8,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/putwait"
 )
 
 func TestAppendLock_ExcludesAndServesTheOthersWhenSomeGiveUp(t *testing.T) {
 	m := newAppendLock()
-	if m.Lock(); m.lockBefore(&segment.Deadline{Timeout: time.Millisecond}) {
+	if m.Lock(); m.lockBefore(&putwait.Deadline{Timeout: time.Millisecond}) {
 		t.Fatal("acquired a lock that is held")
 	}
 	m.Unlock()
@@ -24,7 +24,7 @@ func TestAppendLock_ExcludesAndServesTheOthersWhenSomeGiveUp(t *testing.T) {
 			for i := range 200 {
 				if n%2 == 0 {
 					m.Lock()
-				} else if !m.lockBefore(&segment.Deadline{Timeout: time.Duration(i) * time.Microsecond}) {
+				} else if !m.lockBefore(&putwait.Deadline{Timeout: time.Duration(i) * time.Microsecond}) {
 					continue
 				}
 				if holders.Add(1) != 1 {

@@ -6,15 +6,15 @@ import (
 	"sync/atomic"
 	"time"
 
+	"commitlab/engine/internal/putwait"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/service"
-	"commitlab/engine/internal/waits"
 )
 
 // syncCounts holds the sync counters since the log was opened. The two group commit
 // counters are written by the flush service, and the other under Log.syncMu.
 type syncCounts struct {
-	durations      waits.Counter
+	durations      putwait.Counter
 	groups         atomic.Int64
 	groupedAppends atomic.Int64 // appends completed by a group sync
 }
@@ -212,11 +212,11 @@ func (f *flusher) flush(state flushState, now time.Time) (int, error) {
 // appended. It returns ErrFlushTimeout if the deadline passes, ErrSyncFailed if the sync fails, or
 // an I/O error if buffered data cannot be written. All callers must use the same timeout. Use it
 // only in synchronous flush mode.
-func (l *Log) WaitDurable(end int64, d segment.Deadline) (err error) {
+func (l *Log) WaitDurable(end int64, d putwait.Deadline) (err error) {
 	if l.flushedOffset.Load() >= end {
 		return nil
 	}
-	defer d.RecordWait(waits.Flush, time.Now())
+	defer d.RecordWait(putwait.Flush, time.Now())
 	groupCommit := l.group.join(d.Timeout)
 	if l.canStartGroupCommit() {
 		l.services.Flush.Waker.Wake()

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"commitlab/engine/internal/putwait"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/service"
 	"commitlab/engine/message"
@@ -154,7 +155,7 @@ func TestWaitDurable_NeedsNoPeriodicFlush(t *testing.T) {
 			for range 20 * w { // they finish at different times
 				p, err := tryAppend(t, l, 10)
 				if err == nil {
-					err = l.WaitDurable(p.End(), segment.Deadline{Timeout: time.Minute})
+					err = l.WaitDurable(p.End(), putwait.Deadline{Timeout: time.Minute})
 				}
 				if err != nil {
 					t.Error(err)
@@ -245,7 +246,7 @@ func TestWaitDurable_ReturnsAfterStop(t *testing.T) {
 		default:
 			t.Fatal("an append that joins now would wait forever")
 		}
-		if err := l.WaitDurable(p.End(), segment.Deadline{Timeout: time.Hour}); !errors.Is(err, failure) {
+		if err := l.WaitDurable(p.End(), putwait.Deadline{Timeout: time.Hour}); !errors.Is(err, failure) {
 			t.Errorf("wait: got %v, want %v", err, failure)
 		}
 	}

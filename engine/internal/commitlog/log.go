@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"commitlab/engine/internal/blockcache"
+	"commitlab/engine/internal/putwait"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/service"
-	"commitlab/engine/internal/waits"
 	"commitlab/engine/message"
 )
 
@@ -23,7 +23,7 @@ var (
 	ErrSyncFailed = errors.New("a sync of the commit log failed: " +
 		"unsynced messages may be lost, and writes are rejected until the store is reopened")
 	// ErrOverloaded is returned by an append that has stopped waiting.
-	ErrOverloaded = segment.ErrOverloaded
+	ErrOverloaded = putwait.ErrOverloaded
 	// ErrRecordTooLarge is returned for a record or batch that does not fit in a file, and for a
 	// batch that does not fit in a transient buffer.
 	ErrRecordTooLarge = message.ErrRecordTooLarge
@@ -113,7 +113,7 @@ func Open(dir string, o Options) (*Log, error) {
 		Flush:    Background{Service: flushService, Waker: service.NewWaker(), Idle: flushService.idleDuration},
 		Pulse:    Background{Service: pulseService, Waker: service.NewWaker(), Idle: pulseService.idleDuration},
 	}
-	l.opt.Files.DirectReads = new(waits.Counter)
+	l.opt.Files.DirectReads = new(putwait.Counter)
 	l.lastStoreMs.Store(time.Now().UnixMilli())               // stands in until the first append
 	l.maxAppendBytes = o.Files.FileBytes - message.BlankBytes // each file ends with a blank record
 	if o.SyncPath == segment.SyncPwrite {

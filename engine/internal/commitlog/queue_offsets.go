@@ -3,7 +3,7 @@ package commitlog
 import (
 	"context"
 
-	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/putwait"
 )
 
 // QueueOffsets returns the end offset of the commit log and, by queue ID, the next offset of each
@@ -32,7 +32,7 @@ func (l *Log) NextQueueOffset(topic string, id int32) int64 {
 // NextQueueOffsetContext is like NextQueueOffset, but waits for a stalled append only until ctx
 // ends. The error is then the cause of ctx.
 func (l *Log) NextQueueOffsetContext(ctx context.Context, topic string, id int32) (int64, error) {
-	if !l.lock.lockBefore(&segment.Deadline{Context: ctx}) {
+	if !l.lock.lockBefore(&putwait.Deadline{Context: ctx}) {
 		return 0, context.Cause(ctx)
 	}
 	defer l.lock.Unlock()

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"commitlab/engine/internal/putwait"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
@@ -13,7 +14,7 @@ import (
 // fileWithRoom returns the file in which to append a record of the given size. It rolls over to the
 // next file if the current one cannot hold both the record and the end-of-file marker. Before that,
 // it checks that appends are accepted, and erases the records of a failed batch.
-func (l *Log) fileWithRoom(size int64, d *segment.Deadline) (*segment.File, error) {
+func (l *Log) fileWithRoom(size int64, d *putwait.Deadline) (*segment.File, error) {
 	if rejection := l.rejectErr.Load(); rejection != nil {
 		return nil, *rejection
 	}
@@ -36,7 +37,7 @@ func (l *Log) fileWithRoom(size int64, d *segment.Deadline) (*segment.File, erro
 // roll ends the current file with a blank record and switches to the next file. It obtains the next
 // file first, so that on failure the current file is unchanged and can still take smaller records.
 // tail is nil if the log has no file yet.
-func (l *Log) roll(tail *segment.File, d *segment.Deadline) (*segment.File, error) {
+func (l *Log) roll(tail *segment.File, d *putwait.Deadline) (*segment.File, error) {
 	var base int64
 	if tail != nil {
 		base = tail.End()

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/putwait"
 	"commitlab/engine/mmap"
 )
 
@@ -136,7 +137,7 @@ func (f *File) Available() bool { return f.refs.available() }
 func (f *File) Reserve(n int64) ([]byte, error) { return f.ReserveUntil(n, nil) }
 
 // ReserveUntil is like Reserve, but stops waiting for a buffer at a deadline.
-func (f *File) ReserveUntil(n int64, d *Deadline) ([]byte, error) {
+func (f *File) ReserveUntil(n int64, d *putwait.Deadline) ([]byte, error) {
 	pos := f.writePos.Load()
 	if pos+n > f.size {
 		return nil, fmt.Errorf("segment: cannot reserve %d bytes at position %d of %s: the file size is %d bytes",

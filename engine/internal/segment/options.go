@@ -2,7 +2,7 @@ package segment
 
 import (
 	"commitlab/engine/fsutil"
-	"commitlab/engine/internal/waits"
+	"commitlab/engine/internal/putwait"
 	"commitlab/engine/mmap"
 )
 
@@ -132,7 +132,7 @@ type Options struct {
 	// OptionalCalls records the outcomes of system calls whose failure is not fatal.
 	OptionalCalls *OptionalCalls
 	// DirectReads, if not nil, times the reads with direct I/O.
-	DirectReads *waits.Counter
+	DirectReads *putwait.Counter
 }
 
 // preparesWholeFile reports whether all pages of a new file are faulted in when it is created.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"commitlab/engine/fsutil"
-	"commitlab/engine/internal/waits"
+	"commitlab/engine/internal/putwait"
 )
 
 // ErrPreallocStopped is returned to an appender that needs a new file while the store is closing.
@@ -193,9 +193,9 @@ func (p *Prealloc) ReservedBytes(tail *File) int64 {
 // Take returns the file that starts at the log offset base. It waits for the background service to
 // create the file or, in on-demand mode, creates it itself. If the creation fails, Take returns
 // the error, and a later call tries again.
-func (p *Prealloc) Take(base int64, d *Deadline) (*File, error) {
+func (p *Prealloc) Take(base int64, d *putwait.Deadline) (*File, error) {
 	if p.onDemand {
-		defer d.RecordWait(waits.NextFile, time.Now())
+		defer d.RecordWait(putwait.NextFile, time.Now())
 		return Create(filepath.Join(p.dir, FileName(base)), base, p.opt)
 	}
 	alreadyRequested := false
@@ -212,10 +212,10 @@ func (p *Prealloc) Take(base int64, d *Deadline) (*File, error) {
 		p.wake()
 		select {
 		case <-attemptDone:
-			d.RecordWait(waits.NextFile, began)
+			d.RecordWait(putwait.NextFile, began)
 		case <-d.Done():
-			d.RecordWait(waits.NextFile, began)
-			return nil, d.Err(waits.NextFile)
+			d.RecordWait(putwait.NextFile, began)
+			return nil, d.Err(putwait.NextFile)
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"commitlab/engine/internal/waits"
+	"commitlab/engine/internal/putwait"
 	"commitlab/engine/mmap"
 )
 
@@ -88,13 +88,13 @@ func (p *Pool) Close() error {
 
 // borrow returns a free buffer. If there is none, it asks for a commit and waits.
 // The wait fails if the pool is closed, the deadline expires or the commit fails.
-func (p *Pool) borrow(d *Deadline) ([]byte, error) {
+func (p *Pool) borrow(d *putwait.Deadline) ([]byte, error) {
 	select {
 	case b := <-p.free:
 		return b, nil
 	default:
 	}
-	defer d.RecordWait(waits.Buffer, time.Now())
+	defer d.RecordWait(putwait.Buffer, time.Now())
 	p.mu.Lock()
 	// Read before asking for the commit, so that its failure is not missed.
 	commitFailed := p.commitFailed
@@ -108,7 +108,7 @@ func (p *Pool) borrow(d *Deadline) ([]byte, error) {
 	case <-p.done:
 		return nil, ErrBuffersClosed
 	case <-d.Done():
-		return nil, d.Err(waits.Buffer)
+		return nil, d.Err(putwait.Buffer)
 	case <-commitFailed:
 		p.mu.Lock()
 		defer p.mu.Unlock()
@@ -145,7 +145,7 @@ func newStage(p *Pool) *stage { return &stage{pool: p} }
 
 // reserve returns buffer space for n bytes that belong at the file position pos. If the current
 // buffer has no room, it borrows another from the pool, and may wait for one until the deadline.
-func (s *stage) reserve(pos, n int64, d *Deadline) ([]byte, error) {
+func (s *stage) reserve(pos, n int64, d *putwait.Deadline) ([]byte, error) {
 	if c := s.tail; c != nil {
 		if used := c.usedBytes.Load(); used+n <= s.pool.bufferBytes {
 			return c.buf[used : used+n : used+n], nil

@@ -1,4 +1,4 @@
-package logio
+package engine
 
 import (
 	"commitlab/engine/internal/commitlog"
@@ -17,10 +17,10 @@ const (
 	recordEdgeBytes     = 96
 )
 
-// A Prefetcher loads the records of consecutive queue entries into the CPU cache, shortly before
+// A prefetcher loads the records of consecutive queue entries into the CPU cache, shortly before
 // they are decoded. The zero value prefetches nothing.
-type Prefetcher struct {
-	EntryCount int // number of entries whose records are to be prefetched
+type prefetcher struct {
+	entryCount int // number of entries whose records are to be prefetched
 
 	nextEntry  int   // index of the first entry that has not been prefetched
 	aheadBytes int64 // prefetched, but not decoded yet
@@ -28,8 +28,8 @@ type Prefetcher struct {
 
 // Advance keeps about prefetchBytes of upcoming records in the CPU cache. Call it for each of the
 // entries in turn, with that entry as current. Each call continues where the previous one stopped.
-func (p *Prefetcher) Advance(log *commitlog.Log, entries *consumequeue.Entries, current consumequeue.Entry) {
-	for p.nextEntry < p.EntryCount && p.aheadBytes < prefetchBytes {
+func (p *prefetcher) Advance(log *commitlog.Log, entries *consumequeue.Entries, current consumequeue.Entry) {
+	for p.nextEntry < p.entryCount && p.aheadBytes < prefetchBytes {
 		e := entries.At(p.nextEntry)
 		if e.Size <= maxWholeRecordBytes {
 			log.Prefetch(e.PhysicalOffset, int64(e.Size))

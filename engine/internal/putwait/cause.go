@@ -1,4 +1,4 @@
-package waits
+package putwait
 
 // A Cause is something that a put waits for.
 type Cause int

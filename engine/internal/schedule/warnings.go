@@ -1,21 +1,19 @@
-package delayqueue
+package schedule
 
 import (
 	"math"
 	"time"
 
-	"commitlab/engine/internal/logio"
-	"commitlab/engine/internal/schedule"
 	"commitlab/engine/message"
 )
 
 // WarnChangedLevels logs a warning for each delay level whose first waiting message was put with a
 // different delay than is now configured. delayLevels is the value of the option, which the warning
 // quotes.
-func (d *Queues) WarnChangedLevels(delivery *schedule.Service, delayLevels string) {
+func (d *Queues) WarnChangedLevels(delivery *Service, delayLevels string) {
 	for _, waiting := range delivery.Waiting(0, math.MaxInt64) { // in the whole log
 		var rec message.Record
-		view, err := d.Reader.ReadRecord(&rec, waiting.First.PhysicalOffset, logio.UnknownSize)
+		view, err := d.Reader.ReadRecord(&rec, waiting.First.PhysicalOffset, 0)
 		if err != nil {
 			continue // delivery reports the error when the message is due
 		}

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"commitlab/engine/internal/putwait"
 	"commitlab/engine/internal/segment"
-	"commitlab/engine/internal/waits"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 )
@@ -38,7 +38,7 @@ type appendCounts struct {
 // also survive a power failure.
 //
 // Append does not allocate, except while a slow writer bypasses the mapping.
-func (l *Log) Append(m *message.Message, plan *message.Plan, d *segment.Deadline) (pos Position, err error) {
+func (l *Log) Append(m *message.Message, plan *message.Plan, d *putwait.Deadline) (pos Position, err error) {
 	if err := l.lockForAppend(d); err != nil {
 		return Position{}, err
 	}
@@ -52,7 +52,7 @@ func (l *Log) Append(m *message.Message, plan *message.Plan, d *segment.Deadline
 
 // lockForAppend acquires the append lock, or fails at the deadline. If another append has stalled
 // while holding the lock, a caller without a context fails at once instead of waiting.
-func (l *Log) lockForAppend(d *segment.Deadline) error {
+func (l *Log) lockForAppend(d *putwait.Deadline) error {
 	if !l.lock.TryLock() {
 		hasContext := d != nil && d.Context != nil
 		if l.appendStalled.Load() && !hasContext {
@@ -60,7 +60,7 @@ func (l *Log) lockForAppend(d *segment.Deadline) error {
 				ErrOverloaded, l.opt.AppendStallTimeout)
 		}
 		if !l.lock.lockBefore(d) {
-			return d.Err(waits.Lock)
+			return d.Err(putwait.Lock)
 		}
 	}
 	// The pulse service, which detects such stalls, sleeps while there are no appends.
@@ -73,7 +73,7 @@ func (l *Log) lockForAppend(d *segment.Deadline) error {
 
 // append gives a message its offsets and store time, and writes its record at the end of the log.
 // The caller holds the append lock.
-func (l *Log) append(m *message.Message, plan *message.Plan, d *segment.Deadline) (pos Position, err error) {
+func (l *Log) append(m *message.Message, plan *message.Plan, d *putwait.Deadline) (pos Position, err error) {
 	size := int64(plan.Size)
 	defer mmap.Recover(&err, mmap.GuardFaults()) // a memory fault becomes the error
 	tail, err := l.fileWithRoom(size, d)
@@ -115,7 +115,7 @@ func (l *Log) append(m *message.Message, plan *message.Plan, d *segment.Deadline
 // If the mapping has huge pages and the write rate is low, each flush would write a whole huge page
 // for little data. bypassMapping is then true, and dst is a scratch buffer that the caller must
 // pass to writeRecords.
-func (l *Log) reserve(tail *segment.File, size int64, d *segment.Deadline) (dst []byte, bypassMapping bool, err error) {
+func (l *Log) reserve(tail *segment.File, size int64, d *putwait.Deadline) (dst []byte, bypassMapping bool, err error) {
 	for !tail.HasBlocksFor(size) { // allocate may have just waited for an earlier allocation
 		if err := l.allocate(tail, size, d); err != nil {
 			return nil, false, err
@@ -141,8 +141,8 @@ func (l *Log) reserve(tail *segment.File, size int64, d *segment.Deadline) (dst 
 // The system call runs on another goroutine, so that the wait can end at the deadline. The
 // allocation then keeps running, and l.allocationDone stays set. The next call only waits for that
 // old allocation. After a nil result, the caller must therefore check tail.HasBlocksFor again.
-func (l *Log) allocate(tail *segment.File, size int64, d *segment.Deadline) error {
-	defer d.RecordWait(waits.DiskBlocks, time.Now())
+func (l *Log) allocate(tail *segment.File, size int64, d *putwait.Deadline) error {
+	defer d.RecordWait(putwait.DiskBlocks, time.Now())
 	startedHere := l.allocationDone == nil
 	if startedHere {
 		pos := tail.WritePosition()
@@ -158,7 +158,7 @@ func (l *Log) allocate(tail *segment.File, size int64, d *segment.Deadline) erro
 		}
 		return err
 	case <-d.Done():
-		return d.Err(waits.DiskBlocks)
+		return d.Err(putwait.DiskBlocks)
 	}
 }
 

@@ -1,12 +1,10 @@
-package segment
+package putwait
 
 import (
 	"context"
 	"errors"
 	"fmt"
 	"time"
-
-	"commitlab/engine/internal/waits"
 )
 
 // ErrOverloaded means that an append has stopped waiting, and has stored nothing.
@@ -17,7 +15,7 @@ var ErrOverloaded = errors.New("the store is overloaded, and nothing was stored"
 type Deadline struct {
 	Context  context.Context // the caller's; may be nil
 	Timeout  time.Duration   // applies without a Context, from the first wait on
-	Counters *waits.Counters // may be nil
+	Counters *Counters       // may be nil
 
 	expired chan struct{}
 	timer   *time.Timer
@@ -40,7 +38,7 @@ func (d *Deadline) Done() <-chan struct{} {
 }
 
 // Err returns the error of an append that was waiting for something when Done was closed.
-func (d *Deadline) Err(waitedFor waits.Cause) error {
+func (d *Deadline) Err(waitedFor Cause) error {
 	if d.Context != nil {
 		return fmt.Errorf("%w: wait for %s: %w", ErrOverloaded, waitedFor, context.Cause(d.Context))
 	}
@@ -48,7 +46,7 @@ func (d *Deadline) Err(waitedFor waits.Cause) error {
 }
 
 // RecordWait counts a wait that began at the given time and ends now.
-func (d *Deadline) RecordWait(cause waits.Cause, began time.Time) {
+func (d *Deadline) RecordWait(cause Cause, began time.Time) {
 	if d != nil && d.Counters != nil {
 		d.Counters[cause].AddSince(began)
 	}

@@ -1,4 +1,4 @@
-package delayqueue
+package schedule
 
 import (
 	"errors"
@@ -6,20 +6,18 @@ import (
 
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
-	"commitlab/engine/internal/logio"
-	"commitlab/engine/internal/schedule"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 )
 
-// Deliver implements schedule.Store by putting the message into its real topic and queue. It stores
+// Deliver implements Store by putting the message into its real topic and queue. It stores
 // the log offset of the original record in PreparedOffset, which otherwise only transactions use,
 // so that recovery can tell which messages were delivered.
 //
 // A message that is corrupt, illegal or without a destination is skipped with a warning. After any
 // other failure, Deliver returns an error, and later messages of the level wait. A message is not
 // delivered to a topic that was deleted after it was put.
-func (d *Queues) Deliver(level int, offset int64, entry schedule.Entry) error {
+func (d *Queues) Deliver(level int, offset int64, entry Entry) error {
 	skip := func(reason error) error {
 		d.Logger.Warn("skipping a delayed message that cannot be delivered",
 			"level", level, "queueOffset", offset, "reason", reason)
@@ -99,14 +97,14 @@ func (d *Queues) putToDestination(m *message.Message) (commitlog.Position, error
 // putWithout deletes the given properties from m and appends it.
 func (d *Queues) putWithout(m *message.Message, properties ...string) (commitlog.Position, error) {
 	deleteProperties(m, properties...)
-	limits := d.Writer.Limits
+	limits := d.Limits
 	limits.MaxBodyBytes = math.MaxInt32 // no limit: the body was accepted when it was first put
 	plan, err := message.Prepare(m, limits)
 	if err != nil {
 		return commitlog.Position{}, err
 	}
 	plan.NoWait = true // Sync waits once for the flush of many deliveries
-	return d.Writer.Put(logio.NoContext, m, &plan)
+	return d.Put(m, &plan)
 }
 
 // isRejected reports whether a put failed because of the message itself, so that no retry succeeds.

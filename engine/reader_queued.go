@@ -1,4 +1,4 @@
-package logio
+package engine
 
 import (
 	"errors"
@@ -12,7 +12,7 @@ import (
 )
 
 // Bounds returns the range [first, next) of offsets that can be read from q, which may be nil.
-func (r *Reader) Bounds(q *consumequeue.Queue) (first, next int64) {
+func (r *recordReader) Bounds(q *consumequeue.Queue) (first, next int64) {
 	if q == nil {
 		return 0, 0
 	}
@@ -23,11 +23,11 @@ func (r *Reader) Bounds(q *consumequeue.Queue) (first, next int64) {
 // must release. logOffset comes from the message's queue entry. If another record or no record
 // starts there, it reports corruption. The error is ErrNotFound only if the message was deleted or
 // lies in a range that recovery skipped.
-func (r *Reader) ReadQueued(
+func (r *recordReader) ReadQueued(
 	rec *message.Record, q consumequeue.NamedQueue, queueOffset, logOffset int64,
 ) (segment.View, error) {
-	view, err := r.ReadRecord(rec, logOffset, UnknownSize)
-	if err == nil && IsMessageAt(rec, q.Topic, q.ID, queueOffset) {
+	view, err := r.ReadRecord(rec, logOffset, unknownSize)
+	if err == nil && isMessageAt(rec, q.Topic, q.ID, queueOffset) {
 		return view, nil
 	}
 	if err == nil { // a valid record, but of another message
@@ -48,13 +48,13 @@ func (r *Reader) ReadQueued(
 
 // checkAbsence checks why a queue entry has no record at logOffset. It returns nil if retention
 // deleted the record or recovery skipped it. Otherwise it reports the entry as corrupt.
-func (r *Reader) checkAbsence(q consumequeue.NamedQueue, queueOffset, logOffset int64) error {
+func (r *recordReader) checkAbsence(q consumequeue.NamedQueue, queueOffset, logOffset int64) error {
 	if queueOffset < q.Min() || r.IsSkipped(logOffset) {
 		return nil
 	}
 	firstUnexpired, err := q.CorrectMin(r.log.MinOffset()) // q.Min may not reflect the latest deletion yet
 	if err != nil {
-		return Unreadable(err)
+		return unreadable(err)
 	}
 	if queueOffset < firstUnexpired {
 		return nil
@@ -70,10 +70,10 @@ func (r *Reader) checkAbsence(q consumequeue.NamedQueue, queueOffset, logOffset 
 //
 // Such a loss is expected if retention deleted that part of the log, or recovery skipped some of
 // it. Otherwise it returns a corruption error, and next is still valid.
-func (r *Reader) SkipPlaceholders(q consumequeue.NamedQueue, offset int64) (next int64, err error) {
+func (r *recordReader) SkipPlaceholders(q consumequeue.NamedQueue, offset int64) (next int64, err error) {
 	next, logFrom, logTo, err := q.PlaceholderRange(offset) // the lost records were within [logFrom, logTo)
 	if err != nil {
-		return offset, Unreadable(err)
+		return offset, unreadable(err)
 	}
 	deleted := offset < q.Min() || logFrom < r.log.MinOffset()
 	if deleted || r.log.SkippedRanges().Overlaps(logFrom, logTo) {
@@ -85,25 +85,15 @@ func (r *Reader) SkipPlaceholders(q consumequeue.NamedQueue, offset int64) (next
 	return next, commitlog.Corruption(file, position, reason)
 }
 
-// IsMessageAt reports whether rec is the message at the given offset of a queue.
-func IsMessageAt(rec *message.Record, topic string, queueID int32, offset int64) bool {
+// isMessageAt reports whether rec is the message at the given offset of a queue.
+func isMessageAt(rec *message.Record, topic string, queueID int32, offset int64) bool {
 	return rec.QueueOffset == offset && rec.QueueID == queueID && rec.Topic.Is(topic)
 }
 
-// IsEntryLost reports whether a queue entry is lost and must be rebuilt. e is the entry at the
-// given queue offset, and was read from entries.
-//
-// A lost entry reads as zeros, because its file was truncated or a process was killed while
-// restoring it. Zeros are no loss if the entry has expired, or if its file was deleted during the
-// read (Revoked).
-func IsEntryLost(q *consumequeue.Queue, entries *consumequeue.Entries, offset int64, e consumequeue.Entry) bool {
-	return !e.Valid() && !entries.Revoked() && offset >= q.Min()
-}
-
-// RequestRebuild asks the dispatcher to rebuild a queue whose entry at offset is missing, and
+// requestRebuild asks the dispatcher to rebuild a queue whose entry at offset is missing, and
 // returns the error to report in the meantime. If the record is missing from the log too, the entry
-// becomes a placeholder; see Reader.SkipPlaceholders.
-func RequestRebuild(d *dispatch.Dispatcher, topic string, queueID int32, offset int64) error {
+// becomes a placeholder; see recordReader.SkipPlaceholders.
+func requestRebuild(d *dispatch.Dispatcher, topic string, queueID int32, offset int64) error {
 	err := fmt.Errorf("%w: queue entry %d is missing and is being rebuilt from the commit log",
 		commitlog.ErrUnreadable, offset)
 	d.QuarantineQueue(topic, queueID, err)

@@ -1,4 +1,4 @@
-package logio
+package engine
 
 import (
 	"context"
@@ -8,32 +8,31 @@ import (
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/backpressure"
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/putwait"
 	"commitlab/engine/internal/retention"
-	"commitlab/engine/internal/segment"
-	"commitlab/engine/internal/waits"
 	"commitlab/engine/message"
 )
 
-// A Writer appends prepared messages to the commit log, for Put and for the delivery of delayed
+// A recordWriter appends prepared messages to the commit log, for Put and for the delivery of delayed
 // messages. It is safe for concurrent use.
-type Writer struct {
+type recordWriter struct {
 	Log       *commitlog.Log
 	Cleaner   *retention.Cleaner
 	Gate      *backpressure.Gate // nil if the caller waits for it
-	Waits     *waits.Counters
+	Waits     *putwait.Counters
 	Limits    message.Limits
 	SyncFlush bool // puts wait until the message is flushed
 	// These limit the waits of a put without a context, before and after its append.
 	AppendTimeout, FlushTimeout time.Duration
 }
 
-// NoContext stands for the context of a put that has none, and is limited by the timeouts instead.
-var NoContext context.Context
+// noContext stands for the context of a put that has none, and is limited by the timeouts instead.
+var noContext context.Context
 
 // Put appends a prepared message. With SyncFlush it waits until the message is on disk, unless the
 // message has the property WAIT=false.
-func (w *Writer) Put(ctx context.Context, m *message.Message, plan *message.Plan) (commitlog.Position, error) {
-	d := segment.Deadline{Context: ctx, Timeout: w.AppendTimeout, Counters: w.Waits}
+func (w *recordWriter) Put(ctx context.Context, m *message.Message, plan *message.Plan) (commitlog.Position, error) {
+	d := putwait.Deadline{Context: ctx, Timeout: w.AppendTimeout, Counters: w.Waits}
 	defer d.Stop()
 	var pos commitlog.Position
 	err := w.admitAndAppend(&d, func() (err error) {
@@ -50,10 +49,10 @@ func (w *Writer) Put(ctx context.Context, m *message.Message, plan *message.Plan
 }
 
 // AppendBatch appends prepared messages and fills in their positions. It does not wait for a flush.
-func (w *Writer) AppendBatch(
+func (w *recordWriter) AppendBatch(
 	ctx context.Context, batch []message.Message, plans []message.Plan, positions []commitlog.Position,
 ) error {
-	d := segment.Deadline{Context: ctx, Timeout: w.AppendTimeout, Counters: w.Waits}
+	d := putwait.Deadline{Context: ctx, Timeout: w.AppendTimeout, Counters: w.Waits}
 	defer d.Stop()
 	return w.admitAndAppend(&d, func() error { return w.Log.AppendBatch(batch, plans, positions, &d) })
 }
@@ -61,7 +60,7 @@ func (w *Writer) AppendBatch(
 // admitAndAppend waits until a put is admitted, and calls appendRecords. Another program can fill
 // the disk at any time. If the append finds no space, it is therefore retried for as long as
 // retention frees files.
-func (w *Writer) admitAndAppend(d *segment.Deadline, appendRecords func() error) error {
+func (w *recordWriter) admitAndAppend(d *putwait.Deadline, appendRecords func() error) error {
 	if err := w.admit(d); err != nil {
 		return err
 	}
@@ -73,21 +72,21 @@ func (w *Writer) admitAndAppend(d *segment.Deadline, appendRecords func() error)
 		}
 		mayWaitForSpace := w.Gate != nil
 		if !fsutil.IsDiskFull(err) || !mayWaitForSpace {
-			return Classify(err)
+			return classify(err)
 		}
 		w.Cleaner.ReportNoSpace()
 		if waitErr := w.Gate.Wait(d); waitErr != nil {
 			return waitErr
 		}
 		if w.Cleaner.Reaper.FreedFiles() == freedBefore { // a retry would find no more space
-			return Classify(err)
+			return classify(err)
 		}
 	}
 }
 
 // admit applies back-pressure: it waits until a put may append. It returns an error if the disk is
 // full or the wait fails.
-func (w *Writer) admit(d *segment.Deadline) error {
+func (w *recordWriter) admit(d *putwait.Deadline) error {
 	if err := w.Cleaner.Rejection(); err != nil {
 		return err
 	}
@@ -101,10 +100,10 @@ func (w *Writer) admit(d *segment.Deadline) error {
 }
 
 // AwaitDurable waits until the commit log is on disk up to the end of the given record.
-func (w *Writer) AwaitDurable(ctx context.Context, last commitlog.Position) error {
-	d := segment.Deadline{Context: ctx, Timeout: w.FlushTimeout, Counters: w.Waits}
+func (w *recordWriter) AwaitDurable(ctx context.Context, last commitlog.Position) error {
+	d := putwait.Deadline{Context: ctx, Timeout: w.FlushTimeout, Counters: w.Waits}
 	if err := w.Log.WaitDurable(last.End(), d); err != nil {
-		return fmt.Errorf("put at offset %d: %w", last.PhysicalOffset, Classify(err))
+		return fmt.Errorf("put at offset %d: %w", last.PhysicalOffset, classify(err))
 	}
 	return nil
 }

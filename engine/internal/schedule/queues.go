@@ -1,32 +1,48 @@
-package delayqueue
+package schedule
 
 import (
+	"fmt"
 	"log/slog"
 	"math"
 
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/dispatch"
-	"commitlab/engine/internal/logio"
-	"commitlab/engine/internal/schedule"
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 )
 
-// Queues implements [schedule.Store]: it reads the queues of delayed messages and puts due
+// Queues implements [Store]: it reads the queues of delayed messages and puts due
 // messages into their real queues. Only one goroutine at a time may deliver, sync or save.
 type Queues struct {
 	Dir      storedir.Layout
 	Log      *commitlog.Log
 	Table    *consumequeue.Table
 	Dispatch *dispatch.Dispatcher
-	Reader   logio.Reader
-	Writer   logio.Writer
+	Reader   Reader
+	Limits   message.Limits
 	Delays   message.DelayLevels
 	Logger   *slog.Logger
+	// Put appends a message without waiting for back-pressure.
+	Put func(*message.Message, *message.Plan) (commitlog.Position, error)
+	// AwaitDurable waits until a record is as durable as an acknowledged put.
+	AwaitDurable func(commitlog.Position) error
 
 	saveCount     int64
 	lastDelivered commitlog.Position
+}
+
+// A Reader reads the messages of a store. The caller must release the views.
+type Reader interface {
+	// Bounds returns the range of offsets that can be read from q, which may be nil.
+	Bounds(q *consumequeue.Queue) (first, next int64)
+	// ReadRecord reads the record at a log offset. likelyBytes is 0 if its size is unknown.
+	ReadRecord(rec *message.Record, offset, likelyBytes int64) (segment.View, error)
+	// ReadQueued reads the record at a log offset, and checks it against its queue entry.
+	ReadQueued(rec *message.Record, q consumequeue.NamedQueue, queueOffset, logOffset int64) (segment.View, error)
+	// IsClosing reports whether reads may fail because the store is closing.
+	IsClosing() bool
 }
 
 // queueID returns the queue of the schedule topic in which the messages of a delay level wait.
@@ -54,32 +70,32 @@ func (d *Queues) Levels() []int {
 	return levels
 }
 
-// Bounds implements schedule.Store. It returns the range of readable offsets in a level's queue.
+// Bounds implements Store. It returns the range of readable offsets in a level's queue.
 func (d *Queues) Bounds(level int) (first, next int64) {
 	return d.Reader.Bounds(d.queue(level))
 }
 
-// End implements schedule.Store. It also consults the commit log, because the queue may be
+// End implements Store. It also consults the commit log, because the queue may be
 // incomplete after a start on a full disk.
 func (d *Queues) End(level int) int64 {
 	_, next := d.Bounds(level)
 	return max(next, d.Log.NextQueueOffset(message.ScheduleTopic, queueID(level)))
 }
 
-// Entry implements schedule.Store. It returns the log offset and the delivery time of a delayed
+// Entry implements Store. It returns the log offset and the delivery time of a delayed
 // message. For a permanently lost message it returns lostEntry and true. It returns false if the
 // queue entry cannot be read.
-func (d *Queues) Entry(level int, offset int64) (schedule.Entry, bool) {
+func (d *Queues) Entry(level int, offset int64) (Entry, bool) {
 	q := d.queue(level)
 	if q == nil {
-		return schedule.Entry{}, false
+		return Entry{}, false
 	}
 	entry, ok := q.Read(offset)
 	if !ok {
 		permanentlyLost := d.isLost(q, level, offset)
 		return lostEntry, permanentlyLost
 	}
-	return schedule.Entry{PhysicalOffset: entry.PhysicalOffset, DeliverAtMs: d.deliverAtMs(q, entry)}, true
+	return Entry{PhysicalOffset: entry.PhysicalOffset, DeliverAtMs: d.deliverAtMs(q, entry)}, true
 }
 
 // deliverAtMs returns the delivery time of a delayed message. That is normally the TagsCode of its
@@ -98,7 +114,7 @@ func (d *Queues) deliverAtMs(q *consumequeue.Queue, entry consumequeue.Entry) in
 
 // lostEntry represents a delayed message that recovery did not find in the log. It is due
 // immediately, and Deliver skips it like a message that retention has deleted.
-var lostEntry = schedule.Entry{PhysicalOffset: -1}
+var lostEntry = Entry{PhysicalOffset: -1}
 
 // isLost reports whether a delayed message is permanently lost, which is so if its queue entry is a
 // placeholder. If the entry is merely missing, isLost asks the dispatcher to rebuild it from the
@@ -110,9 +126,8 @@ func (d *Queues) isLost(q *consumequeue.Queue, level int, offset int64) bool {
 		return false
 	}
 	defer entries.Release()
-	if logio.IsEntryLost(q, &entries, offset, entries.At(0)) {
-		// The error is meant for a consumer, and there is none here.
-		_ = logio.RequestRebuild(d.Dispatch, message.ScheduleTopic, queueID(level), offset)
+	if q.IsEntryLost(&entries, offset, entries.At(0)) {
+		d.Dispatch.QuarantineQueue(message.ScheduleTopic, queueID(level), fmt.Errorf("queue entry %d is missing", offset))
 	}
 	return entries.At(0).IsPrefill()
 }
@@ -122,7 +137,7 @@ func (d *Queues) isLost(q *consumequeue.Queue, level int, offset int64) bool {
 // its delay levels, and then delivers the messages immediately.
 func (d *Queues) dueMsFromRecord(entry consumequeue.Entry) int64 {
 	var rec message.Record
-	view, err := d.Reader.ReadRecord(&rec, entry.PhysicalOffset, logio.UnknownSize)
+	view, err := d.Reader.ReadRecord(&rec, entry.PhysicalOffset, 0)
 	if err != nil {
 		// Read as a time, the hash is long past. The message is thus due at once, and Deliver
 		// handles the unreadable record.
@@ -132,11 +147,11 @@ func (d *Queues) dueMsFromRecord(entry consumequeue.Entry) int64 {
 	return rec.TagsCode(d.Delays) // for a delayed message, this is its delivery time
 }
 
-// StoredMs implements schedule.Store. It returns the store time of the entry's message, or 0 if the
+// StoredMs implements Store. It returns the store time of the entry's message, or 0 if the
 // message cannot be read.
-func (d *Queues) StoredMs(entry schedule.Entry) int64 {
+func (d *Queues) StoredMs(entry Entry) int64 {
 	var rec message.Record
-	view, err := d.Reader.ReadRecord(&rec, entry.PhysicalOffset, logio.UnknownSize)
+	view, err := d.Reader.ReadRecord(&rec, entry.PhysicalOffset, 0)
 	if err != nil {
 		return 0
 	}
@@ -144,24 +159,21 @@ func (d *Queues) StoredMs(entry schedule.Entry) int64 {
 	return rec.StoreTimestamp
 }
 
-// Sync implements schedule.Store. With synchronous flush, it waits until the last delivered message
+// Sync implements Store. With synchronous flush, it waits until the last delivered message
 // is on disk.
 func (d *Queues) Sync() error {
-	if !d.Writer.SyncFlush {
-		return nil
-	}
-	return d.Writer.AwaitDurable(logio.NoContext, d.lastDelivered)
+	return d.AwaitDurable(d.lastDelivered)
 }
 
-// Save implements schedule.Store. It flushes the delivered messages before it saves the progress,
+// Save implements Store. It flushes the delivered messages before it saves the progress,
 // so a power failure can lose progress but never a message.
 func (d *Queues) Save(offsets map[int]int64, nowMs int64) error {
 	if err := d.Log.Flush(); err != nil { // unlike Store.Flush, this works during Close
-		return logio.Classify(err)
+		return err
 	}
 	d.saveCount++
 	return d.Dir.SaveDelayOffsets(storedir.DelayOffsets(offsets), d.saveCount, nowMs)
 }
 
-// LogEnd implements schedule.Store.
+// LogEnd implements Store.
 func (d *Queues) LogEnd() int64 { return d.Log.Appended() }
