@@ -4,6 +4,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -44,10 +45,9 @@ func BenchmarkDestroy(b *testing.B) {
 
 func benchmarkDestroy(b *testing.B, options engine.Options, readers int) {
 	options.CommitLogFileBytes = destroyFileBytes
-	options.DisableDispatch = true // there are no other files to delete
 	destroyed := make(chan time.Duration, 16)
 	options.OnDestroy = func(step engine.DestroyPhase) {
-		if step.Name == engine.PhaseTotal {
+		if step.Name == engine.PhaseTotal && filepath.Base(filepath.Dir(step.Path)) == "commitlog" {
 			destroyed <- step.Duration
 		}
 	}
@@ -56,6 +56,9 @@ func benchmarkDestroy(b *testing.B, options engine.Options, readers int) {
 	timer := benchtest.NewTimer(b)
 	for fileStart := int64(0); b.Loop(); fileStart += destroyFileBytes {
 		store.fillPast(fileStart + destroyFileBytes)
+		for store.Dispatched() < fileStart+destroyFileBytes {
+			time.Sleep(time.Millisecond)
+		}
 		deleteHeldFile(b, store, fileStart, readers)
 		select {
 		case took := <-destroyed:

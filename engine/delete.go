@@ -73,14 +73,11 @@ func (s *Store) DeleteOldest(limit int64) (start int64, err error) {
 // left off, so that no offset is used twice. This holds as long as the store stays open or the
 // commit log still reaches back to the deletion.
 //
-// The error is [ErrIllegalMessage] for a system topic, [ErrNoDispatch] or [ErrClosing]. If files
+// The error is [ErrIllegalMessage] for a system topic, or [ErrClosing]. If files
 // cannot be removed, DeleteTopic returns that error and may be called again; the store also retries
 // after each retention pass. Until a retry succeeds, new messages of the topic do not appear in its
 // queues.
 func (s *Store) DeleteTopic(topic string) error {
-	if s.dispatch == nil {
-		return fmt.Errorf("delete topic %s: %w", topic, ErrNoDispatch)
-	}
 	if isSystemTopic(topic) {
 		return fmt.Errorf("delete topic %s: %w: a system topic cannot be deleted", topic, ErrIllegalMessage)
 	}
@@ -108,8 +105,8 @@ type DestroyPhase struct {
 	Bytes    int64         // size of the file
 }
 
-// These are the values of DestroyPhase.Name. PhaseSync occurs only for commit log files, only if
-// dispatch is enabled, and again if the deletion has to be retried.
+// These are the values of DestroyPhase.Name. PhaseSync occurs only for commit log files, and again
+// if the deletion has to be retried.
 const (
 	PhaseSync    = retention.PhaseSync  // making the next offsets of the queues durable
 	PhaseWait    = segment.PhaseWait    // waiting for the last reader to release the file

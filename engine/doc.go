@@ -32,7 +32,7 @@
 //     failed sync, a truncated log or [ErrDispatchStopped] is permanent. Each appears in
 //     Snapshot.Failures and in the log.
 //   - The queue offset of a message that has been flushed is never assigned again, unless its topic
-//     was deleted or DisableDispatch is set.
+//     was deleted.
 //   - Under an overload, puts wait, so that acknowledged messages soon become readable and durable.
 //     [Store.PutContext] lets the caller decide for how long.
 //

@@ -60,9 +60,8 @@ var (
 	// ErrRevoked means that the file of a message was deleted and reclaimed before the message was
 	// copied; see [Result.Revoked].
 	ErrRevoked = errors.New("the commit log file was deleted, and the result was held for longer than destroyForceAfter")
-	// ErrNoDispatch means that the read needs consume queues or the index, and
-	// Options.DisableDispatch or Options.DisableIndex has turned them off. [Store.At] still works.
-	ErrNoDispatch = errors.New("consume queues or the index are disabled (option dispatch or index is off)")
+	// ErrNoIndex means that a query needs the index, and Options.DisableIndex has turned it off.
+	ErrNoIndex = errors.New("the index is disabled (option index is off)")
 )
 
 // ErrInvalidArgument means that an argument is out of range. The store is unchanged.

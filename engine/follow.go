@@ -64,13 +64,13 @@ func (s *Store) Follow(ctx context.Context, topic string, queueID int32, from in
 // checkStartOffset returns ErrInvalidArgument if offset is greater than the queue offset that Put
 // will assign next.
 func (s *Store) checkStartOffset(ctx context.Context, topic string, queueID int32, offset int64) error {
-	if s.queues == nil || s.reader.IsClosing() {
-		return nil // Follow's call of Wait reports ErrNoDispatch or ErrClosing
+	if s.reader.IsClosing() {
+		return nil // Follow's call of Wait reports ErrClosing
 	}
 	if offset <= 0 { // never past the end, even of a queue that does not exist
 		return nil
 	}
-	if q := s.queue(topic, queueID); q != nil && offset <= q.Max() {
+	if q := s.queues.Get(topic, queueID); q != nil && offset <= q.Max() {
 		return nil
 	}
 	// The queue may lag behind the log, so ask the log. That takes the append lock.

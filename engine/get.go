@@ -93,16 +93,13 @@ var defaultReadLimits = readLimits{
 //     also [ErrDispatchBehind] if the queue ends early, because it is quarantined or Open could not
 //     complete it on a full disk.
 //
-// The other errors are [ErrInvalidArgument] for a limit below 1, [ErrDispatchStopped],
-// [ErrNoDispatch] and [ErrClosing]. After an error r has no messages.
+// The other errors are [ErrInvalidArgument] for a limit below 1, [ErrDispatchStopped] and
+// [ErrClosing]. After an error r has no messages.
 func (s *Store) Get(r *GetResult, topic string, queueID int32, offset int64, limit int, filter Filter) error {
 	r.reset()
 	*r = GetResult{Result: r.Result, Next: offset} // keeps the memory of r.Result for reuse
 	if limit < 1 {
 		return fmt.Errorf("get from queue %s/%d: %w", topic, queueID, limitError(limit))
-	}
-	if s.queues == nil {
-		return fmt.Errorf("get from queue %s/%d: %w", topic, queueID, ErrNoDispatch)
 	}
 	if s.reader.IsClosing() {
 		return fmt.Errorf("get from queue %s/%d: %w", topic, queueID, ErrClosing)

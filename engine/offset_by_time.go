@@ -34,22 +34,20 @@ const (
 // the answer among the intact messages. Use it to skip the corrupt ones.
 //
 // The error is [ErrUnreadable] if a record or queue entry that could be the answer cannot be read,
-// [ErrNoDispatch] if dispatch is disabled, [ErrInvalidArgument] for an unknown bound, and
-// [ErrClosing] once Close has begun. If the entry is missing because the queue ends early, as
-// described at [Store.Get], ErrUnreadable comes with [ErrDispatchBehind]. If dispatch cannot
-// continue at all, that error is [ErrDispatchStopped] instead.
+// [ErrInvalidArgument] for an unknown bound, and [ErrClosing] once Close has begun.
+//
+// If the entry is missing because the queue ends early, as described at [Store.Get], ErrUnreadable
+// comes with [ErrDispatchBehind]. If dispatch cannot continue at all, that error is
+// [ErrDispatchStopped] instead.
 func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bound) (int64, error) {
 	wrapErr := func(err error) error { return fmt.Errorf("search queue %s/%d by time: %w", topic, queueID, err) }
 	if bound != Lower && bound != Upper {
 		return 0, wrapErr(fmt.Errorf("%w: bound %d is neither Lower nor Upper", ErrInvalidArgument, bound))
 	}
-	if s.queues == nil {
-		return 0, wrapErr(ErrNoDispatch)
-	}
 	// Checking the highest possible offset shows whether entries are missing at the end of the
 	// queue. That error is returned only if the answer depends on them.
 	incompleteErr := s.dispatch.CheckQueue(topic, queueID, math.MaxInt64)
-	q := s.queue(topic, queueID)
+	q := s.queues.Get(topic, queueID)
 	if q == nil {
 		return 0, s.reader.OrClosing(incompleteErr)
 	}

@@ -175,13 +175,11 @@ func (s *Store) load(opener *recovery.Opener) error {
 
 // start begins the background work of a recovered store.
 func (s *Store) start() {
-	if s.queues != nil {
-		s.connectQueueFlusher()
-		// Recovery could not delete log files whose queue entries were unsynced. The flusher can
-		// now sync the entries, so try again if the disk is still full.
-		if !s.opt.manualMaintenance && s.cleaner.DiskFull() {
-			s.cleaner.MakeRoom(time.Now(), s.cleaner.DeletableBelow())
-		}
+	s.connectQueueFlusher()
+	// Recovery could not delete log files whose queue entries were unsynced. The flusher can
+	// now sync the entries, so try again if the disk is still full.
+	if !s.opt.manualMaintenance && s.cleaner.DiskFull() {
+		s.cleaner.MakeRoom(time.Now(), s.cleaner.DeletableBelow())
 	}
 	s.cleaner.Start(time.Now())
 	s.log.Start()
@@ -220,9 +218,6 @@ func (s *Store) mappingNeed(queues *consumequeue.Table) budget.MappingNeed {
 // delayed messages that were put before Options.DelayLevels changed, and RocketMQ's timer messages,
 // which this store never delivers.
 func (s *Store) warnDelayed() {
-	if s.dispatch == nil {
-		return
-	}
 	queues := s.newDelayQueues()
 	queues.WarnChangedLevels(s.delivery, s.opt.DelayLevels)
 	queues.WarnTimers()

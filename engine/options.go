@@ -165,10 +165,6 @@ type Options struct {
 
 	// Dispatch and consume queues
 
-	// DisableDispatch stops the store from building consume queues and the key index, so messages
-	// can be read only by physical offset. A later Open with dispatch builds the missing entries.
-	// Without queues, only the log records the queue offsets, so they can restart after retention.
-	DisableDispatch bool
 	// ConsumeQueueFileBytes is the size of each consume queue file, rounded up to a multiple of the
 	// 20-byte entry. Default: the size of the existing files, or 6,000,000, or less for a small
 	// store; see CommitLogFileBytes.

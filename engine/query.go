@@ -61,7 +61,7 @@ const queryGroupSize = 16
 // is also [ErrDispatchStopped].
 //
 // The error is [ErrInvalidArgument] for a limit below 1, [ErrUnreadable] if a possible match cannot
-// be read from the disk, [ErrNoDispatch] if the index is disabled, and [ErrClosing] once Close has
+// be read from the disk, [ErrNoIndex] if the index is disabled, and [ErrClosing] once Close has
 // begun. After these errors r has no messages.
 func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 	r.IndexLastUpdateMs, r.IndexLastUpdateOffset = 0, -1 // as for an empty index
@@ -85,7 +85,7 @@ func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 		return err
 	}
 	if s.index == nil {
-		return fmt.Errorf("query by key: %w", ErrNoDispatch)
+		return fmt.Errorf("query by key: %w", ErrNoIndex)
 	}
 
 	var firstCorruption error // does not end the search

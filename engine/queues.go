@@ -1,7 +1,5 @@
 package engine
 
-import "commitlab/engine/internal/consumequeue"
-
 // A QueueName identifies a queue.
 type QueueName struct {
 	Topic string
@@ -11,9 +9,6 @@ type QueueName struct {
 // Queues returns the queues of the store, sorted by topic and ID. A queue exists once its first
 // message has been dispatched, and continues to exist after all its messages have expired.
 func (s *Store) Queues() []QueueName {
-	if s.queues == nil { // dispatch is disabled
-		return nil
-	}
 	entries := s.queues.All()
 	names := make([]QueueName, len(entries))
 	for i, e := range entries {
@@ -26,13 +21,5 @@ func (s *Store) Queues() []QueueName {
 // oldest message that has not been deleted, and next is the offset after the newest dispatched
 // message. They are equal if the queue is empty, and both are 0 if it does not exist.
 func (s *Store) QueueBounds(topic string, queueID int32) (first, next int64) {
-	return s.reader.Bounds(s.queue(topic, queueID))
-}
-
-// queue returns a consume queue, or nil if it does not exist or dispatch is disabled.
-func (s *Store) queue(topic string, id int32) *consumequeue.Queue {
-	if s.queues == nil {
-		return nil
-	}
-	return s.queues.Get(topic, id)
+	return s.reader.Bounds(s.queues.Get(topic, queueID))
 }

@@ -93,7 +93,6 @@ func repairLocked(ctx context.Context, lock *storedir.Locked, o Options) (record
 // which opening the store reports.
 func (o Options) forRepair(dir storedir.Layout) Options {
 	o.RecoverFrom = RecoverFirst
-	o.DisableDispatch = false
 	o.DisableIndex = false
 	o.Populate = PopulateNone
 	o.Destroy = DestroyBlocking

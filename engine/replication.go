@@ -16,8 +16,6 @@ func (s *Store) Confirm(offset int64) error {
 		return fmt.Errorf("confirm offset %d: %w", offset, ErrClosing)
 	case offset > end:
 		return fmt.Errorf("confirm offset %d: %w: the commit log ends at offset %d", offset, ErrInvalidArgument, end)
-	case s.dispatch == nil: // without dispatch, nothing waits for a confirmation
-		return nil
 	}
 	s.dispatch.Confirm(offset)
 	return nil

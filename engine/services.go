@@ -3,7 +3,6 @@ package engine
 import (
 	"errors"
 	"log/slog"
-	"math"
 	"slices"
 	"time"
 
@@ -46,7 +45,6 @@ type job struct {
 // before the commit log does. The dispatcher then processes the rest of the log, the queues and the
 // index are flushed, and finally the checkpoint is saved.
 func (s *Store) jobs() []job {
-	noDispatch := s.dispatch == nil
 	queueSyncer := s.newQueueSyncer()
 	log := s.log.Services()
 	return []job{
@@ -69,7 +67,6 @@ func (s *Store) jobs() []job {
 		},
 		{ // syncs the consume queues
 			service:   queueSyncer,
-			disabled:  noDispatch,
 			interval:  min(checkpoint.GrowthInterval, s.opt.FlushIntervalConsumeQueue),
 			idle:      queueSyncer.Idle,
 			waker:     s.wakers.queues,
@@ -77,7 +74,6 @@ func (s *Store) jobs() []job {
 		},
 		{ // adds new records to the queues and the index
 			service:   s.dispatch,
-			disabled:  noDispatch,
 			interval:  dispatch.Interval,
 			nap:       dispatchNap(s.opt.Flush),
 			idle:      s.dispatch.Idle,
@@ -85,8 +81,7 @@ func (s *Store) jobs() []job {
 			afterStop: s.dispatch.Finish,
 		},
 		{ // warns if dispatch lags
-			service:  dispatch.NewLagWatch(s.dispatch, s.opt.Logger),
-			disabled: noDispatch,
+			service: dispatch.NewLagWatch(s.dispatch, s.opt.Logger),
 		},
 		{ // creates the next log file
 			service:    log.Prealloc.Service,
@@ -128,7 +123,7 @@ func (s *Store) jobs() []job {
 		},
 		{ // delivers delayed messages
 			service:    s.delivery,
-			disabled:   noDispatch || s.opt.manualMaintenance,
+			disabled:   s.opt.manualMaintenance,
 			interval:   deliveryInterval,
 			idle:       s.idleUntilDelivery,
 			waker:      s.wakers.delivery,
@@ -263,25 +258,20 @@ func (s *Store) waitWhileOverloaded() {
 // dispatchPending reports whether the dispatcher has yet to reach the end of the log. It ignores
 // the missing entries of quarantined queues, because a quarantine may last indefinitely.
 func (s *Store) dispatchPending() bool {
-	return s.dispatch != nil && s.dispatch.NextOffset() < s.log.Appended()
+	return s.dispatch.NextOffset() < s.log.Appended()
 }
 
 // keepCachedFrom returns the log offset from which records should stay in the page cache, because
 // the dispatcher has yet to read them. The repair of a queue may read older records, but it loads
 // and drops them by itself.
 func (s *Store) keepCachedFrom() int64 {
-	if s.dispatch == nil {
-		return math.MaxInt64 // no part of the log is needed
-	}
 	return s.dispatch.NextOffset()
 }
 
 // lentCacheBytes returns how many bytes of the log's page cache budget are used by the consume
 // queues and the index. The log caches less of its own data to make room for them.
-func (s *Store) lentCacheBytes() (n int64) {
-	if s.queues != nil {
-		n += s.queues.CacheBytes()
-	}
+func (s *Store) lentCacheBytes() int64 {
+	n := s.queues.CacheBytes()
 	if s.index != nil {
 		n += s.index.BorrowedBytes()
 	}

@@ -48,13 +48,10 @@ type Snapshot struct {
 const maxListedQuarantined = 10
 
 // Dispatched returns the commit log offset below which all messages can be read by queue and by
-// key, or 0 if dispatch is disabled. It takes no lock and is cheap enough to poll.
+// key. It takes no lock and is cheap enough to poll.
 //
 // It also advances while the index is quarantined. [Store.Query] then returns [ErrDispatchBehind].
 func (s *Store) Dispatched() int64 {
-	if s.dispatch == nil {
-		return 0
-	}
 	return s.dispatch.CompleteBelow()
 }
 
@@ -65,12 +62,11 @@ func (s *Store) Snapshot() Snapshot {
 		SystemCalls:        s.optionalCalls.Outcomes(),
 		SystemCallFailures: s.optionalCalls.Failures(),
 	}
-	if s.dispatch != nil { // read first, so that the dispatch offset is never past the log's
-		snap.DispatchedOffset = s.dispatch.CompleteBelow()
-		snap.Dispatched = s.dispatch.Records()
-		snap.Lag = Lag(s.dispatch.Lag(time.Now()))
-		snap.Quarantined = s.dispatch.Quarantined(maxListedQuarantined)
-	}
+	// Read dispatch first, so that its offset is never past the log's.
+	snap.DispatchedOffset = s.dispatch.CompleteBelow()
+	snap.Dispatched = s.dispatch.Records()
+	snap.Lag = Lag(s.dispatch.Lag(time.Now()))
+	snap.Quarantined = s.dispatch.Quarantined(maxListedQuarantined)
 	if s.index != nil {
 		snap.Index = new(IndexSnapshot(s.index.Snapshot()))
 	}
@@ -94,8 +90,8 @@ func (s *Store) failures(index *IndexSnapshot) map[string]string {
 	if err := s.dispatch.Failure(); err != nil {
 		failures["dispatch"] = err.Error()
 	}
-	if s.queues != nil && s.queues.Failure() != nil {
-		failures["consumequeue"] = s.queues.Failure().Error()
+	if err := s.queues.Failure(); err != nil {
+		failures["consumequeue"] = err.Error()
 	}
 	if index != nil && index.SyncFailed != "" {
 		failures["index"] = index.SyncFailed

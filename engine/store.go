@@ -39,15 +39,15 @@ type Store struct {
 	diskWatch   *retention.DiskWatch
 	cleaner     *retention.Cleaner
 	log         *commitlog.Log
-	queues      *consumequeue.Table // nil if dispatch is disabled
-	index       *index.Set          // nil if dispatch or the index is disabled
+	queues      *consumequeue.Table
+	index       *index.Set // nil if the index is disabled
 	waiters     *dispatch.Waiters
 	reader      recordReader
 	writer      recordWriter
 
-	dispatch     *dispatch.Dispatcher  // nil if dispatch is disabled
-	queueFlusher *consumequeue.Flusher // nil if dispatch is disabled
-	delivery     *schedule.Service     // nil if dispatch is disabled
+	dispatch     *dispatch.Dispatcher
+	queueFlusher *consumequeue.Flusher
+	delivery     *schedule.Service
 	checkpoint   *checkpoint.Writer
 	wakers       wakers
 	services     services
@@ -116,9 +116,7 @@ func (s *Store) shutDown() error {
 	close(s.closing)
 	// Let file deletion and the syncs of the queues run at full speed from now on.
 	s.reaper.StopPacing()
-	if s.queues != nil {
-		s.queues.StopPacing()
-	}
+	s.queues.StopPacing()
 	// An error does not end the shutdown: the files must be closed in any case.
 	stopErr := s.services.stop()
 	err := errors.Join(stopErr, s.closeFiles())

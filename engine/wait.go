@@ -15,12 +15,9 @@ import (
 // The queue need not exist yet, and the offset may be any distance past its end. Wait therefore
 // does not validate a consumer's saved offset; Get and [Store.Follow] do.
 //
-// The error wraps the cause of ctx being done, [ErrClosing] if the store is closed,
-// [ErrDispatchStopped] if the message cannot arrive, or [ErrNoDispatch] if dispatch is disabled.
+// The error wraps the cause of ctx being done, [ErrClosing] if the store is closed, or
+// [ErrDispatchStopped] if the message cannot arrive.
 func (s *Store) Wait(ctx context.Context, topic string, queueID int32, offset int64) error {
-	if s.queues == nil {
-		return fmt.Errorf("wait for queue %s/%d to reach offset %d: %w", topic, queueID, offset, ErrNoDispatch)
-	}
 	var failure error // set if dispatch stops before the message arrives
 	arrivedOrFailed := func() bool {
 		// Read the failure before checking the queue. Otherwise the message could arrive and

@@ -29,7 +29,6 @@ func (s *Store) recoveryConfig() recovery.Config {
 		Queues:          s.queueOptions(),
 		Index:           s.indexOptions(),
 		Dispatch:        s.dispatchConfig(),
-		DisableDispatch: s.opt.DisableDispatch,
 		DisableIndex:    s.opt.DisableIndex,
 		Replicated:      s.opt.Replicated,
 		SearchQueueEnds: s.opt.MaxMappedQueues != AllQueues,
@@ -210,11 +209,7 @@ func (s *Store) newDiskWatch() *retention.DiskWatch {
 	if s.opt.diskUsage != nil { // only tests set it
 		usage, reservedBytes = s.opt.diskUsage, func() int64 { return 0 }
 	}
-	paths := []string{s.dir.CommitLogDir()}
-	if !s.opt.DisableDispatch {
-		paths = append(paths, s.dir.ConsumeQueueDir())
-	}
-	return retention.NewDiskWatch(s.opt.retentionPolicy(), usage, reservedBytes, paths...)
+	return retention.NewDiskWatch(s.opt.retentionPolicy(), usage, reservedBytes, s.dir.CommitLogDir(), s.dir.ConsumeQueueDir())
 }
 
 // newCleaner creates the cleaner for the log, the queues and the index, which must be loaded.
@@ -271,11 +266,8 @@ func (s *Store) newWriter() recordWriter {
 	}
 }
 
-// connectDelivery creates the service that delivers delayed messages, unless dispatch is disabled.
+// connectDelivery creates the service that delivers delayed messages.
 func (s *Store) connectDelivery(opener *recovery.Opener) {
-	if s.dispatch == nil {
-		return
-	}
 	s.delivery = s.newDelivery(opener.DelayOffsets, opener.Delivered())
 	s.cleaner.Delivery = s.delivery
 	s.checkpoint.Delivery = s.delivery

@@ -166,7 +166,7 @@ func TestStoreStatAndQuery_AreReadOnly(t *testing.T) {
 // yet.
 func TestStoreStat_ReportsDispatchLag(t *testing.T) {
 	dir := sampleStore(t)
-	s := openStore(t, dir, enginetest.Manual(engine.Options{DisableDispatch: true}))
+	s := openStore(t, dir, enginetest.Manual(engine.Options{Replicated: true})) // nothing is confirmed
 	put(t, s, message.Message{Topic: "orders", Body: []byte("a")}, message.PropertyKeys, "new")
 	put(t, s, message.Message{Topic: "new", Body: []byte("a")}, message.PropertyKeys, "new")
 	if runStore(t, exitOK, "stat", dir); statOf(t, dir).State.LockedBy == nil {

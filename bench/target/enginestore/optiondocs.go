@@ -56,7 +56,6 @@ const generatorDeletes = "the generator deletes files, to keep the log at the wo
 var reservedReasons = map[string]string{
 	"commitLogFileBytes":       "set file in the workload",
 	"flush":                    "set sync in the workload",
-	"dispatch":                 "every workload reads from queues",
 	"delayLevels":              "a delayed message is due after one second",
 	"fileReserved":             generatorDeletes,
 	"deleteWhen":               generatorDeletes,

@@ -40,7 +40,7 @@ func Probe(dir string) (missing []result.Shortfall, err error) {
 	store, err := engine.Open(dir, engine.Options{
 		CommitLogFileBytes: 8 << 20,
 		WarmUp:             true,
-		DisableDispatch:    true,
+		DisableIndex:       true,
 		Logger:             slog.New(slog.DiscardHandler),
 	})
 	if err != nil {

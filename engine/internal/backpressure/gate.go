@@ -31,9 +31,9 @@ const undispatchedDivisor = 128
 type Config struct {
 	Log         *commitlog.Log
 	Cleaner     *retention.Cleaner
-	Dispatch    *dispatch.Dispatcher // nil if dispatch is disabled
-	VolumeBytes int64                // capacity of the log's volume; 0 if unknown
-	Closing     <-chan struct{}      // closed when the store begins to close
+	Dispatch    *dispatch.Dispatcher
+	VolumeBytes int64           // capacity of the log's volume; 0 if unknown
+	Closing     <-chan struct{} // closed when the store begins to close
 }
 
 // A Gate lets puts pass while every backlog is within its bound. It is safe for concurrent use.
@@ -148,9 +148,6 @@ func (g *Gate) waitCause() putwait.Cause {
 func (g *Gate) leastRoom(logEnd int64) (room int64, cause putwait.Cause) {
 	room, cause = g.cfg.Log.FlushRoom(logEnd), putwait.FlushBacklog
 	dispatcher := g.cfg.Dispatch
-	if dispatcher == nil { // dispatch is disabled, so only the flush can lag
-		return room, cause
-	}
 
 	maxBacklog := g.cfg.Log.MaxUnflushedBytes()
 	dispatchRoom := min(maxBacklog, g.maxUndispatchedBytes) - dispatcher.BacklogBytes()

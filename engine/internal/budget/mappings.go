@@ -19,9 +19,9 @@ const MappingWarningPercent = 80
 type StoreFiles struct {
 	Dir          storedir.Layout
 	LogFileBytes int64
-	MaxLogBytes  int64               // 0 if there is no limit
-	Queues       *consumequeue.Table // nil if dispatch is disabled
-	Indexed      bool                // dispatch also builds a key index
+	MaxLogBytes  int64 // 0 if there is no limit
+	Queues       *consumequeue.Table
+	Indexed      bool // dispatch also builds a key index
 }
 
 // A MappingNeed is an estimate of how many memory mappings a process needs for a store.
@@ -45,14 +45,12 @@ func EstimateMappings(store StoreFiles) MappingNeed {
 		need.Log = max(need.Log, int(filesAtLimit))
 	}
 	need.NewFiles = 2 // the next log file, and one that is being deleted
-	if store.Queues != nil {
-		var queueCount int
-		need.Queues, queueCount = store.Queues.Files()
-		need.NewFiles += queueCount // one new file for each queue
-		if store.Indexed {
-			need.Index = countFiles(store.Dir.IndexDir())
-			need.NewFiles++ // the next index file
-		}
+	var queueCount int
+	need.Queues, queueCount = store.Queues.Files()
+	need.NewFiles += queueCount // one new file for each queue
+	if store.Indexed {
+		need.Index = countFiles(store.Dir.IndexDir())
+		need.NewFiles++ // the next index file
 	}
 	return need
 }

@@ -20,7 +20,7 @@ import (
 // Only NoteLogDurable is safe for concurrent use.
 type Writer struct {
 	// These are the parts of the store whose progress the checkpoint records. Each is set when the
-	// part has been created, and stays nil if the options disable it.
+	// part has been created. Index stays nil if the options disable it.
 	Log        *commitlog.Log
 	Dispatch   *dispatch.Dispatcher
 	QueueFlush *consumequeue.Flusher
@@ -86,11 +86,9 @@ func (w *Writer) Current() storedir.Checkpoint {
 	positions := &next.Positions
 	positions.Known = true
 	positions.LogDurable = w.Log.Flushed()
-	if w.Dispatch != nil {
-		next.Replicated = w.replicated
-		if w.replicated {
-			next.ConfirmOffset = w.Dispatch.Confirmed()
-		}
+	next.Replicated = w.replicated
+	if w.replicated {
+		next.ConfirmOffset = w.Dispatch.Confirmed()
 	}
 	if w.QueueFlush != nil {
 		if durable := w.QueueFlush.Durable(); durable != nil {

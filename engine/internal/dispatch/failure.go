@@ -12,11 +12,8 @@ import (
 var ErrStopped = fmt.Errorf("%w and has stopped", ErrBehind)
 
 // Failure returns an error wrapping ErrStopped while the next record is corrupt or unreadable. It
-// takes no lock. A nil Dispatcher has no failure.
+// takes no lock.
 func (d *Dispatcher) Failure() error {
-	if d == nil {
-		return nil
-	}
 	if err := d.failure.Load(); err != nil {
 		return *err
 	}

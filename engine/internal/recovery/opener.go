@@ -24,7 +24,6 @@ type Config struct {
 	Index    index.Options
 	Dispatch dispatch.Config
 
-	DisableDispatch bool
 	DisableIndex    bool
 	Replicated      bool
 	SearchQueueEnds bool // allows consumequeue.Options.BinarySearchEnd
@@ -34,13 +33,13 @@ type Config struct {
 	DisableCRC   bool   // verify only the lengths and offsets of records
 	Workers      int    // number of log files that are verified in parallel
 
-	// BeforeMapping is called before the first file is mapped. Without dispatch, queues is nil.
+	// BeforeMapping is called before the first file is mapped.
 	BeforeMapping func(queues *consumequeue.Table)
 }
 
 // An Opener recovers one store directory. Call Load, Inspect, Recover and Finish in this order.
 type Opener struct {
-	// Load sets these parts, unless they are disabled. The caller must close those that are not
+	// Load sets these parts, except a disabled index. The caller must close those that are not
 	// nil, even after an error.
 	Log        *commitlog.Log
 	Queues     *consumequeue.Table
@@ -85,7 +84,7 @@ type Report struct {
 func NewOpener(cfg Config) *Opener { return &Opener{cfg: cfg} }
 
 // Load opens the consume queues, the commit log and the index without changing them. It also
-// creates the dispatcher and reads the delivery progress. Without dispatch, it opens only the log.
+// creates the dispatcher and reads the delivery progress.
 func (o *Opener) Load() error {
 	if err := o.cfg.Lock.HoldSubdirectories(); err != nil {
 		return err
@@ -93,17 +92,12 @@ func (o *Opener) Load() error {
 	if err := o.loadLastState(); err != nil {
 		return err
 	}
-	if o.onDisk.DispatchEnabled {
-		if err := o.loadQueues(); err != nil {
-			return err
-		}
+	if err := o.loadQueues(); err != nil {
+		return err
 	}
 	o.cfg.BeforeMapping(o.Queues)
 	if err := o.loadLog(); err != nil {
 		return err
-	}
-	if !o.onDisk.DispatchEnabled {
-		return nil
 	}
 
 	// This only marks the incomplete queues for a rebuild.
@@ -134,7 +128,7 @@ func (o *Opener) Inspect(cleaner *retention.Cleaner) (err error) {
 	if err := o.findEnd(); err != nil {
 		return err
 	}
-	if err := o.checkDisabledParts(); err != nil {
+	if err := o.checkDisabledIndex(); err != nil {
 		return err
 	}
 	return o.findDeletions()

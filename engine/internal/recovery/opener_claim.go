@@ -18,10 +18,8 @@ func (o *Opener) claimDirectory() error {
 	if err := fsutil.MkdirAll(dir.CommitLogDir()); err != nil {
 		return err
 	}
-	if o.Queues != nil {
-		if err := fsutil.MkdirAll(dir.ConsumeQueueDir()); err != nil {
-			return err
-		}
+	if err := fsutil.MkdirAll(dir.ConsumeQueueDir()); err != nil {
+		return err
 	}
 	if err := o.cfg.Lock.HoldSubdirectories(); err != nil { // the commit log directory may be new
 		return err
@@ -57,9 +55,6 @@ func (o *Opener) makeRoom() error {
 // deletionLimit syncs the log if that is needed before a deletion.
 func (o *Opener) deletionLimit() (int64, error) {
 	limit := o.End.Offset
-	if o.Queues == nil { // dispatch is disabled, so nothing is rebuilt
-		return limit, nil
-	}
 	rebuildFrom := min(limit, o.start.QueuesFrom)
 	if len(o.Delivered()) > 0 { // the copies must be durable before their originals are deleted
 		if err := o.Log.SyncRange(o.LoadedCheckpoint.Positions.LogDurable, o.End.Offset); err != nil {

@@ -11,9 +11,6 @@ import (
 // findDeletions finds the queues that RocketMQ has deleted and created again. If any deletion is
 // new, it logs a warning and sets o.inferredDeletions. It changes no file.
 func (o *Opener) findDeletions() error {
-	if o.Queues == nil { // dispatch is disabled
-		return nil
-	}
 	recorded, err := o.cfg.Dir.LoadDeletedTopics()
 	if err != nil {
 		return err

@@ -29,7 +29,6 @@ func (o *Opener) loadLastState() error {
 		CleanShutdown:     !aborted,
 		Checkpoint:        o.LoadedCheckpoint,
 		Rule:              o.cfg.StartRule,
-		DispatchEnabled:   !o.cfg.DisableDispatch,
 		LastIndexedOffset: noOffset, // until loadIndex finds an indexed record
 	}
 	o.skippedEarlier, err = dir.LoadSkipped()

@@ -19,9 +19,6 @@ func (o *Opener) rebuildAndFlush() error {
 
 // rebuild completes the consume queues and the index from the recovered commit log.
 func (o *Opener) rebuild() error {
-	if o.Dispatch == nil { // dispatch is disabled
-		return nil
-	}
 	if err := o.Dispatch.RecoverDeletions(o.End.Offset); err != nil {
 		return err
 	}

@@ -86,7 +86,7 @@ func (o *Opener) scanOptions() commitlog.ScanOptions {
 		SkipChecksums:  o.cfg.DisableCRC,
 		OnProgress:     service.Progress(o.cfg.Logger, "verifying the commit log", scanBytes),
 	}
-	if !o.onDisk.CleanShutdown && o.Dispatch != nil {
+	if !o.onDisk.CleanShutdown {
 		// After a crash, the dispatcher reads the log again from o.start.DispatchFrom. Keep the
 		// start of that part in the page cache, and drop later data once it is verified.
 		options.DropFrom = o.start.DispatchFrom + o.cfg.Log.ColdAfterBytes/2

@@ -1,12 +1,15 @@
 package recovery
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
+	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/storedir"
 )
 
 // truncate truncates the commit log, the consume queues and the index to the recovered end of the
@@ -25,9 +28,7 @@ func (o *Opener) truncate() error {
 	if err := o.truncateLog(next.Positions.LogDurable); err != nil {
 		return err
 	}
-	if o.Queues == nil { // dispatch is disabled, so only the log can supply the next queue offsets
-		o.raiseQueueOffsets()
-	} else if err := truncateQueues(o.Queues, o.End.Offset); err != nil {
+	if err := truncateQueues(o.Queues, o.End.Offset); err != nil {
 		return err
 	}
 	if o.Index != nil {
@@ -36,7 +37,7 @@ func (o *Opener) truncate() error {
 		}
 		next.IndexMs = o.Index.DurableMs()
 	}
-	if err := o.truncateDisabledParts(&next); err != nil {
+	if err := o.truncateDisabledIndex(&next); err != nil {
 		return err
 	}
 	return o.Checkpoint.Save(next) // again, with the state of the truncated index
@@ -97,4 +98,43 @@ func truncateIndex(keyIndex *index.Set, end int64) error {
 		return clearAndFail(err)
 	}
 	return nil
+}
+
+// mustTruncateDisabledIndex reports whether the index is disabled, but an earlier run has left files
+// that may point past the end of the log. A later Open with the index would trust their items.
+func (o *Opener) mustTruncateDisabledIndex() bool {
+	logMayShrink := !o.onDisk.CleanShutdown || len(o.End.Corruptions) > 0
+	return o.Index == nil && logMayShrink && fsutil.MayExist(o.cfg.Dir.IndexDir())
+}
+
+// checkDisabledIndex verifies that truncateDisabledIndex can load the index. An error is thus
+// reported before the directory is changed.
+func (o *Opener) checkDisabledIndex() error {
+	if !o.mustTruncateDisabledIndex() {
+		return nil
+	}
+	keyIndex, err := index.Load(o.cfg.Dir.IndexDir(), o.indexOptions())
+	if err != nil {
+		return err
+	}
+	return errors.Join(keyIndex.Unavailable(), keyIndex.Close())
+}
+
+// truncateDisabledIndex truncates a disabled index if necessary, and adjusts the next checkpoint.
+func (o *Opener) truncateDisabledIndex(next *storedir.Checkpoint) error {
+	if !o.mustTruncateDisabledIndex() {
+		return nil
+	}
+	keyIndex, err := index.Load(o.cfg.Dir.IndexDir(), o.indexOptions())
+	if err != nil {
+		return err
+	}
+	if err := truncateIndex(keyIndex, o.End.Offset); err != nil {
+		o.cfg.Logger.Warn("the index could not be truncated and was removed; the next Open with the index enabled rebuilds it from the commit log",
+			"err", err)
+	}
+	next.IndexMs = keyIndex.DurableMs()
+	// The last record may be only partly indexed, so the checkpoint must not count any as indexed.
+	next.Positions.Indexed, next.Positions.IndexEnd = 0, noOffset
+	return errors.Join(keyIndex.Unavailable(), keyIndex.Close())
 }

@@ -17,7 +17,6 @@ type Directory struct {
 	LogFiles      []commitlog.Head // one for each log file
 	Checkpoint    storedir.Checkpoint
 
-	DispatchEnabled bool // the store maintains consume queues
 	// QueuesComplete reports that the queues have all entries below
 	// Checkpoint.Positions.QueuesDurable.
 	QueuesComplete    bool
@@ -78,8 +77,6 @@ func (d *Directory) startByRule() Start {
 		reason = "the recoverFrom option is set to \"first\""
 	case !d.Checkpoint.Positions.Known:
 		reason = "the checkpoint does not record up to which offset the log is durable"
-	case !d.DispatchEnabled:
-		reason = "dispatch is disabled, so the queue offsets must be read from the whole log"
 	default:
 		return d.startAtCheckpoint()
 	}

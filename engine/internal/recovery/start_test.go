@@ -23,7 +23,7 @@ func TestFindStart_CoversEverythingThatMayBeMissing(t *testing.T) {
 	// sound is a killed store whose log, queues, index and delay progress are all durable up to the
 	// middle of file 4.
 	sound := Directory{
-		LogFiles: six, Rule: FromDurable, DispatchEnabled: true, QueuesComplete: true,
+		LogFiles: six, Rule: FromDurable, QueuesComplete: true,
 		IndexUsable: true, LastIndexedOffset: 1470, DelayOffsetsCurrent: true,
 		Checkpoint: storedir.Checkpoint{
 			CommitLogMs: 53_000, ConsumeQueueMs: 48_000, IndexMs: 20_000,
@@ -63,7 +63,6 @@ func TestFindStart_CoversEverythingThatMayBeMissing(t *testing.T) {
 		{"there is no index", func(d *Directory) { d.IndexUsable, d.LastIndexedOffset = false, -1 }, 4, 1480, 1480},
 		{"delays were saved long ago", func(d *Directory) { d.Checkpoint.Positions.DelaysSaved = 1150 }, 1, 1470, 1480},
 		{"delays went back", func(d *Directory) { d.DelayOffsetsCurrent = false }, 0, 1470, 1480},
-		{"without dispatch", func(d *Directory) { d.DispatchEnabled, d.IndexUsable = false, false }, 0, 1000, 1000},
 		{"everything durable up to the end", func(d *Directory) {
 			d.Checkpoint.Positions = storedir.Positions{
 				Known: true, LogDurable: 1600, QueuesDurable: 1600, Indexed: 1600, IndexEnd: 1590, DelaysSaved: 1600,

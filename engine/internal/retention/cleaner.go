@@ -24,10 +24,10 @@ type Config struct {
 	Disk      *DiskWatch
 	Reaper    *segment.Reaper
 	QueueEnds *QueueEnds
-	Queues    *consumequeue.Table  // nil if dispatch is disabled
-	Dispatch  *dispatch.Dispatcher // nil if dispatch is disabled
-	Delivery  *schedule.Service    // nil if dispatch is disabled
-	Index     *index.Set           // nil if the index is disabled
+	Queues    *consumequeue.Table
+	Dispatch  *dispatch.Dispatcher
+	Delivery  *schedule.Service
+	Index     *index.Set // nil if the index is disabled
 	Logger    *slog.Logger
 	Waker     *service.Waker             // wakes the loop that calls Step
 	Closing   <-chan struct{}            // closed when the store begins to close, which ends all deletion
@@ -247,7 +247,7 @@ func (c *Cleaner) measureState(now time.Time) State {
 	state.Disks, _ = c.Disk.measure() // the disk watch logs measurement errors
 	state.DiskFull = c.Disk.FullError() != nil
 	state.Files = c.Log.FileStates(observedFiles)
-	if len(state.Files) > 0 && c.Dispatch != nil && c.Dispatch.BlockedBefore(state.Files[0].End) {
+	if len(state.Files) > 0 && c.Dispatch.BlockedBefore(state.Files[0].End) {
 		state.DeletionBlocked = true // dispatch of the oldest file waits for a repair or replication
 	}
 	if c.putFoundNoSpace.Load() || c.isFull(Fullest(state.Disks).UsedPercent) {
@@ -262,10 +262,8 @@ func (c *Cleaner) measureState(now time.Time) State {
 // disk of the log.
 func (c *Cleaner) setDeletableBytes(disks []Disk) {
 	var queueBytes int64
-	if c.Queues != nil {
-		for _, q := range c.Queues.All() {
-			queueBytes += q.FullFileBytes()
-		}
+	for _, q := range c.Queues.All() {
+		queueBytes += q.FullFileBytes()
 	}
 	onLogDisk := max(c.Log.LastFileEnd()-c.Policy.FileBytes-c.Log.MinOffset(), 0)
 	if c.Index != nil {
@@ -296,11 +294,7 @@ func (c *Cleaner) trackFreedFiles(unfreedFiles int, logEnd int64) {
 // DeletableBelow returns the log offset below which all records are flushed and dispatched. Only
 // files below it may be deleted.
 func (c *Cleaner) DeletableBelow() int64 {
-	limit := c.Log.Flushed()
-	if d := c.Dispatch; d != nil { // nil if dispatch is disabled
-		limit = min(limit, d.CompleteBelow())
-	}
-	return limit
+	return min(c.Log.Flushed(), c.Dispatch.CompleteBelow())
 }
 
 // Stats are the counters of a Cleaner.

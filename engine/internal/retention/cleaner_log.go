@@ -90,7 +90,7 @@ func (c *Cleaner) tryDelete(state State, file Deletion) (deleted bool, err error
 // flushDeliveries makes the delivered copies of delayed messages durable, so that their originals
 // can be deleted.
 func (c *Cleaner) flushDeliveries() error {
-	if c.Delivery == nil || c.Delivery.DeliveredBelow() <= c.Log.Flushed() {
+	if c.Delivery.DeliveredBelow() <= c.Log.Flushed() {
 		return nil
 	}
 	return c.Log.Flush()
@@ -101,8 +101,8 @@ func (c *Cleaner) flushDeliveries() error {
 // offsets after a crash. If ok is false, the file must be kept even on a full disk. The caller
 // holds the lock.
 func (c *Cleaner) preserveOffsets(file Deletion, state State) (ok bool, err error) {
-	// The flusher of the queues is missing in a store without queues, and during recovery. Recovery
-	// itself protects the records that it needs.
+	// The flusher of the queues is missing during recovery, which itself protects the records that
+	// it needs.
 	if c.QueueEnds.Flusher == nil {
 		return true, nil
 	}
@@ -144,12 +144,10 @@ func (c *Cleaner) finishPass(now time.Time) error {
 	if c.blockedByReaders {
 		heldFiles++ // the oldest log file, whose deletion waits for its readers
 	}
-	if c.Queues != nil {
-		errs = append(errs, c.cleanIndexAndQueues(c.Log.MinOffset(), now))
-		heldQueueFiles, err := c.Queues.Reap(now, c.ReaderGrace)
-		heldFiles += heldQueueFiles
-		errs = append(errs, err)
-	}
+	errs = append(errs, c.cleanIndexAndQueues(c.Log.MinOffset(), now))
+	heldQueueFiles, err := c.Queues.Reap(now, c.ReaderGrace)
+	heldFiles += heldQueueFiles
+	errs = append(errs, err)
 	c.heldFiles.Store(int64(heldFiles))
 	return errors.Join(errs...)
 }

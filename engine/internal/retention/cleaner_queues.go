@@ -78,7 +78,7 @@ func (c *Cleaner) cleanQueues(now time.Time) error {
 // failed topic deletions. DeleteExpired does not call it, so a topic that cannot be removed never
 // makes DeleteExpired fail. The caller holds the lock.
 func (c *Cleaner) finishTopicDeletions(now time.Time) error {
-	if c.Queues == nil || c.closing() {
+	if c.closing() {
 		return nil
 	}
 	forgetErr := c.forgetDeletedTopics()

@@ -28,7 +28,7 @@ type QueueEnds struct {
 	unrestored []storedir.QueueEnd // those that Open could not write to their queues
 }
 
-// NewQueueEnds returns the QueueEnds of a store. The queues are nil if dispatch is disabled.
+// NewQueueEnds returns the QueueEnds of a store.
 func NewQueueEnds(dir storedir.Layout, log *commitlog.Log, queues *consumequeue.Table) *QueueEnds {
 	return &QueueEnds{dir: dir, log: log, queues: queues}
 }

@@ -74,7 +74,7 @@ func TestReads_DoNotAllocate(t *testing.T) {
 
 func TestColdRead_InPlaceDoesNotAllocate(t *testing.T) {
 	for _, how := range coldReads { // the first read finds that direct I/O is unsupported
-		o := logOnly(withMapper(Options{ColdRead: how, ColdAfterBytes: 1}, &reading{noDirect: true}))
+		o := small(withMapper(Options{ColdRead: how, ColdAfterBytes: 1}, &reading{noDirect: true}))
 		s := openStore(t, scratch(t), o)
 		p := put(t, s, newMessage("t", 0, text("long", 9000)))
 		if n := testing.AllocsPerRun(100, func() {

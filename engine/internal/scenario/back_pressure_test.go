@@ -88,7 +88,6 @@ func TestPut_WaitsWhileTheBacklogIsAtItsBound(t *testing.T) {
 
 func TestPut_DoesNotWaitForMessagesThatCannotBeDispatched(t *testing.T) {
 	for name, o := range map[string]Options{
-		"no dispatch":       {DisableDispatch: true},
 		"unconfirmed":       {Replicated: true},
 		"quarantined index": {},
 	} {
@@ -166,7 +165,7 @@ func TestPut_StopsWaitingForAStalledDisk(t *testing.T) {
 func TestPut_KeepsItsTurnWhileItWaitsForTheBacklog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-		o := overloadable(withMapper(Options{DisableDispatch: true}, disk))
+		o := overloadable(withMapper(Options{}, disk))
 		s := openUnaudited(t, scratch(t), o, "the log is large")
 		resume := stall(disk, isSync)
 		defer resume()

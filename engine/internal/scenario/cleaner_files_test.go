@@ -93,7 +93,7 @@ func storedAt(t testing.TB, dir string, fileBytes, base, ms int64) {
 // warning per file reports the uncertain age.
 func TestRetention_DeletesFilesWithFutureStoreTimes(t *testing.T) {
 	const size = 16 << 10
-	s, _ := storeForRetention(t, Options{DisableDispatch: true, CommitLogFileBytes: size, FileReserved: hour}, 8)
+	s, _ := storeForRetention(t, Options{CommitLogFileBytes: size, FileReserved: hour}, 8)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -224,7 +224,7 @@ func TestRetention_BoundsFilesWaitingToBeUnmapped(t *testing.T) {
 	release := sync.OnceFunc(func() { close(goOn) })
 	defer release()
 	disk := &fakeDisk{percent: 50}
-	o := thresholds(Options{DisableDispatch: true, CommitLogFileBytes: 4 << 10, FileReserved: time.Millisecond}, disk)
+	o := thresholds(Options{CommitLogFileBytes: 4 << 10, FileReserved: time.Millisecond}, disk)
 	o.OnDestroy = func(step DestroyPhase) {
 		if step.Name == segment.PhaseUnmap { // called by the reaper goroutine
 			<-goOn

@@ -135,7 +135,7 @@ func TestRetention_ReclaimsExpiredFilesOnARealDisk(t *testing.T) {
 	}
 	dir := mountMemory(t, "64m")
 	const size = 1 << 20
-	s := openStore(t, filepath.Join(dir, "store"), logOnly(Options{
+	s := openStore(t, filepath.Join(dir, "store"), small(Options{
 		CommitLogFileBytes:       size,
 		CleanInterval:            5 * time.Millisecond,
 		DeleteFileInterval:       2 * time.Millisecond,
@@ -211,7 +211,7 @@ func TestForcedDeletion_FreesSpaceImmediately(t *testing.T) {
 	for _, way := range []DestroyMode{DestroyBlocking, DestroyBackground} {
 		dir := mountMemory(t, "64m")
 		const size = 8 << 20
-		s := openStore(t, filepath.Join(dir, "store"), logOnly(withPreallocation(Options{
+		s := openStore(t, filepath.Join(dir, "store"), small(withPreallocation(Options{
 			CommitLogFileBytes: size,
 			FileReserved:       time.Millisecond,
 			DiskMaxUsedPercent: 1,

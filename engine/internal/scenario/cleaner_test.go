@@ -26,7 +26,7 @@ func TestRetention_EnforcesMaxLogBytes(t *testing.T) {
 	for _, way := range []DestroyMode{DestroyBackground, DestroyBlocking} {
 		for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 			t.Run(string(way)+" "+string(flush), func(t *testing.T) {
-				s := openStore(t, scratch(t), logOnly(Options{
+				s := openStore(t, scratch(t), small(Options{
 					CommitLogFileBytes: size, Flush: flush,
 					MaxLogBytes: 4 * size, DeleteFileInterval: time.Millisecond, Destroy: way,
 				}))
@@ -61,11 +61,7 @@ func storeForRetention(t testing.TB, o Options, files int64) (s *Store, all []Pu
 		m.Properties = message.Properties(fmt.Sprintf("KEYS\x01k%d\x02", i))
 		all = append(all, put(t, s, m))
 	}
-	if !o.DisableDispatch {
-		dispatched(t, s)
-	} else if err := s.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	dispatched(t, s)
 	if o.Destroy == DestroyBlocking { // these hold files for a moment, which would end a pass
 		stopService(s, "window")
 		stopService(s, "page-cache")
@@ -162,8 +158,7 @@ func TestRetention_DeletesInBatchesDuringTheDeletionHour(t *testing.T) {
 func TestRetention_KeepsTheActiveFile(t *testing.T) {
 	disk := &fakeDisk{percent: 99}
 	s, _ := storeForRetention(t, withDiskUsage(Options{
-		DisableDispatch: true,
-		FileReserved:    time.Millisecond, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 99,
+		FileReserved: time.Millisecond, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 99,
 	}, disk.usage), 1)
 	if n := pass(t, s, at(4, 4)); n != 0 {
 		t.Errorf("%d files were deleted", n)
@@ -177,9 +172,7 @@ func TestRetention_KeepsTheActiveFile(t *testing.T) {
 	for logOf(s).LastFileEnd() < 2*s.Options().CommitLogFileBytes {
 		put(t, s, newMessage("t", 0, text("roll", 500)))
 	}
-	if err := s.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	dispatched(t, s)
 	if n := pass(t, s, at(4, 4)); n != 1 {
 		t.Errorf("after the roll %d files were deleted, want 1", n)
 	}
@@ -246,7 +239,7 @@ func TestDeleteExpired_RunsAtAnyHour(t *testing.T) {
 	if first, _ := s.QueueBounds("t", 0); first == 0 {
 		t.Error("the queue still starts at a deleted message")
 	}
-	young, _ := storeForRetention(t, Options{DisableDispatch: true}, 5)
+	young, _ := storeForRetention(t, Options{}, 5)
 	if d, err := young.DeleteExpired(); err != nil || d.Files != 0 {
 		t.Errorf("young files: %+v, %v", d, err)
 	}
@@ -262,7 +255,7 @@ func TestDeleteExpired_RunsAtAnyHour(t *testing.T) {
 // is logged, and later files are deleted too.
 func TestRetention_ContinuesAfterAFailedUnmap(t *testing.T) {
 	disk, log := newSeam(), &lines{}
-	o := Options{DisableDispatch: true, FileReserved: time.Millisecond, Destroy: DestroyBlocking}
+	o := Options{FileReserved: time.Millisecond, Destroy: DestroyBlocking}
 	o = withSystem(o, disk)
 	o.Logger = log.logger()
 	s, _ := storeForRetention(t, o, 5)
@@ -286,7 +279,6 @@ func TestForcedDeletion_IsBoundedAndLogged(t *testing.T) {
 	disk := &fakeDisk{percent: 88}
 	log := &lines{}
 	o := Options{
-		DisableDispatch:          true,
 		DiskMaxUsedPercent:       75,
 		DiskCleanForciblyPercent: 85,
 		DiskWarningPercent:       90,
@@ -456,7 +448,7 @@ func TestRetention_KeepsOrReportsPendingDelayedMessages(t *testing.T) {
 // is repeated only after usage has fallen and risen again.
 func TestRetention_WarnsWhenNothingCanBeDeleted(t *testing.T) {
 	disk, log := &fakeDisk{percent: 75}, &lines{}
-	o := Options{DisableDispatch: true, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90}
+	o := Options{DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90}
 	o = withDiskUsage(o, disk.usage)
 	o.Logger = log.logger()
 	s, _ := storeForRetention(t, o, 3)
@@ -524,7 +516,6 @@ func TestDiskWatch_IsNotDelayedBySlowDeletion(t *testing.T) {
 	seam := newSeam()
 	const size = 16 << 10
 	s := openStore(t, scratch(t), seam.options(withDiskUsage(Options{
-		DisableDispatch:          true,
 		DiskMaxUsedPercent:       75,
 		DiskCleanForciblyPercent: 85,
 		DiskWarningPercent:       90,
@@ -559,7 +550,7 @@ func TestDiskWatch_IsNotDelayedBySlowDeletion(t *testing.T) {
 // In alibaba/rocketmq#368 producers timed out every day when all expired files were deleted in a
 // row. Here the cleaner pauses after each file and waits for the next pass after each batch.
 func TestRetention_PausesBetweenFiles(t *testing.T) {
-	s, _ := storeForRetention(t, Options{DisableDispatch: true}, 30)
+	s, _ := storeForRetention(t, Options{}, 30)
 	c := partsOf(s).Cleaner
 	c.Lock()
 	c.PassInterval, c.Pause = 10*time.Second, 100*time.Millisecond

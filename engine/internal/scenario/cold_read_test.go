@@ -24,7 +24,7 @@ var coldReads = []ColdRead{ColdFault, ColdDirect}
 func TestColdRead_ReturnsWhatWasPut(t *testing.T) {
 	for _, how := range coldReads {
 		t.Run(string(how), func(t *testing.T) {
-			o := logOnly(Options{CommitLogFileBytes: 64 << 10, ColdRead: how, ColdAfterBytes: 1})
+			o := small(Options{CommitLogFileBytes: 64 << 10, ColdRead: how, ColdAfterBytes: 1})
 			s := openStore(t, t.TempDir(), o)
 			var all []stored
 			for i := range 60 {
@@ -60,7 +60,7 @@ func TestColdRead_FailsOnATruncatedFile(t *testing.T) {
 	for _, how := range coldReads {
 		t.Run(string(how), func(t *testing.T) {
 			const size = 64 << 10
-			o := logOnly(Options{CommitLogFileBytes: size, ColdRead: how, ColdAfterBytes: 1})
+			o := small(Options{CommitLogFileBytes: size, ColdRead: how, ColdAfterBytes: 1})
 			s := openUnaudited(t, scratch(t), o, "parts of its files cannot be read")
 			var all []stored
 			for i := range 40 {
@@ -156,7 +156,7 @@ func TestColdRead_AppliesOnlyToOldRecords(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			mode, _, noDirect := strings.Cut(name, " ")
 			how, counted := ColdRead(mode), reading{noDirect: noDirect}
-			o := logOnly(withMapper(Options{ColdRead: how, ColdAfterBytes: 10_000}, &counted))
+			o := small(withMapper(Options{ColdRead: how, ColdAfterBytes: 10_000}, &counted))
 			o.Populate = PopulateNone // otherwise populating ahead of the writer would be counted too
 			s := openStore(t, scratch(t), o)
 			short := put(t, s, newMessage("t", 0, "short"))
@@ -188,7 +188,7 @@ func TestColdRead_AppliesOnlyToOldRecords(t *testing.T) {
 // warning for each and reports the failure in its snapshot.
 func TestColdRead_WorksWithoutItsSystemCalls(t *testing.T) {
 	var log warnings
-	o := logOnly(Options{ColdAfterBytes: 1})
+	o := small(Options{ColdAfterBytes: 1})
 	o = withMapper(o, &reading{refuse: errors.ErrUnsupported})
 	o.Logger = log.logger()
 	s := openStore(t, scratch(t), o)
@@ -211,7 +211,7 @@ func TestColdRead_WorksWithoutItsSystemCalls(t *testing.T) {
 // A direct read opens its file, which fails if the process has no descriptor left.
 func TestColdRead_WorksWithoutDescriptors(t *testing.T) {
 	counted := &reading{refuse: syscall.EMFILE}
-	s := openStore(t, scratch(t), logOnly(withMapper(Options{ColdAfterBytes: 1}, counted)))
+	s := openStore(t, scratch(t), small(withMapper(Options{ColdAfterBytes: 1}, counted)))
 	m := newMessage("t", 0, "old")
 	want := asStored(m, put(t, s, m))
 	put(t, s, newMessage("t", 0, text("new", 9000)))
@@ -229,7 +229,7 @@ func TestColdRead_IsSafeWithConcurrentWriters(t *testing.T) {
 	for _, how := range coldReads {
 		for _, path := range syncPaths {
 			t.Run(string(how)+" "+string(path), func(t *testing.T) {
-				o := newSeam().options(Options{DisableDispatch: true, ColdRead: how, ColdAfterBytes: 1, SyncPath: path})
+				o := newSeam().options(Options{ColdRead: how, ColdAfterBytes: 1, SyncPath: path})
 				s := openStore(t, scratch(t), o)
 				last := new(atomic.Int64) // offset of a recently put record
 				var writing, reading sync.WaitGroup

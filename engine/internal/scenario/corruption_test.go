@@ -332,7 +332,7 @@ func TestCorruption_InATrustedFileIsDetectedOnRead(t *testing.T) {
 // The store records its durable offset at each sync. After a kill, corruption before that offset
 // makes Open fail even without a newer checkpoint, and corruption after it is truncated.
 func TestOpen_NeverTruncatesDurableRecordsSilently(t *testing.T) {
-	o := logOnly(Options{
+	o := small(Options{
 		Flush:                 FlushSync,
 		CommitLogFileBytes:    fileBytes,
 		FlushInterval:         never,
@@ -368,7 +368,7 @@ func TestOpen_NeverTruncatesDurableRecordsSilently(t *testing.T) {
 // although they are not. A torn record among them used to be mistaken for corruption, and the store
 // did not open.
 func TestOpen_TruncatesATornTailAfterTheClockWasSetBack(t *testing.T) {
-	o := logOnly(Options{CommitLogFileBytes: fileBytes, FlushInterval: never, FlushThoroughInterval: never})
+	o := small(Options{CommitLogFileBytes: fileBytes, FlushInterval: never, FlushThoroughInterval: never})
 	for _, known := range []bool{true, false} {
 		s := openStore(t, scratch(t), o)
 		var all []stored

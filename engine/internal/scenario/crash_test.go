@@ -22,6 +22,9 @@ import (
 // favorable checkpoint, which covers everything that is durable.
 func afterPowerCut(t testing.TB, m *seam, s *Store, rng *rand.Rand) *Store {
 	t.Helper()
+	if rng != nil { // nothing may write to a mapping during the copy
+		dispatcherIdle(t, s)
+	}
 	clone := filepath.Join(scratch(t), "clone")
 	durableMs, durable := logOf(s).DurableMs(), logOf(s).Flushed()
 	if err := m.CrashClone(dirOf(s), clone, rng); err != nil {
@@ -36,7 +39,7 @@ func afterPowerCut(t testing.TB, m *seam, s *Store, rng *rand.Rand) *Store {
 	if err != nil {
 		t.Fatal(err)
 	}
-	again, err := Open(clone, logOnly(Options{CommitLogFileBytes: s.Options().CommitLogFileBytes}))
+	again, err := Open(clone, small(Options{CommitLogFileBytes: s.Options().CommitLogFileBytes}))
 	if err != nil {
 		t.Fatalf("open after a power cut: %v", err)
 	}
@@ -72,7 +75,6 @@ func TestPowerCut_KeepsAcknowledgedMessages(t *testing.T) {
 					m := newSeam()
 					m.LoseNames = true
 					s := openStore(t, scratch(t), m.options(withPreallocation(Options{
-						DisableDispatch:    true,
 						Flush:              FlushSync,
 						SyncPath:           path,
 						AppendCRC:          crc,
@@ -129,7 +131,7 @@ func TestPowerCut_UnderLoadKeepsAcknowledgedMessages(t *testing.T) {
 			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
 				m := newSeam()
 				m.LoseNames = true
-				o := m.options(Options{DisableDispatch: true, Flush: flush, SyncPath: path, FlushLeastPages: 1})
+				o := m.options(Options{Flush: flush, SyncPath: path, FlushLeastPages: 1})
 				s := openStore(t, scratch(t), o)
 				var mu sync.Mutex
 				acknowledged := make(map[int64]stored)
@@ -195,7 +197,6 @@ func TestPowerCut_LosesOnlyUnsyncedMessages(t *testing.T) {
 				m := newSeam()
 				m.LoseNames = true
 				s := openStore(t, scratch(t), m.options(withPreallocation(Options{
-					DisableDispatch:    true,
 					SyncPath:           path,
 					FlushInterval:      never,
 					CommitInterval:     never,
@@ -254,7 +255,6 @@ func powerCutAt(t *testing.T, path SyncPath, cut int) bool {
 	m.LoseNames = true
 	off := m.powerOffAt(cut)
 	o := m.options(withPreallocation(Options{
-		DisableDispatch:    true,
 		Flush:              FlushSync,
 		SyncPath:           path,
 		CommitLogFileBytes: 4096,
@@ -354,7 +354,7 @@ func TestKill_KeepsAcknowledgedMessages(t *testing.T) {
 			if len(acknowledged) < 300 {
 				t.Fatalf("the child acknowledged only %d messages", len(acknowledged))
 			}
-			s := openStore(t, dir, logOnly(Options{}))
+			s := openStore(t, dir, small(Options{}))
 			for offset, body := range acknowledged {
 				if got := read(t, s, offset); got.body != body {
 					t.Errorf("at %d: got %q, acknowledged %q", offset, got.body, body)
@@ -365,7 +365,7 @@ func TestKill_KeepsAcknowledgedMessages(t *testing.T) {
 }
 
 func putUntilKilled(dir, path string) {
-	o := logOnly(Options{Flush: FlushSync})
+	o := small(Options{Flush: FlushSync})
 	o.SyncPath = SyncPath(path)
 	s, err := Open(dir, o)
 	if err != nil {

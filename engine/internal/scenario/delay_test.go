@@ -33,7 +33,6 @@ func delayedMessage(topic string, queueID int32, level int, body string) *messag
 // openByHand opens a store whose delayed messages are delivered only by deliverAt.
 func openByHand(t testing.TB, dir string, o Options) *Store {
 	t.Helper()
-	o.DisableDispatch = false
 	s := openStore(t, dir, small(o))
 	stopService(s, "schedule")
 	return s

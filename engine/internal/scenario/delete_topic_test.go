@@ -99,12 +99,8 @@ func TestDeleteTopic_SurvivesRestartsAndKills(t *testing.T) {
 	}
 }
 
-func TestDeleteTopic_HandlesUnknownTopicsAndDisabledDispatch(t *testing.T) {
-	s := openStore(t, scratch(t), logOnly(Options{}))
-	if err := s.DeleteTopic("t"); !errors.Is(err, ErrNoDispatch) {
-		t.Errorf("without dispatch: %v", err)
-	}
-	s = openStore(t, scratch(t), small(Options{}))
+func TestDeleteTopic_HandlesUnknownTopics(t *testing.T) {
+	s := openStore(t, scratch(t), small(Options{}))
 	if err := s.DeleteTopic("unknown"); err != nil {
 		t.Errorf("unknown topic: %v", err)
 	}

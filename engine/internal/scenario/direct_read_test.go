@@ -42,7 +42,7 @@ func putMiB(t *testing.T, s *Store, mib int64) (all []stored) {
 
 // The log is larger than the block cache, so blocks are replaced while other readers use theirs.
 func TestDirectRead_ConcurrentScansAndLookupsReturnWhatWasPut(t *testing.T) {
-	s := openStore(t, scratch(t), newSeam().options(directOptions(Options{DisableDispatch: true})))
+	s := openStore(t, scratch(t), newSeam().options(directOptions(Options{})))
 	all := putMiB(t, s, 6)
 	var readers sync.WaitGroup
 	for reader := range 4 {
@@ -66,7 +66,7 @@ func TestDirectRead_ConcurrentScansAndLookupsReturnWhatWasPut(t *testing.T) {
 
 func TestDirectRead_DoesNotReadAsMuchAsACorruptSizeSays(t *testing.T) {
 	dir := scratch(t)
-	s := openStore(t, dir, logOnly(directOptions(withMapper(Options{}, new(reading)))))
+	s := openStore(t, dir, small(directOptions(withMapper(Options{}, new(reading)))))
 	putMiB(t, s, 3)
 	f, err := os.OpenFile(filepath.Join(dir, "commitlog", "00000000000000000000"), os.O_RDWR, 0)
 	if err != nil {
@@ -90,7 +90,7 @@ func TestDirectRead_DoesNotReadAsMuchAsACorruptSizeSays(t *testing.T) {
 
 // A scan reads each block once, and a single lookup reads only a few pages.
 func TestDirectRead_ReadsBlocksOnlyForScans(t *testing.T) {
-	s := openStore(t, scratch(t), logOnly(directOptions(withMapper(Options{}, new(reading)))))
+	s := openStore(t, scratch(t), small(directOptions(withMapper(Options{}, new(reading)))))
 	all := putMiB(t, s, 3)
 	read(t, s, all[len(all)/2].offset)
 	if log := s.Snapshot().CommitLog; log.DirectBlockBytes > 0 || log.DirectSmallBytes > 16<<10 {
@@ -149,7 +149,6 @@ func TestDirectRead_HeldMessagesOutliveTheirFileAndTheStore(t *testing.T) {
 	for _, mode := range []DestroyMode{DestroyBackground, DestroyBlocking} {
 		t.Run(string(mode), func(t *testing.T) {
 			o := directOptions(Options{
-				DisableDispatch:    true,
 				Destroy:            mode,
 				MaxLogBytes:        8 << 20,
 				DeleteFileInterval: time.Millisecond,
@@ -193,7 +192,7 @@ func TestDirectRead_KeepsOldDataOutOfThePageCache(t *testing.T) {
 	skipIfShort(t)
 	const fileBytes = 4 << 20
 	skipWithoutDirectIO(t, t.TempDir())
-	o := logOnly(Options{CommitLogFileBytes: fileBytes, ColdAfterBytes: 2 << 20, Populate: PopulateNone})
+	o := small(Options{CommitLogFileBytes: fileBytes, ColdAfterBytes: 2 << 20, Populate: PopulateNone})
 	s := openStore(t, t.TempDir(), o)
 	all := putMiB(t, s, 13)
 	if err := s.Flush(); err != nil {
@@ -221,7 +220,7 @@ func TestDirectRead_KeepsOldDataOutOfThePageCache(t *testing.T) {
 // or has no direct I/O.
 func skipWithoutDirectIO(t *testing.T, dir string) {
 	t.Helper()
-	s := openStore(t, filepath.Join(dir, "probe"), logOnly(directOptions(Options{})))
+	s := openStore(t, filepath.Join(dir, "probe"), small(directOptions(Options{})))
 	first := putMiB(t, s, 2)[0]
 	err := logOf(s).Evict()
 	read(t, s, first.offset)

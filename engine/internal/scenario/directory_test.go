@@ -51,7 +51,7 @@ func TestOpen_KeepsTheLockWhateverHappensToTheLockFile(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := scratch(t)
-			s := openStore(t, dir, logOnly(withPreallocation(Options{CommitLogFileBytes: fileBytes}, false)))
+			s := openStore(t, dir, small(withPreallocation(Options{CommitLogFileBytes: fileBytes}, false)))
 			put(t, s, newMessage("t", 0, "acknowledged"))
 			disturb(t, dir, filepath.Join(dir, "lock"))
 			wantLockedElsewhere(t, dir)
@@ -69,7 +69,7 @@ func TestOpen_KeepsTheLockWhateverHappensToTheLockFile(t *testing.T) {
 func TestOpen_RejectsACommitLogThatAnotherStoreHasOpen(t *testing.T) {
 	dir := scratch(t)
 	sharing := scratch(t)
-	s := openStore(t, dir, logOnly(Options{CommitLogFileBytes: fileBytes}))
+	s := openStore(t, dir, small(Options{CommitLogFileBytes: fileBytes}))
 	put(t, s, newMessage("t", 0, "acknowledged"))
 	succeed(t, os.Symlink(filepath.Join(dir, "commitlog"), filepath.Join(sharing, "commitlog")))
 	wantLockedElsewhere(t, sharing)

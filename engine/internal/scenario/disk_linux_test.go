@@ -120,7 +120,7 @@ func TestFullDisk_FailsPutsUntilSpaceIsFreed(t *testing.T) {
 			t.Run(string(allocate)+" "+name, func(t *testing.T) {
 				dir := mountMemory(t, "8m")
 				o.Allocate, o.CommitLogFileBytes, o.TransientBufferBytes = allocate, 512<<10, 512<<10
-				s := openStore(t, filepath.Join(dir, "store"), logOnly(o))
+				s := openStore(t, filepath.Join(dir, "store"), small(o))
 				first := newMessage("t", 0, "first")
 				p, err := s.Put(first)
 				if err != nil {
@@ -260,7 +260,7 @@ func TestFullDisk_AcknowledgesAPutWithoutACheckpoint(t *testing.T) {
 		return
 	}
 	dir := filepath.Join(mountMemory(t, "16m"), "store")
-	o := logOnly(Options{Flush: FlushSync})
+	o := small(Options{Flush: FlushSync})
 	s := openUnaudited(t, dir, o, "it is opened again")
 	put(t, s, newMessage("t", 0, "first"))
 	if err := s.Close(); err != nil {
@@ -396,7 +396,7 @@ func TestFullDisk_FailsTheRollUntilSpaceIsFreed(t *testing.T) {
 	}
 	dir := mountMemory(t, "2m")
 	const page = 4096
-	s := openStore(t, filepath.Join(dir, "store"), logOnly(Options{
+	s := openStore(t, filepath.Join(dir, "store"), small(Options{
 		CommitLogFileBytes: 16 * page, FlushInterval: never,
 		Allocate: AllocateSparse, Populate: PopulateNone,
 	}))
@@ -437,7 +437,7 @@ func TestFullDisk_BlocksNoWriter(t *testing.T) {
 		}
 		return nil
 	})
-	o := logOnly(Options{CommitLogFileBytes: 1 << 20})
+	o := small(Options{CommitLogFileBytes: 1 << 20})
 	o = withDisk(o, disk)
 	s := openStore(t, filepath.Join(dir, "store"), o)
 	fillerPath := fill(t, dir, 2<<20)
@@ -495,7 +495,7 @@ func TestLog_ReportsExternalTruncationAsAnError(t *testing.T) {
 		for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
 				const size = 64 << 10
-				s := openUnaudited(t, scratch(t), logOnly(Options{
+				s := openUnaudited(t, scratch(t), small(Options{
 					CommitLogFileBytes: size, SyncPath: path, Flush: flush, FlushInterval: never, CommitInterval: never,
 				}), "its files are truncated while it is open")
 				var all []stored
@@ -503,9 +503,7 @@ func TestLog_ReportsExternalTruncationAsAnError(t *testing.T) {
 					m := newMessage("t", 0, text(body(i), 1900))
 					all = append(all, asStored(m, put(t, s, m)))
 				}
-				if err := s.Flush(); err != nil {
-					t.Fatal(err)
-				}
+				dispatched(t, s)
 				cut := func(index int64) {
 					path := filepath.Join(layoutOf(s).CommitLogDir(), segment.FileName(index*size))
 					if err := os.Truncate(path, size/2); err != nil {
@@ -533,9 +531,7 @@ func TestLog_ReportsExternalTruncationAsAnError(t *testing.T) {
 				for logOf(s).Appended() < tail {
 					put(t, s, newMessage("t", 0, text("up to the cut", 1900)))
 				}
-				if err := s.Flush(); err != nil {
-					t.Fatal(err)
-				}
+				dispatched(t, s)
 				cut(2)
 				refused := 0
 				for range 5 {
@@ -572,7 +568,7 @@ func TestMemoryLock_WarnsOnceAboveTheLimit(t *testing.T) {
 		t.Fatal(err)
 	}
 	log := &warnings{}
-	o := logOnly(Options{CommitLogFileBytes: 256 << 10, MemoryLock: true})
+	o := small(Options{CommitLogFileBytes: 256 << 10, MemoryLock: true})
 	o.Logger = log.logger()
 	s := openStore(t, t.TempDir(), o)
 	for s.Snapshot().CommitLog.Rolls < 5 {
@@ -607,7 +603,7 @@ func TestMemoryLock_LocksOnlyTheActiveAndNextFile(t *testing.T) {
 			t.Run(name, func(t *testing.T) {
 				before := lockedBytes(t)
 				o.CommitLogFileBytes, o.MemoryLock, o.WarmUp, o.SyncPath = size, true, true, path
-				s := openStore(t, t.TempDir(), logOnly(o))
+				s := openStore(t, t.TempDir(), small(o))
 				for i := 0; s.Snapshot().CommitLog.Rolls < 20; i++ {
 					put(t, s, newMessage("t", 0, text(body(i), 10_000)))
 				}

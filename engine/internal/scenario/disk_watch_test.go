@@ -132,7 +132,7 @@ func TestDiskWatch_ReportsTheFullestDisk(t *testing.T) {
 func TestDiskWatch_LogsTheEffectiveLimits(t *testing.T) {
 	disk := &fakeDisk{percent: 92}
 	log := &lines{}
-	o := logOnly(Options{DiskMaxUsedPercent: 99, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90})
+	o := small(Options{DiskMaxUsedPercent: 99, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90})
 	o = withDiskUsage(o, disk.usage)
 	o.Logger = log.logger()
 	s := openStore(t, scratch(t), o)

@@ -32,10 +32,9 @@ func TestPut_SyncsANewFileBeforeAcknowledging(t *testing.T) {
 				m := newSeam()
 				dir := filepath.Join(scratch(t), "store")
 				o := m.options(Options{
-					DisableDispatch: true,
-					Flush:           FlushSync,
-					SyncPath:        path,
-					Allocate:        AllocateFallocate,
+					Flush:    FlushSync,
+					SyncPath: path,
+					Allocate: AllocateFallocate,
 				})
 				o = withPreallocation(o, preallocate)
 				s := openStore(t, dir, o)
@@ -93,15 +92,15 @@ func TestClose_SyncsTheLogBeforeTheCheckpoint(t *testing.T) {
 		t.Run(string(path), func(t *testing.T) {
 			m := newSeam()
 			dir := scratch(t)
-			o := m.options(Options{DisableDispatch: true, SyncPath: path, FlushInterval: never, CommitInterval: never})
+			o := m.options(Options{SyncPath: path, FlushInterval: never, CommitInterval: never})
 			s := openStore(t, dir, o)
 			for i := range 10 {
 				put(t, s, newMessage("t", 0, body(i)))
 			}
 			before := readCheckpoint(t, dir)
 			var syncs atomic.Int64
-			m.SetRule(func(op mmaptest.Op, _ string) error {
-				if !isSync(op) {
+			m.SetRule(func(op mmaptest.Op, file string) error {
+				if !isSync(op) || filepath.Dir(file) != layoutOf(s).CommitLogDir() {
 					return nil
 				}
 				syncs.Add(1)
@@ -130,7 +129,7 @@ func TestClose_SyncsTheLogBeforeTheCheckpoint(t *testing.T) {
 			if err := m.CrashClone(dir, clone, nil); err != nil {
 				t.Fatal(err)
 			}
-			again := openStore(t, clone, logOnly(Options{}))
+			again := openStore(t, clone, small(Options{}))
 			if n := len(scan(t, again)); n != 10 {
 				t.Errorf("power cut after Close: %d records, want 10", n)
 			}
@@ -145,7 +144,7 @@ func TestFailedSync_FailsEveryWaitingPut(t *testing.T) {
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {
 			m := newSeam()
-			o := m.options(Options{DisableDispatch: true, Flush: FlushSync, SyncPath: path})
+			o := m.options(Options{Flush: FlushSync, SyncPath: path})
 			s := openUnaudited(t, scratch(t), o, "a sync failed, so it cannot shut down cleanly")
 			put(t, s, newMessage("t", 0, "good"))
 			flushed := logOf(s).Flushed()
@@ -197,7 +196,7 @@ func TestFailedSync_IsPermanent(t *testing.T) {
 			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
 				m := newSeam()
 				dir := scratch(t)
-				o := m.options(Options{DisableDispatch: true, Flush: flush, SyncPath: path, FlushInterval: never})
+				o := m.options(Options{Flush: flush, SyncPath: path, FlushInterval: never})
 				s := openUnaudited(t, dir, o, "a sync failed, so it cannot shut down cleanly")
 				var acknowledged []stored
 				for i := range 5 {
@@ -237,7 +236,7 @@ func TestFailedSync_IsPermanent(t *testing.T) {
 				if err := m.CrashClone(dir, clone, nil); err != nil {
 					t.Fatal(err)
 				}
-				again := openStore(t, clone, logOnly(Options{}))
+				again := openStore(t, clone, small(Options{}))
 				if got := scan(t, again); !slices.Equal(got, acknowledged) {
 					t.Errorf("after a power cut: %d records, want the %d acknowledged", len(got), len(acknowledged))
 				}
@@ -252,7 +251,7 @@ func TestFailedSync_IsNotRetriedByClose(t *testing.T) {
 	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		t.Run(string(flush), func(t *testing.T) {
 			m := newSeam()
-			o := m.options(Options{DisableDispatch: true, Flush: flush, FlushInterval: never})
+			o := m.options(Options{Flush: flush, FlushInterval: never})
 			s := openUnaudited(t, scratch(t), o, "a sync failed, so it cannot shut down cleanly")
 			put(t, s, unwaited("t", 0, "lost"))
 			m.Fail(syscall.EIO, 1, mmaptest.OpSync, mmaptest.OpSyncData)
@@ -271,7 +270,6 @@ func TestFailedSync_IsNotRetriedByClose(t *testing.T) {
 func TestPut_AcknowledgesTheFirstMessageOfAFile(t *testing.T) {
 	for _, path := range syncPaths {
 		o := newSeam().options(Options{
-			DisableDispatch:    true,
 			Flush:              FlushSync,
 			SyncPath:           path,
 			CommitLogFileBytes: 4096,
@@ -296,7 +294,7 @@ func TestPut_RacingWithCloseIsRejectedOrKept(t *testing.T) {
 	skipIfShort(t)
 	const writers = 8
 	for round := range cases(192) { // every 4 rounds cover all option combinations
-		o := newSeam().options(Options{DisableDispatch: true, SyncPath: syncPaths[round/2%2]})
+		o := newSeam().options(Options{SyncPath: syncPaths[round/2%2]})
 		if round%2 == 0 {
 			o.Flush = FlushSync
 		}
@@ -338,7 +336,7 @@ func TestPut_RacingWithCloseIsRejectedOrKept(t *testing.T) {
 		if err := diskOf(o).(*seam).CrashClone(dir, clone, nil); err != nil {
 			t.Fatal(err)
 		}
-		again := openStore(t, clone, newSeam().options(Options{DisableDispatch: true}))
+		again := openStore(t, clone, newSeam().options(Options{}))
 		got := scan(t, again)
 		if len(got) != len(acknowledged) {
 			t.Fatalf("round %d: %d records after Close, %d acknowledged", round, len(got), len(acknowledged))
@@ -358,7 +356,7 @@ func TestPut_RacingWithCloseIsRejectedOrKept(t *testing.T) {
 func TestFlushSync_FlushesMessagesThatDoNotWait(t *testing.T) {
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {
-			o := logOnly(Options{Flush: FlushSync, SyncPath: path, FlushThoroughInterval: 20 * time.Millisecond})
+			o := small(Options{Flush: FlushSync, SyncPath: path, FlushThoroughInterval: 20 * time.Millisecond})
 			s := openStore(t, scratch(t), o)
 			const n = 200 // more than all transient buffers can hold
 			for i := range n {
@@ -372,7 +370,7 @@ func TestFlushSync_FlushesMessagesThatDoNotWait(t *testing.T) {
 // The abort marker exists while the store is open, and Close removes it.
 func TestAbortMarker_ExistsWhileTheStoreIsOpen(t *testing.T) {
 	dir := scratch(t)
-	s := openStore(t, dir, logOnly(Options{}))
+	s := openStore(t, dir, small(Options{}))
 	if here, err := storedir.Layout(dir).AbortMarker().Present(); err != nil || !here {
 		t.Errorf("open store without abort marker (%v)", err)
 	}
@@ -393,7 +391,7 @@ func TestPut_LeavesNoFilesWhenMappingFails(t *testing.T) {
 	for _, preallocate := range []bool{true, false} {
 		m := newSeam()
 		m.Fail(syscall.ENOMEM, 1<<30, mmaptest.OpMap)
-		s := openStore(t, scratch(t), m.options(withPreallocation(Options{DisableDispatch: true}, preallocate)))
+		s := openStore(t, scratch(t), m.options(withPreallocation(Options{}, preallocate)))
 		for i := range 20 {
 			if _, err := s.Put(newMessage("t", 0, body(i))); !errors.Is(err, syscall.ENOMEM) {
 				t.Fatalf("preallocate %v: put %d: got %v, want ENOMEM", preallocate, i, err)

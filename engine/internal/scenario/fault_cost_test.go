@@ -29,7 +29,7 @@ func TestGet_ReadsRecordsTogetherDespiteASkippedRange(t *testing.T) {
 }
 
 func TestScan_OmitsDurableDataDespiteASkippedRange(t *testing.T) {
-	s := openStore(t, scratch(t), logOnly(Options{CommitLogFileBytes: 10 << 20}))
+	s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: 10 << 20}))
 	var last PutResult
 	for range 9 {
 		last = put(t, s, newMessage("t", 0, strings.Repeat("x", 1<<20)))

@@ -87,7 +87,6 @@ func TestGet_RespectsCountAndSizeLimits(t *testing.T) {
 	t.Parallel()
 	const records, bodyBytes = 30, 400
 	open := func(o Options) *Store {
-		o.DisableDispatch = false
 		s := openStore(t, scratch(t), small(o))
 		for i := range records {
 			put(t, s, newMessage("t", 0, text(body(i), bodyBytes)))

@@ -41,7 +41,6 @@ func TestPut_KeepsItsGuaranteesInEveryMode(t *testing.T) {
 				}
 				heap := newSeam() // simulates power cuts, but has no page cache that a kill would leave
 				s := openStore(t, scratch(t), small(o))
-				o.DisableDispatch = true // nothing may write to these two while they are copied
 				killed := openStore(t, scratch(t), small(o))
 				simulated := openStore(t, scratch(t), heap.options(o))
 				pos := put(t, s, m)
@@ -53,7 +52,8 @@ func TestPut_KeepsItsGuaranteesInEveryMode(t *testing.T) {
 					return err == nil
 				}
 				observe := func() guarantees {
-					got := guarantees{has(s), has(openStore(t, kill(t, killed), logOnly(Options{}))), true}
+					dispatcherIdle(t, killed)
+					got := guarantees{has(s), has(openStore(t, kill(t, killed), small(Options{}))), true}
 					for seed := range uint64(3) {
 						random := rand.New(rand.NewPCG(seed, 1))
 						got.survivesPowerCut = got.survivesPowerCut && has(afterPowerCut(t, heap, simulated, random))
@@ -87,11 +87,11 @@ func TestPut_KeepsItsGuaranteesInEveryMode(t *testing.T) {
 func TestPut_SurvivesAKillOnceCommitted(t *testing.T) {
 	o := Options{}
 	o.SyncPath, o.FlushInterval = SyncPwrite, never
-	s := openStore(t, scratch(t), logOnly(o))
+	s := openStore(t, scratch(t), small(o))
 	pos := put(t, s, newMessage("t", 0, "body"))
 	eventually(t, "the commit", func() bool { return logOf(s).Committed() >= pos.End() })
 	read(t, s, pos.PhysicalOffset)
-	read(t, openStore(t, kill(t, s), logOnly(Options{})), pos.PhysicalOffset)
+	read(t, openStore(t, kill(t, s), small(Options{})), pos.PhysicalOffset)
 }
 
 // A reader that sees a message in its queue must also find it by key. The test pauses the
@@ -166,7 +166,7 @@ func TestPut_FailsFromTheStartOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	disk := &fakeDisk{percent: 95}
 	for range 20 { // the first put used to race with the first check
-		o := logOnly(withDiskUsage(Options{}, disk.usage))
+		o := small(withDiskUsage(Options{}, disk.usage))
 		o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 0, 0, 0
 		s := openStore(t, scratch(t), o)
 		if _, err := s.Put(newMessage("t", 0, "body")); !errors.Is(err, ErrDiskFull) {
@@ -179,7 +179,7 @@ func TestPut_FailsFromTheStartOnAFullDisk(t *testing.T) {
 func TestPut_RollsAFileThatHasNoRoomForABlankRecord(t *testing.T) {
 	for _, free := range []int64{0, 1, 4, 7} {
 		t.Run(fmt.Sprint(free, " free bytes"), func(t *testing.T) {
-			dir, records := written(t, logOnly(Options{}), false, newMessage("t", 0, text("first", 5000)))
+			dir, records := written(t, small(Options{}), false, newMessage("t", 0, text("first", 5000)))
 			o := Options{}
 			o.CommitLogFileBytes = int64(records[0].size) + free
 			truncateFile(t, filepath.Join(dir, "commitlog", segment.FileName(0)), o.CommitLogFileBytes)

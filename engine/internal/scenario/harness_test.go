@@ -38,12 +38,6 @@ func TestMain(m *testing.M) {
 // never is an interval that does not elapse during a test, even on a simulated clock.
 const never = 1 << 30 * time.Millisecond
 
-// logOnly is like small, with dispatch off. It suits tests of the commit log alone.
-func logOnly(o Options) Options {
-	o.DisableDispatch = true
-	return small(o)
-}
-
 // small fills in options that keep a test store small and fast: files that roll after a few
 // records, short background intervals, and no log output.
 func small(o Options) Options {
@@ -163,7 +157,6 @@ func auditStore(t testing.TB, s *Store) {
 	checkFiles(t, s, end)
 
 	o := s.Options()
-	o.DisableDispatch = false
 	o = withSystem(o, nil)
 	o = withDiskUsage(o, (&fakeDisk{percent: 10}).usage) // the audit puts messages, even after a full-disk test
 	o.Replicated = false                                 // nobody confirms them

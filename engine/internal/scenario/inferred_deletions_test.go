@@ -209,8 +209,8 @@ func TestPeerDeletedTopics_ContinueAfterTheirLastRecord(t *testing.T) {
 func TestPeerDeletedTopics_SurviveEveryWayToOpen(t *testing.T) {
 	t.Parallel()
 	for name, o := range map[string]Options{
-		"without dispatch": {DisableDispatch: true},
-		"first":            {RecoverFrom: RecoverFirst},
+		"without index": {DisableIndex: true},
+		"first":         {RecoverFrom: RecoverFirst},
 	} {
 		t.Run(name, func(t *testing.T) {
 			eachDeletedPack(t, shutDown[:1], func(t *testing.T, p *peerPack) {

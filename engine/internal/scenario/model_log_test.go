@@ -42,7 +42,7 @@ func TestModel_LogMatchesAList(t *testing.T) {
 		}
 		m := &model{
 			dir:  dir,
-			opt:  logOnly(all[rapid.SampledFrom(names).Draw(rt, "options")]),
+			opt:  small(all[rapid.SampledFrom(names).Draw(rt, "options")]),
 			next: make(map[queue]int64),
 		}
 		m.open(rt)

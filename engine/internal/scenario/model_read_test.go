@@ -94,7 +94,7 @@ func readVariants() map[string]Options {
 		},
 	}
 	for name, o := range all {
-		o.DisableDispatch, o.DelayLevels = false, readModelLevels
+		o.DelayLevels = readModelLevels
 		all[name] = small(o)
 	}
 	return all
@@ -393,8 +393,8 @@ func (m *readModel) query(rt *rapid.T) {
 	begin, end := m.time(rt, "begin"), m.time(rt, "end")
 	found, err := tryQuery(m.store, Query{Topic: topic, Key: key, Limit: limit, BeginMs: begin, EndMs: end})
 	if partsOf(m.store).Index == nil {
-		if !errors.Is(err, ErrNoDispatch) {
-			rt.Fatalf("query without index: %v, want ErrNoDispatch", err)
+		if !errors.Is(err, ErrNoIndex) {
+			rt.Fatalf("query without index: %v, want ErrNoIndex", err)
 		}
 		return
 	}

@@ -249,12 +249,9 @@ func TestOpen_RejectsOtherFileSizes(t *testing.T) {
 	dir := brokerStore(t, "other-sizes")
 	remove(t, filepath.Join(dir, "timerwheel")) // large, and of no interest here
 	for name, set := range map[string]func(*Options){
-		"larger log":    func(o *Options) { o.CommitLogFileBytes = 32768 },
-		"larger queue":  func(o *Options) { o.ConsumeQueueFileBytes = 6_000_000 },
-		"smaller queue": func(o *Options) { o.ConsumeQueueFileBytes = 2000 },
-		"larger queue without dispatch": func(o *Options) {
-			o.ConsumeQueueFileBytes, o.DisableDispatch = 6_000_000, true
-		},
+		"larger log":             func(o *Options) { o.CommitLogFileBytes = 32768 },
+		"larger queue":           func(o *Options) { o.ConsumeQueueFileBytes = 6_000_000 },
+		"smaller queue":          func(o *Options) { o.ConsumeQueueFileBytes = 2000 },
 		"larger extension":       func(o *Options) { o.ConsumeQueueExtFileBytes = 16384 },
 		"larger index":           func(o *Options) { o.IndexItems = 500 },
 		"index of the same size": func(o *Options) { o.IndexSlots, o.IndexItems = 82, 399 },
@@ -301,24 +298,18 @@ func TestOpen_RejectionChangesNothing(t *testing.T) {
 		"deleted topics": func(t *testing.T, dir string, o *Options) {
 			create(t, dir, "config/deletedTopics.json", "{")
 		},
-		"deleted topics without dispatch": func(t *testing.T, dir string, o *Options) {
-			create(t, dir, "config/deletedTopics.json", "{")
-			create(t, dir, "abort", "")
-			o.DisableDispatch = true
-		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o := logOnly(Options{CommitLogFileBytes: fileBytes, AppendCRC: true})
+			o := small(Options{CommitLogFileBytes: fileBytes, AppendCRC: true})
 			dir, _ := written(t, o, false, fiveFiles()...)
 			remove(t, filepath.Join(dir, "lock"))
 			remove(t, filepath.Join(dir, "checkpoint"))
-			o.DisableDispatch = false
 			change(t, dir, &o)
 			mustReject(t, dir, o)
 		})
 	}
 	t.Run("missing log directory", func(t *testing.T) {
-		o := logOnly(Options{})
+		o := small(Options{})
 		dir, _ := written(t, o, false, fiveFiles()...)
 		if err := os.RemoveAll(filepath.Join(dir, "commitlog")); err != nil {
 			t.Fatal(err)
@@ -411,7 +402,7 @@ func TestOpen_RejectionLeavesAShortQueueFileAlone(t *testing.T) {
 	mustReject(t, dir, o, "delayOffset.json")
 }
 
-// After a crash Open truncates queues and index even if the options do not use them.
+// After a crash Open truncates the queues, and the index even if the options do not use it.
 func TestOpen_RejectsUnusedFilesBeforeItChangesAnything(t *testing.T) {
 	o := small(Options{})
 	for name, path := range map[string]string{
@@ -422,7 +413,7 @@ func TestOpen_RejectsUnusedFilesBeforeItChangesAnything(t *testing.T) {
 			dir, _ := written(t, o, true, newMessage("t", 0, "body"))
 			create(t, dir, path, string(make([]byte, 100_001))) // an invalid file size
 			o := o
-			o.DisableDispatch = true
+			o.DisableIndex = true
 			mustReject(t, dir, o, path)
 		})
 	}
@@ -439,7 +430,7 @@ func TestOpen_RejectsALogFileThatNeverHeldARecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	dirtest.Unchanged(t, dir, func() {
-		if s, err := Open(dir, logOnly(Options{})); !errors.As(err, new(*CorruptionError)) {
+		if s, err := Open(dir, small(Options{})); !errors.As(err, new(*CorruptionError)) {
 			t.Errorf("got %v, want a CorruptionError", err)
 			if err == nil {
 				s.Close()

@@ -54,7 +54,7 @@ func mustReject(t testing.TB, dir string, o Options, words ...string) (err error
 // the store could not start. Here Open removes an empty last file, but treats an empty file in the
 // middle as corruption.
 func TestOpen_AcceptsAnEmptyLogFileOnlyAtTheEnd(t *testing.T) {
-	o := logOnly(Options{CommitLogFileBytes: fileBytes})
+	o := small(Options{CommitLogFileBytes: fileBytes})
 	empty := func(dir string, index int64) string {
 		path := filepath.Join(storedir.Layout(dir).CommitLogDir(), segment.FileName(index*fileBytes))
 		if err := os.WriteFile(path, nil, 0o644); err != nil {
@@ -92,7 +92,7 @@ func TestOpen_AcceptsAnEmptyLogFileOnlyAtTheEnd(t *testing.T) {
 // In apache/rocketmq#3257 an unrelated file in the log directory prevented the start, with a
 // cryptic message.
 func TestOpen_IgnoresForeignFilesWithAWarning(t *testing.T) {
-	o := logOnly(Options{CommitLogFileBytes: fileBytes})
+	o := small(Options{CommitLogFileBytes: fileBytes})
 	dir, want := written(t, o, false, fiveFiles()...)
 	log := storedir.Layout(dir).CommitLogDir()
 	foreign := []string{
@@ -133,7 +133,7 @@ func TestOpen_IgnoresForeignFilesWithAWarning(t *testing.T) {
 // In apache/rocketmq#3257 the error for a file of the wrong size gave only a length. Here it
 // reports the file, its size and the expected size.
 func TestOpen_ReportsBothSizesOfAWrongSizedFile(t *testing.T) {
-	o := logOnly(Options{CommitLogFileBytes: fileBytes})
+	o := small(Options{CommitLogFileBytes: fileBytes})
 	for _, index := range []int64{0, 2, 4} {
 		dir, _ := written(t, o, false, fiveFiles()...)
 		path := filepath.Join(storedir.Layout(dir).CommitLogDir(), segment.FileName(index*fileBytes))
@@ -143,7 +143,7 @@ func TestOpen_ReportsBothSizesOfAWrongSizedFile(t *testing.T) {
 		mustReject(t, dir, o, path, "1234", "4096")
 	}
 	dir, _ := written(t, o, false, fiveFiles()...)
-	mustReject(t, dir, logOnly(Options{CommitLogFileBytes: 2 * fileBytes}), segment.FileName(0), "4096", "8192")
+	mustReject(t, dir, small(Options{CommitLogFileBytes: 2 * fileBytes}), segment.FileName(0), "4096", "8192")
 }
 
 // checkContinues checks that the store holds exactly want, and that ten more messages are appended
@@ -177,7 +177,7 @@ func checkContinues(t *testing.T, dir string, o Options, want []stored) {
 // message was lost. Open truncates such a record if it was not yet durable. Otherwise it is
 // corruption, and is truncated only if OnCorruption allows it.
 func TestOpen_TruncatesAnInvalidLastRecord(t *testing.T) {
-	o := logOnly(Options{CommitLogFileBytes: fileBytes})
+	o := small(Options{CommitLogFileBytes: fileBytes})
 	for _, killed := range []bool{true, false} {
 		for _, durable := range []bool{true, false} {
 			t.Run(fmt.Sprintf("killed=%v durable=%v", killed, durable), func(t *testing.T) {
@@ -201,7 +201,7 @@ func TestOpen_TruncatesAnInvalidLastRecord(t *testing.T) {
 // In apache/rocketmq#10017 a valid record that had been copied into the unused end of a file was
 // replayed. Open detects this because each record stores its own offset.
 func TestOpen_IgnoresARecordAtTheWrongOffset(t *testing.T) {
-	o := logOnly(Options{CommitLogFileBytes: fileBytes})
+	o := small(Options{CommitLogFileBytes: fileBytes})
 	dir, records := written(t, o, true, fiveFiles()[:14]...)
 	var stale []byte
 	patch(t, dir, fileBytes, records[3].offset, func(b []byte) { stale = slices.Clone(b[:records[3].size]) })
@@ -214,7 +214,7 @@ func TestOpen_IgnoresARecordAtTheWrongOffset(t *testing.T) {
 // RocketMQ does not erase truncated bytes, so a later crash can leave the end of the log just
 // before an old record and revive it.
 func TestOpen_ErasesTheTruncatedTail(t *testing.T) {
-	o := logOnly(Options{CommitLogFileBytes: fileBytes})
+	o := small(Options{CommitLogFileBytes: fileBytes})
 	dir, records := written(t, o, true, fiveFiles()[:14]...)
 	cut := records[12] // the first record of the last file; record 13 follows it
 	patch(t, dir, fileBytes, cut.offset+300, func(b []byte) { b[0] ^= 1 })
@@ -234,7 +234,7 @@ func TestOpen_ErasesTheTruncatedTail(t *testing.T) {
 // In etcd-io/etcd#5230 half of the last record was zeros, and the store could not start. Open
 // truncates the log at that record, whichever sector is missing.
 func TestOpen_TruncatesATornLastRecord(t *testing.T) {
-	o := logOnly(Options{CommitLogFileBytes: fileBytes})
+	o := small(Options{CommitLogFileBytes: fileBytes})
 	for name, last := range map[string]*message.Message{
 		"body": newMessage("t", 0, text("torn", 600)),
 		"properties": {
@@ -296,7 +296,7 @@ func overhead(t *testing.T, topic string) int {
 func TestOpen_RejectsAndLocatesCorruptionInTheMiddle(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
-	o := logOnly(Options{CommitLogFileBytes: fileBytes})
+	o := small(Options{CommitLogFileBytes: fileBytes, RecoverFrom: RecoverFirst})
 	for _, killed := range []bool{false, true} {
 		for _, index := range []int{0, 4, 6, 12} {
 			t.Run(fmt.Sprintf("killed=%v record=%d", killed, index), func(t *testing.T) {
@@ -326,7 +326,7 @@ func TestOpen_RejectsAndLocatesCorruptionInTheMiddle(t *testing.T) {
 // A corrupt length or blank record hides where the next record starts (nats-io/nats-server#7549).
 // Open rejects and locates it like any other corruption.
 func TestOpen_RejectsACorruptLengthOrBlankRecord(t *testing.T) {
-	o := logOnly(Options{CommitLogFileBytes: fileBytes})
+	o := small(Options{CommitLogFileBytes: fileBytes, RecoverFrom: RecoverFirst})
 	dir, records := written(t, o, false, fiveFiles()...)
 	for name, at := range map[string]int64{
 		"size":  records[4].offset,
@@ -355,7 +355,7 @@ func TestOpen_RejectsALockedDirectory(t *testing.T) {
 		openInChild(t, dir)
 		return
 	}
-	o := logOnly(withPreallocation(Options{CommitLogFileBytes: fileBytes, FlushInterval: never}, false))
+	o := small(withPreallocation(Options{CommitLogFileBytes: fileBytes, FlushInterval: never}, false))
 	dir := scratch(t)
 	s := openStore(t, dir, o)
 	stopService(s, "checkpoint") // the first store must not change the directory either
@@ -383,7 +383,7 @@ func TestOpen_RejectsALockedDirectory(t *testing.T) {
 
 // openInChild is the second process of TestOpen_RejectsALockedDirectory.
 func openInChild(t *testing.T, dir string) {
-	s, err := Open(dir, logOnly(Options{CommitLogFileBytes: fileBytes}))
+	s, err := Open(dir, small(Options{CommitLogFileBytes: fileBytes}))
 	if err == nil {
 		s.Close()
 		t.Fatal("opened a directory that another process has open")
@@ -398,7 +398,7 @@ func openInChild(t *testing.T, dir string) {
 // In Graylog2/graylog2-server#1449 a lock file left by a crash prevented the start. Here the kernel
 // holds the lock, so the mere existence of the file means nothing.
 func TestOpen_IgnoresAStaleLockFile(t *testing.T) {
-	o := logOnly(Options{CommitLogFileBytes: fileBytes})
+	o := small(Options{CommitLogFileBytes: fileBytes})
 	dir, records := written(t, o, true, fiveFiles()...)
 	if err := os.WriteFile(storedir.Layout(dir).LockPath(), []byte("4711"), 0o644); err != nil {
 		t.Fatal(err)
@@ -410,7 +410,7 @@ func TestOpen_IgnoresAStaleLockFile(t *testing.T) {
 // one succeeds with an intact file and the other gets an error.
 func TestLogFile_IsCreatedOnlyOnce(t *testing.T) {
 	dir := scratch(t)
-	s := openStore(t, dir, logOnly(withPreallocation(Options{}, false)))
+	s := openStore(t, dir, small(withPreallocation(Options{}, false)))
 	path := filepath.Join(layoutOf(s).CommitLogDir(), segment.FileName(0))
 	o := partsOf(s).LogOptions().Files
 	results := make(chan error, 2)

@@ -14,7 +14,7 @@ import (
 
 // In RocketMQ a record larger than a file wastes two files, is reported as stored, and is lost.
 func TestPut_RejectsARecordLargerThanAFile(t *testing.T) {
-	s := openStore(t, scratch(t), logOnly(Options{}))
+	s := openStore(t, scratch(t), small(Options{}))
 	put(t, s, newMessage("t", 0, "first"))
 	before := s.Snapshot().CommitLog
 	largest := int(s.Options().CommitLogFileBytes) - message.BlankBytes - overhead(t, "t")
@@ -46,7 +46,7 @@ func TestPut_RejectsARecordLargerThanAFile(t *testing.T) {
 // A batch that fits a file but not a transient buffer can never be appended, so it is rejected as
 // too large.
 func TestPutBatch_RejectsABatchLargerThanATransientBuffer(t *testing.T) {
-	o := logOnly(Options{
+	o := small(Options{
 		SyncPath:             "pwrite",
 		CommitLogFileBytes:   1 << 20,
 		TransientBufferBytes: 70_000,
@@ -69,7 +69,7 @@ func TestPutBatch_RejectsABatchLargerThanATransientBuffer(t *testing.T) {
 // message can end the next recovery. Here every accepted topic, and all later messages, survive a
 // restart.
 func TestPut_AcceptsOnlyTopicsThatSurviveARestart(t *testing.T) {
-	s := openStore(t, scratch(t), logOnly(Options{}))
+	s := openStore(t, scratch(t), small(Options{}))
 	accepted := 0
 	for _, topic := range []string{
 		"a", strings.Repeat("a", 127), strings.Repeat("a", 128),
@@ -93,14 +93,14 @@ func TestPut_AcceptsOnlyTopicsThatSurviveARestart(t *testing.T) {
 	if accepted != 6 {
 		t.Errorf("accepted %d topics, want 6", accepted)
 	}
-	again := openStore(t, kill(t, s), logOnly(Options{}))
+	again := openStore(t, kill(t, s), small(Options{}))
 	if n := len(scan(t, again)); n != accepted {
 		t.Errorf("after a kill: %d records, want %d", n, accepted)
 	}
 }
 
 func TestPut_RejectionChangesNothing(t *testing.T) {
-	s := openStore(t, scratch(t), logOnly(Options{MaxBodyBytes: 1000}))
+	s := openStore(t, scratch(t), small(Options{MaxBodyBytes: 1000}))
 	ok := newMessage("t", 0, "x")
 	other := newMessage("u", 0, "x")
 	prepared := newMessage("t", 0, "x")
@@ -147,7 +147,7 @@ func TestPut_RejectionChangesNothing(t *testing.T) {
 
 // Prepared and rolled back messages are in the log but in no queue.
 func TestPut_AssignsQueueOffsetsByTransactionState(t *testing.T) {
-	s := openStore(t, scratch(t), logOnly(Options{}))
+	s := openStore(t, scratch(t), small(Options{}))
 	for _, c := range []struct {
 		flag message.Transaction
 		want int64
@@ -162,14 +162,14 @@ func TestPut_AssignsQueueOffsetsByTransactionState(t *testing.T) {
 		}
 	}
 	dir := kill(t, s)
-	again := openStore(t, dir, logOnly(Options{}))
+	again := openStore(t, dir, small(Options{}))
 	if p := put(t, again, newMessage("t", 0, "x")); p.QueueOffset != 3 {
 		t.Errorf("after a kill: queue offset %d, want 3", p.QueueOffset)
 	}
 }
 
 func TestPut_StoresIPv4AndIPv6Hosts(t *testing.T) {
-	s := openStore(t, scratch(t), logOnly(Options{}))
+	s := openStore(t, scratch(t), small(Options{}))
 	for _, born := range []string{"1.2.3.4:5", "[2001:db8::1]:65535"} {
 		for _, store := range []string{"10.0.0.1:10911", "[::1]:1"} {
 			m := newMessage("t", 0, "x")
@@ -194,10 +194,9 @@ func TestPut_StoresIPv4AndIPv6Hosts(t *testing.T) {
 func TestPut_KeepsTheMessageAfterAFlushTimeout(t *testing.T) {
 	m := newSeam()
 	o := m.options(Options{
-		DisableDispatch: true,
-		Flush:           FlushSync,
-		SyncPath:        "msync",
-		PutTimeout:      20 * time.Millisecond,
+		Flush:      FlushSync,
+		SyncPath:   "msync",
+		PutTimeout: 20 * time.Millisecond,
 	})
 	s := openStore(t, scratch(t), o)
 	release := make(chan struct{})
@@ -230,7 +229,7 @@ func TestPut_KeepsTheMessageAfterAFlushTimeout(t *testing.T) {
 
 func TestClosedStore_RejectsCallsAndKeepsHeldViews(t *testing.T) {
 	for _, path := range syncPaths {
-		s := openStore(t, scratch(t), logOnly(Options{SyncPath: path}))
+		s := openStore(t, scratch(t), small(Options{SyncPath: path}))
 		p := put(t, s, newMessage("t", 0, "x"))
 		if err := s.Flush(); err != nil {
 			t.Fatal(err)
@@ -266,7 +265,7 @@ func TestClosedStore_RejectsCallsAndKeepsHeldViews(t *testing.T) {
 }
 
 func TestPut_StoresANilBodyAsAnEmptyBody(t *testing.T) {
-	s := openStore(t, scratch(t), logOnly(Options{}))
+	s := openStore(t, scratch(t), small(Options{}))
 	empty := put(t, s, &message.Message{Topic: "t", Body: []byte{}})
 	results, err := s.PutBatch([]message.Message{{Topic: "t"}})
 	if err != nil {

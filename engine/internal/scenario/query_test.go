@@ -415,9 +415,9 @@ func TestDispatch_FollowsTheTransactionState(t *testing.T) {
 	checkDerived(t, s)
 }
 
-// A read returns an error, not an incomplete result, if the store is closing or the queue or index
+// A read returns an error, not an incomplete result, if the store is closing or the index
 // that it needs is disabled.
-func TestReads_FailWhenClosedOrNotDispatched(t *testing.T) {
+func TestReads_FailWhenClosedOrNotIndexed(t *testing.T) {
 	reads := func(s *Store) map[string]error {
 		_, get := tryGet(s, "t", 0, 0, 1, nil)
 		_, query := tryQuery(s, Query{Topic: "t", Key: "k", Limit: 1})
@@ -435,15 +435,9 @@ func TestReads_FailWhenClosedOrNotDispatched(t *testing.T) {
 			t.Errorf("%s after Close: got %v, want ErrClosing", name, err)
 		}
 	}
-	s = openStore(t, scratch(t), small(Options{DisableDispatch: true}))
-	for name, err := range reads(s) {
-		if !errors.Is(err, ErrNoDispatch) {
-			t.Errorf("%s with dispatch off: got %v, want ErrNoDispatch", name, err)
-		}
-	}
 	s = openStore(t, scratch(t), small(Options{DisableIndex: true}))
-	if _, err := tryQuery(s, Query{Topic: "t", Key: "k", Limit: 1}); !errors.Is(err, ErrNoDispatch) {
-		t.Errorf("query with index off: got %v, want ErrNoDispatch", err)
+	if _, err := tryQuery(s, Query{Topic: "t", Key: "k", Limit: 1}); !errors.Is(err, ErrNoIndex) {
+		t.Errorf("query with index off: got %v, want ErrNoIndex", err)
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 func TestReads_AreSafeDuringPutDispatchAndClose(t *testing.T) {
 	skipIfShort(t)
 	for _, o := range []Options{{}, {Flush: FlushSync}, {SyncPath: "pwrite"}} {
-		o.DisableDispatch, o.DelayLevels = false, "0s 1h"
+		o.DelayLevels = "0s 1h"
 		o.ConsumeQueueFileBytes, o.IndexSlots, o.IndexItems = 7*consumequeue.EntryBytes, 5, 30
 		o.FlushIntervalConsumeQueue = 3 * time.Millisecond
 		s := openStore(t, scratch(t), newSeam().options(o))

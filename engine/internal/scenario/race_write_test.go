@@ -21,7 +21,6 @@ func TestStore_IsSafeForConcurrentPutFlushAndClose(t *testing.T) {
 			withPreallocation(Options{SyncPath: path, Flush: FlushSync, WarmUp: true}, false),
 		} {
 			t.Run(fmt.Sprintf("%s %s warmUp=%v", o.Flush, path, o.WarmUp), func(t *testing.T) {
-				o.DisableDispatch = true
 				s := openStore(t, scratch(t), newSeam().options(o))
 				const writers, each = 4, 60
 				var last atomic.Int64 // offset of a recently put record

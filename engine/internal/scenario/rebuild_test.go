@@ -311,10 +311,10 @@ func TestRebuild_RestoresAnIndexFileAfterASkippedRange(t *testing.T) {
 }
 
 // A power cut loses the last log records but not their queue entries and keys, or loses an index
-// sector with keys of the previous record. The store is then opened with queues or index disabled
-// and shut down cleanly. Open must still truncate them. Otherwise new records reuse the offsets,
+// sector with keys of the previous record. The store is then opened with the index disabled
+// and shut down cleanly. Open must still truncate it. Otherwise new records reuse the offsets,
 // and the store can no longer be opened with an index.
-func TestPowerCut_TruncatesDisabledQueuesAndIndex(t *testing.T) {
+func TestPowerCut_TruncatesADisabledIndex(t *testing.T) {
 	o := small(Options{IndexSlots: 10, IndexItems: 100})
 	s := openStore(t, scratch(t), o)
 	for i := range 15 {
@@ -331,11 +331,8 @@ func TestPowerCut_TruncatesDisabledQueuesAndIndex(t *testing.T) {
 	lost := put(t, s, keyedMessage("t", "lost", "e f", "body"))
 	put(t, s, keyedMessage("t", "lost too", "e f", "body"))
 	dispatched(t, s)
-	for _, c := range []struct {
-		dispatch, index bool
-		torn            bool
-	}{{false, true, false}, {false, true, true}, {true, false, false}, {true, false, true}} {
-		t.Run(fmt.Sprintf("dispatch=%v index=%v torn=%v", c.dispatch, c.index, c.torn), func(t *testing.T) {
+	for _, torn := range []bool{false, true} {
+		t.Run(fmt.Sprintf("torn=%v", torn), func(t *testing.T) {
 			dir := kill(t, s)
 			patch(t, dir, o.CommitLogFileBytes, lost.PhysicalOffset, func(b []byte) { clear(b) })
 			path := filepath.Join(storedir.Layout(dir).IndexDir(), names(t, layoutOf(s).IndexDir())[0])
@@ -343,14 +340,14 @@ func TestPowerCut_TruncatesDisabledQueuesAndIndex(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if c.torn {
+			if torn {
 				clear(b[3*512:]) // item 72 begins at byte 1520
 			}
 			checkpointPath := storedir.Layout(dir).CheckpointPath()
 			noErrors(t, os.WriteFile(path, b, 0o644), os.WriteFile(checkpointPath, checkpoint, 0o644))
 			unused := o
-			unused.DisableDispatch, unused.DisableIndex = !c.dispatch, !c.index
-			again := openUnaudited(t, dir, unused, "it is audited with queues and index")
+			unused.DisableIndex = true
+			again := openUnaudited(t, dir, unused, "it is audited with the index")
 			for i := range 3 {
 				put(t, again, keyedMessage("other", fmt.Sprint(i), "e f", "a longer body"))
 			}
@@ -381,27 +378,38 @@ func TestCheckpoint_ResetsTheTimeOfALostIndex(t *testing.T) {
 	}
 }
 
-func TestRebuild_RunsWhenDispatchIsEnabledLater(t *testing.T) {
-	o := small(Options{IndexSlots: 10, IndexItems: 20})
-	s := openStore(t, scratch(t), o)
-	part := func(dispatch, index bool) {
-		t.Helper()
-		if err := s.Close(); err != nil {
-			t.Fatal(err)
-		}
-		o.DisableDispatch, o.DisableIndex = !dispatch, !index
-		s = openStore(t, dirOf(s), o)
+func TestRebuild_RunsWhenTheIndexIsEnabledLater(t *testing.T) {
+	dir, o := scratch(t), small(Options{IndexSlots: 10, IndexItems: 20})
+	for _, disabled := range []bool{false, true} {
+		o.DisableIndex = disabled
+		s := openStore(t, dir, o)
+		putAllKinds(t, s, 30, 50)
+		noErrors(t, s.Close())
 	}
-	putAllKinds(t, s, 30, 50)
-	part(false, true)
-	putAllKinds(t, s, 30, 50)
-	part(true, true)
-	checkDerived(t, s)
-	putAllKinds(t, s, 30, 50)
-	part(true, false)
-	putAllKinds(t, s, 30, 50)
-	part(true, true)
-	checkDerived(t, s)
+	o.DisableIndex = false
+	checkDerived(t, openStore(t, dir, o))
+}
+
+// Version 0.3 could run without dispatch. It then advanced only the log and its part of the
+// checkpoint.
+func TestOpen_DispatchesALogThatGrewWithoutItsQueues(t *testing.T) {
+	for _, dispatchedEarlier := range []int{0, 30} {
+		dir, o := storedir.Layout(scratch(t)), small(Options{IndexSlots: 10, IndexItems: 20})
+		s := openStore(t, string(dir), o)
+		putAllKinds(t, s, dispatchedEarlier, 50)
+		noErrors(t, s.Close())
+		grown := openStore(t, kill(t, s), o)
+		putAllKinds(t, grown, 30, 50)
+		noErrors(t, grown.Close())
+
+		noErrors(t, os.RemoveAll(dir.CommitLogDir()))
+		noErrors(t, os.CopyFS(dir.CommitLogDir(), os.DirFS(layoutOf(grown).CommitLogDir())))
+		file, c, err := dir.OpenCheckpoint()
+		noErrors(t, err)
+		c.CommitLogMs, c.Positions.LogDurable = logOf(grown).DurableMs(), logOf(grown).Flushed()
+		noErrors(t, file.Save(c), file.Close())
+		checkDerived(t, openStore(t, string(dir), o))
+	}
 }
 
 // In apache/rocketmq#3868 the newest index file was discarded after a kill, but only the last part

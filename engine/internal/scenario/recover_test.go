@@ -22,11 +22,12 @@ import (
 // In RocketMQ a second process loads the directory before it tries the lock, and deletes the file
 // that the first process has preallocated.
 func TestOpen_SecondAttemptKeepsThePreallocatedFile(t *testing.T) {
-	o := logOnly(Options{CommitLogFileBytes: fileBytes, FlushInterval: never})
+	o := small(Options{CommitLogFileBytes: fileBytes, FlushInterval: never})
 	dir := scratch(t)
 	s := openStore(t, dir, o)
 	stopService(s, "checkpoint") // the first store must not change the directory either
 	put(t, s, newMessage("t", 0, body(0)))
+	dispatcherIdle(t, s)
 	eventually(t, "the next file", func() bool { return len(names(t, layoutOf(s).CommitLogDir())) == 2 })
 	for range 3 {
 		var locked *LockedError
@@ -148,7 +149,7 @@ func TestOpen_DispatchesTheMissingEntriesOfEveryQueue(t *testing.T) {
 // RocketMQ forgets a file that recovery could not remove, and the file reappears at the next start,
 // possibly after a gap. Here Open fails until the file is removed, and nothing is lost.
 func TestOpen_FailsUntilTruncatedFilesAreRemoved(t *testing.T) {
-	o := logOnly(withPreallocation(Options{CommitLogFileBytes: fileBytes}, false))
+	o := small(withPreallocation(Options{CommitLogFileBytes: fileBytes}, false))
 	dir, records := written(t, o, true, fiveFiles()...)
 	cut := records[4] // in the second file
 	patch(t, dir, fileBytes, cut.offset+300, func(b []byte) { b[0] ^= 1 })

@@ -34,7 +34,7 @@ func aged(t testing.TB, o Options) (dir string) {
 // the store was closed are now kept for an hour, unless the disk is so full that Open might fail.
 func TestRetention_DistrustsTheClockForAnHourAfterOpen(t *testing.T) {
 	disk := &fakeDisk{percent: 80}
-	o := logOnly(withDiskUsage(Options{
+	o := small(withDiskUsage(Options{
 		DiskMaxUsedPercent:       75,
 		DiskCleanForciblyPercent: 85,
 		DiskWarningPercent:       90,
@@ -67,7 +67,7 @@ func TestRetention_DistrustsTheClockForAnHourAfterOpen(t *testing.T) {
 func TestRetention_MentionsTheClockOnlyIfItKeepsAFile(t *testing.T) {
 	for reserved, want := range map[time.Duration]int{72 * time.Hour: 1, 200 * time.Hour: 0} {
 		var log lines
-		o := logOnly(Options{FileReserved: reserved, CleanInterval: never})
+		o := small(Options{FileReserved: reserved, CleanInterval: never})
 		dir := aged(t, o)
 		o.Logger = log.logger()
 		s := openStore(t, dir, o)

@@ -58,7 +58,7 @@ func TestRoundTrip_WorksWithEveryOption(t *testing.T) {
 	t.Parallel()
 	for name, o := range variants() {
 		t.Run(name, func(t *testing.T) {
-			s := openStore(t, scratch(t), logOnly(o))
+			s := openStore(t, scratch(t), small(o))
 			var want []stored
 			for i := range 60 {
 				m := newMessage(fmt.Sprintf("topic-%d", i%3), int32(i%2), text(body(i), 10+i*37%1500))
@@ -109,7 +109,7 @@ func TestOpen_ContinuesTheLogWithOtherOptions(t *testing.T) {
 	for i, name := range []string{
 		"default", "rocketmq", "flush=sync syncPath=pwrite", "appendCRC=on", "allocate=sparse", "default",
 	} {
-		s := openStore(t, dir, logOnly(variants()[name]))
+		s := openStore(t, dir, small(variants()[name]))
 		for j := range each {
 			p := put(t, s, newMessage("t", 0, text(body(j), 700)))
 			if want := int64(i*each + j); p.QueueOffset != want {

@@ -22,7 +22,7 @@ func techniquesOf(s *Store) map[string]Technique {
 // madvise succeeds on any file system, so the answer is compared with what the kernel has mapped.
 func TestTechniques_AgreeWithTheKernelAboutHugePages(t *testing.T) {
 	dir := t.TempDir()
-	s := openStore(t, dir, logOnly(withPreallocation(Options{CommitLogFileBytes: 16 << 20, WarmUp: true}, false)))
+	s := openStore(t, dir, small(withPreallocation(Options{CommitLogFileBytes: 16 << 20, WarmUp: true}, false)))
 	put(t, s, newMessage("t", 0, "body"))
 	maps, err := os.ReadFile("/proc/self/smaps")
 	if err != nil {
@@ -54,7 +54,7 @@ func TestTechniques_ReportALockLimitThatHoldsOnlyOneFile(t *testing.T) {
 		if err := unix.Setrlimit(unix.RLIMIT_MEMLOCK, &unix.Rlimit{Cur: limit, Max: limit}); err != nil {
 			t.Skipf("cannot set the lock limit to %d bytes: %v", limit, err)
 		}
-		o := logOnly(Options{CommitLogFileBytes: size, MemoryLock: true, Logger: new(warnings).logger()})
+		o := small(Options{CommitLogFileBytes: size, MemoryLock: true, Logger: new(warnings).logger()})
 		s := openStore(t, t.TempDir(), o)
 		for s.Snapshot().CommitLog.Rolls < 5 {
 			put(t, s, newMessage("t", 0, text("x", 10_000)))
@@ -70,7 +70,7 @@ func TestTechniques_ReportALockLimitThatHoldsOnlyOneFile(t *testing.T) {
 }
 
 func TestTechniques_OmitWhatWasNotAskedFor(t *testing.T) {
-	o := logOnly(Options{
+	o := small(Options{
 		CommitLogFileBytes: 4 << 20,
 		Allocate:           AllocateSparse,
 		Populate:           PopulateNone,

@@ -83,7 +83,7 @@ func TestSnapshot_SaysWhyPutsWait(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 			c.options = withSystem(c.options, disk)
-			s := openUnaudited(t, scratch(t), logOnly(c.options), "only the counters matter")
+			s := openUnaudited(t, scratch(t), small(c.options), "only the counters matter")
 			m := newMessage("t", 0, text("large", 7<<10))
 			put(t, s, m)
 			resume := stall(disk, c.stalled)
@@ -95,7 +95,7 @@ func TestSnapshot_SaysWhyPutsWait(t *testing.T) {
 
 func TestSnapshot_TimesSyncsDirectReadsAndRecovery(t *testing.T) {
 	o := withMapper(Options{ColdRead: ColdDirect, ColdAfterBytes: 10_000}, new(reading))
-	s := openStore(t, scratch(t), logOnly(o))
+	s := openStore(t, scratch(t), small(o))
 	m := newMessage("t", 0, text("large", 9000))
 	old := put(t, s, m)
 	put(t, s, m)

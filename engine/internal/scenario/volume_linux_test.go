@@ -103,7 +103,7 @@ func TestPut_WaitsForRetentionIfAnotherProgramFillsTheVolume(t *testing.T) {
 	}
 	const file = 64 << 10
 	dir := mountMemory(t, "8m")
-	o := logOnly(Options{CommitLogFileBytes: file, CleanInterval: never, DiskMaxUsedPercent: 75})
+	o := small(Options{CommitLogFileBytes: file, CleanInterval: never, DiskMaxUsedPercent: 75})
 	s := openStore(t, filepath.Join(dir, "store"), o)
 	m := newMessage("t", 0, text("body", 30_000))
 	for logOf(s).Appended() < 4<<20 {

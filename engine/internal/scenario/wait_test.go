@@ -132,7 +132,6 @@ func TestWait_ReturnsForTheMessagesOfADeletedTopic(t *testing.T) {
 func TestWait_LosesNoWakeUp(t *testing.T) {
 	const queues, readersEach, messages = 2, 3, 300
 	for _, o := range []Options{{}, {Flush: FlushSync}, {SyncPath: "pwrite"}} {
-		o.DisableDispatch = false
 		m := newSeam() // makes the log's memory visible to the race detector
 		s := openStore(t, scratch(t), m.options(o))
 		var group sync.WaitGroup
