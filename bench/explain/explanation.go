@@ -9,7 +9,8 @@ import (
 	"commitlab/bench/explain/calltrace"
 )
 
-// Threshold is the duration above which a call is slow and a wait is a stall.
+// Threshold is the duration above which a call is slow and a wait is a stall. A trace may use a
+// higher threshold, but not a lower one.
 const Threshold = calltrace.Threshold
 
 var (
@@ -28,6 +29,8 @@ const (
 	Destroy  = "destroy"
 	// Pipe is the reading of requests and the writing of replies in a store of the lab.
 	Pipe = "pipe"
+	// Background is any other service of this module's engine, such as the flush.
+	Background = "background"
 	// Machine has the stalls that hit any thread of the process, inside or outside of a call. They also
 	// delay requests and replies on their way. Its time overlaps with that of the other operations.
 	// Quota, Signal, GC and the pauses of a JVM stop the whole process, and their totals here are
@@ -39,6 +42,8 @@ const (
 type Explanation struct {
 	Start    time.Time     `json:"start"` // wall-clock time
 	Duration time.Duration `json:"duration_ns"`
+	// Threshold is the duration that a stall had to exceed.
+	Threshold time.Duration `json:"threshold_ns"`
 	// Totals has one element for each operation and cause. The four operations come first, then the
 	// threads, and then Machine. Threads, and the causes of each operation, are ordered by lost time.
 	Totals []Total `json:"totals"`

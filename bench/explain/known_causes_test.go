@@ -134,7 +134,7 @@ func succeed(t *testing.T, err error) {
 
 // trace explains a process during a call.
 func trace(t *testing.T, pid int, during func()) *explain.Explanation {
-	watcher, err := explain.Attach(pid)
+	watcher, err := explain.Attach(pid, explain.Threshold)
 	succeed(t, err)
 	ctx, cancel := context.WithCancel(t.Context())
 	explained := make(chan *explain.Explanation, 1)

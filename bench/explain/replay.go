@@ -82,7 +82,8 @@ func (r *replay) addEvent(e *trace.Event) error {
 		r.recordGCPause(e, at)
 	case trace.EventLog:
 		log := e.Log()
-		if operation, from, to, ok := calltrace.ParseMark(log.Category, log.Message); ok {
+		operation, from, to, ok := calltrace.ParseMark(log.Category, log.Message)
+		if ok && to-from > int64(r.tally.threshold) {
 			return r.addCall(e.Goroutine(), operation, period{from, to})
 		}
 	}

@@ -110,6 +110,7 @@ var engineOperations = []label{
 	{Lookup, "engine.*Store).Query"},
 	{Destroy, "segment.*File).perform"},
 	{Pipe, "target.readRequest target.newEvents* target.*Events).send"},
+	{Background, "service.*Loop).run"},
 }
 
 // causeOf returns the cause of the first rule that matches a stack, or else the fallback. A rule

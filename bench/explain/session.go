@@ -21,6 +21,7 @@ const storeTimeout = 30 * time.Second
 
 // A Session traces one run of a store that the lab starts. It is not safe for concurrent use.
 type Session struct {
+	threshold               time.Duration
 	listener                *net.UnixListener
 	symbols                 *symbols
 	spanSpool, goTraceSpool *spool
@@ -34,10 +35,10 @@ type Session struct {
 	err              error
 }
 
-// NewSession prepares a trace. It writes a few MB per second to files in dir, which disappear with
-// Close.
-func NewSession(dir string) (*Session, error) {
-	s := &Session{seenThreadGroups: make(map[string]bool), stillBlocked: make(map[*thread]span)}
+// NewSession prepares a trace of the stalls that exceed threshold. It writes a few MB per second to
+// files in dir, which disappear with Close.
+func NewSession(dir string, threshold time.Duration) (*Session, error) {
+	s := &Session{threshold: threshold, seenThreadGroups: make(map[string]bool), stillBlocked: make(map[*thread]span)}
 	if err := s.open(dir); err != nil {
 		s.Close()
 		return nil, err
@@ -85,6 +86,7 @@ func (s *Session) start(groupLeaderPID int) error {
 		return err
 	}
 	stalls := newTally()
+	stalls.threshold = s.threshold
 	stalls.threadOperations = map[string]string{"ReputMessageSer": Dispatch} // RocketMQ's dispatcher, cut to 15 bytes
 	emit := s.spanHandler(stalls)
 	s.tracer, err = startTracer(s.symbols, storeProcess, processGroupFilter(groupLeaderPID), stalls, emit)
@@ -230,7 +232,7 @@ func (s *Session) addUnexplainedTime(run *result.Run) {
 	for _, interval := range run.Intervals {
 		operation := operations[interval.Metric] // "" for other metrics, which matches no thread group
 		if s.seenThreadGroups[operation] {
-			stalls.slowCallTime[operation] += time.Duration(interval.Values.SumAbove(int64(Threshold)))
+			stalls.slowCallTime[operation] += time.Duration(interval.Values.SumAbove(int64(stalls.threshold)))
 		}
 	}
 	for operation, measured := range stalls.slowCallTime {

@@ -16,7 +16,7 @@ func TestSession_JoinsBothTracesOfASlowCall(t *testing.T) {
 	if err := Check(); err != nil {
 		t.Skipf("needs the privilege to trace: %v", err)
 	}
-	s, err := NewSession(t.TempDir())
+	s, err := NewSession(t.TempDir(), Threshold)
 	if err != nil {
 		t.Fatal(err)
 	}

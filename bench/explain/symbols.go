@@ -116,33 +116,47 @@ func (s *symbols) readGoSymbols(process procfs.Proc) {
 		return
 	}
 	defer program.Close()
-	// In a position-independent program, the table's section may have the prefix .data.rel.ro.
-	table := cmp.Or(program.Section(".gopclntab"), program.Section(".data.rel.ro.gopclntab"))
-	if table == nil || program.Section(".text") == nil {
-		return
-	}
-	data, err := table.Data()
-	if err != nil {
-		return
-	}
 	s.goLoadBias, err = loadBias(process, program)
-	if err != nil {
-		return
+	if err == nil {
+		s.goFunctions = goFunctionTable(program)
 	}
-	lineTable := gosym.NewLineTable(data, goTextStart(program))
-	s.goFunctions, _ = gosym.NewTable(nil, lineTable) // needs no symbol table; returns nil on an error
+}
+
+// goFunctionTable returns the functions of a Go program, or nil if their addresses are not certain.
+func goFunctionTable(program *elf.File) *gosym.Table {
+	// In a position-independent program, the table's section may have the prefix .data.rel.ro.
+	section := cmp.Or(program.Section(".gopclntab"), program.Section(".data.rel.ro.gopclntab"))
+	if section == nil || program.Section(".text") == nil {
+		return nil
+	}
+	data, err := section.Data()
+	if err != nil {
+		return nil
+	}
+	start, certain := goTextStart(program)
+	table, err := gosym.NewTable(nil, gosym.NewLineTable(data, start))
+	if err != nil {
+		return nil
+	}
+	// An assumed start is right if it puts the runtime's entry function at the program's entry point.
+	entry := table.PCToFunc(program.Entry)
+	confirmed := entry != nil && entry.Entry == program.Entry && strings.HasPrefix(entry.Name, "_rt0_")
+	if !certain && !confirmed {
+		return nil
+	}
+	return table
 }
 
 // goTextStart returns the address of the first Go function. An external linker puts C code before
-// it.
-func goTextStart(program *elf.File) uint64 {
+// it. For a stripped program, goTextStart can only assume that there is none.
+func goTextStart(program *elf.File) (address uint64, certain bool) {
 	all, _ := program.Symbols() // a stripped program has none
 	for _, symbol := range all {
 		if symbol.Name == "runtime.text" {
-			return symbol.Value
+			return symbol.Value, true
 		}
 	}
-	return program.Section(".text").Addr // without symbols, assume that no C code comes first
+	return program.Section(".text").Addr, false
 }
 
 // loadBias returns the distance between a program's addresses in memory and in its file.

@@ -23,6 +23,7 @@ const (
 
 // A tally adds up stalls.
 type tally struct {
+	threshold        time.Duration
 	traceStart       int64
 	threadOperations map[string]string // by thread group, if its name implies an operation
 
@@ -46,6 +47,7 @@ type sampleKey struct {
 
 func newTally() *tally {
 	return &tally{
+		threshold:      Threshold,
 		totals:         make(map[totalKey]*Total),
 		longest:        make(map[string][]Stall),
 		lostNsByStack:  make(map[sampleKey]int64),
@@ -77,13 +79,13 @@ func (t *tally) addCall(operation string, parts []span) {
 }
 
 // addMachineStall counts a stall of the process as a whole, under the pseudo-operation Machine. It
-// ignores spans that are not longer than Threshold.
+// ignores spans that are not longer than the threshold.
 //
 // Several threads may report the same stall, so overlapping time with the same cause is counted
 // once: spans of 0-5 ms and 3-8 ms add up to 8 ms. Spans must arrive roughly in the order of their
 // end times.
 func (t *tally) addMachineStall(s span) {
-	if s.length() <= int64(Threshold) {
+	if s.length() <= int64(t.threshold) {
 		return
 	}
 	earlier, union, overlapNs := mergeWithTail(t.machinePeriods[s.site.cause], s.period)
@@ -192,6 +194,7 @@ func (t *tally) fill(e *Explanation) {
 		e.Longest = append(e.Longest, stalls...)
 	}
 	slices.SortFunc(e.Longest, longerFirst)
+	e.Threshold = t.threshold
 	e.SlowCalls = t.slowCallTime
 	e.Profile = newProfile(t.lostNsByStack, e.Start, e.Duration)
 }

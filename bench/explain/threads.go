@@ -80,10 +80,10 @@ func (stall *threadStall) endsBefore(next span) bool {
 	return workedBetween || blocksAgain || len(stall.parts) == maxStallSpans
 }
 
-// finish adds a thread's stall to the tally if the stall exceeds Threshold, and then resets the
+// finish adds a thread's stall to the tally if the stall exceeds its threshold, and then resets the
 // stall. The operation comes from the Go stack, or else is the name of the thread's group.
 func (ts *threadStalls) finish(t *thread, stall *threadStall) {
-	if stall.lostNs > int64(Threshold) {
+	if stall.lostNs > int64(ts.tally.threshold) {
 		operation := threadGroup(t.name)
 		if stall.lastGoSite != nil {
 			operation = cmp.Or(stall.lastGoSite.operation, operation)

@@ -3,6 +3,9 @@ package explain
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/prometheus/procfs"
@@ -16,9 +19,10 @@ type Watcher struct {
 	tracer      *tracer
 }
 
-// Attach starts to trace a process. pid may also be the ID of one of its threads. The error wraps
-// [ErrUnavailable] or [ErrNoProcess]. The caller must call Wait.
-func Attach(pid int) (*Watcher, error) {
+// Attach starts to trace the stalls of a process that exceed threshold. pid may also be the ID of
+// one of its threads. The error wraps [ErrUnavailable] or [ErrNoProcess].
+// The caller must call Wait.
+func Attach(pid int, threshold time.Duration) (*Watcher, error) {
 	if err := Check(); err != nil {
 		return nil, err
 	}
@@ -31,6 +35,7 @@ func Attach(pid int) (*Watcher, error) {
 		return nil, err
 	}
 	stalls := newTally()
+	stalls.threshold = threshold
 	isTraced := func(pid uint32) bool { return int(pid) == w.process.PID }
 	w.tracer, err = startTracer(symbolTable, w.process, isTraced, stalls, newThreadStalls(stalls).add)
 	if err != nil {
@@ -62,6 +67,8 @@ func (w *Watcher) Name() string { return w.initialStat.Comm }
 
 // Wait traces until the context ends or the process exits, and frees the Watcher. Call it once.
 func (w *Watcher) Wait(ctx context.Context) *Explanation {
+	children := make(map[int]string)
+	w.findChildren(children)
 	exited := false
 	for !exited && ctx.Err() == nil {
 		select {
@@ -73,7 +80,33 @@ func (w *Watcher) Wait(ctx context.Context) *Explanation {
 	w.tracer.stop()
 	e := w.tracer.explanation()
 	e.Exited = exited
+	w.findChildren(children)
+	if len(children) > 0 {
+		e.Unseen = append(e.Unseen, describeChildren(children))
+	}
 	return e
+}
+
+// findChildren adds the current child processes to names, whose keys are process IDs.
+func (w *Watcher) findChildren(names map[int]string) {
+	all, _ := procfs.AllProcs() // Attach has shown that /proc is readable
+	for _, p := range all {
+		if stat, err := p.Stat(); err == nil && stat.PPID == w.process.PID {
+			names[p.PID] = stat.Comm
+		}
+	}
+}
+
+func describeChildren(names map[int]string) string {
+	const maxListed = 4
+	var list []string
+	for _, pid := range slices.Sorted(maps.Keys(names)) {
+		list = append(list, fmt.Sprintf("%s (pid %d)", names[pid], pid))
+	}
+	if len(list) > maxListed {
+		list = append(list[:maxListed], fmt.Sprintf("and %d more", len(list)-maxListed))
+	}
+	return "Child processes were not watched: " + strings.Join(list, ", ") + "."
 }
 
 // exited reports whether the watched process has ended.

@@ -24,35 +24,52 @@ type Traced struct {
 // wallClockLayout is the layout of the times of a watched process.
 const wallClockLayout = "2006-01-02 15:04:05.000"
 
-var (
-	stallsOverThreshold = "stalls of over " + chart.RoundDuration(float64(explain.Threshold))
-	causesTitle         = "Time lost in " + stallsOverThreshold + ", per second"
-)
+const causesTitle = "Time lost in stalls, per second"
 
-// Stalls writes the short answer of loadgen explain: the time lost to each cause, the longest
-// stalls, and how complete the traces are.
+// Stalls writes the short answer of loadgen explain: the conclusion, the time lost to each cause,
+// and what the traces do not show. traced holds either one watched process or the runs of a study.
+// At least one trace must have an explanation.
 func (out Terminal) Stalls(w io.Writer, traced []Traced) error {
 	a := &answer{Terminal: out}
 	usableTraces := withExplanation(traced)
-	groups := causeGroups(usableTraces)
+	a.addProse(stallsConclusion(usableTraces)...)
+	a.addProse(traceNotes(traced)...)
+	var notes []string
+	if t := usableTraces[0]; t.Run == nil {
+		a.addProcessCauses(t.processRows())
+		notes = t.processNotes()
+	} else {
+		groups := causeGroups(usableTraces)
+		a.addStudyCauses(usableTraces, groups)
+		notes = causesLegend(groups)
+	}
+	a.addProse(slices.Concat(notes, []string{blindSpots(usableTraces)}, traceConditions(usableTraces))...)
+	return writeSections(w, a.sections...)
+}
+
+func (a *answer) addProcessCauses(rows []causeRow) {
+	if len(rows) == 0 {
+		return
+	}
+	g := newGrid(leftAligned+"cause", "time lost", "longest", leftAligned+"threads")
+	for _, r := range rows {
+		g.addRow(r.label, r.losses[0].perSecondText()+"/s", r.losses[0].longestText(), r.threads)
+	}
+	a.addTable(g)
+}
+
+func (a *answer) addStudyCauses(traced []Traced, groups []causeGroup) {
 	if len(groups) > 0 {
 		a.addProse(causesTitle)
-		a.addTable(causesGrid(usableTraces, groups))
+		a.addTable(causesGrid(traced, groups))
 	}
-	stallsPerTrace := 10
-	if len(usableTraces) > 1 {
-		stallsPerTrace = 5
+	for _, t := range traced {
+		a.addLongestStalls(t, notableStalls(t.Explanation, 5))
 	}
-	for _, t := range usableTraces {
-		a.addLongestStalls(t, notableStalls(t.Explanation, stallsPerTrace))
-	}
-	if shares := explainedShares(usableTraces); len(shares) > 0 {
+	if shares := explainedShares(traced); len(shares) > 0 {
 		title := a.wrapSentences("Share of the slow calls' time that has a named cause")
 		a.sections = append(a.sections, append(title, a.definitionLines(shares)...))
 	}
-	a.addProse(traceNotes(traced)...)
-	a.addProse(slices.Concat(traceConditions(usableTraces), causesLegend(groups))...)
-	return writeSections(w, a.sections...)
 }
 
 // withExplanation returns the traces that have an explanation.
@@ -63,7 +80,7 @@ func withExplanation(traced []Traced) []Traced {
 // causesGrid has a row for each cause, and a column with the loss per second of each trace. A
 // single trace also gets columns for the total and the longest stall.
 func causesGrid(traced []Traced, groups []causeGroup) *grid {
-	const widestCause = 32
+	const widestCause = 38
 	g := newGrid(leftAligned+"where", leftAligned+"cause")
 	g.repeatedColumns = len(g.Columns) // if the grid is split, every part has these two
 	if len(traced) <= 1 {
@@ -106,7 +123,7 @@ func causesLegend(groups []causeGroup) []string {
 // operation or thread from filling the list, it selects in two rounds:
 //
 //   - First comes the longest stall of each store operation, and that of each thread if it lasted
-//     at least longStall.
+//     at least explain.LongStall.
 //   - Other stalls fill the remaining places, up to limit/2 for one operation or thread. Destroy is
 //     excluded here, because every deletion is slow.
 func notableStalls(e *explain.Explanation, limit int) []explain.Stall {
@@ -115,7 +132,7 @@ func notableStalls(e *explain.Explanation, limit int) []explain.Stall {
 	for _, s := range distinctStalls(longestFirst(e.Longest)) {
 		seenByOperation[s.Operation]++
 		rankInOperation := seenByOperation[s.Operation] // 1 for its longest stall
-		important := s.Duration >= longStall || slices.Contains(storeOperations, s.Operation)
+		important := s.Duration >= explain.LongStall || slices.Contains(storeOperations, s.Operation)
 		switch {
 		case rankInOperation == 1 && important:
 			preferred = append(preferred, s)
@@ -234,7 +251,7 @@ func explainedShares(traced []Traced) (all []fact) {
 }
 
 // traceNotes returns the caveats of each trace: its failure, the techniques that were not in
-// effect, and whether it is empty or incomplete.
+// effect, and whether it is incomplete.
 func traceNotes(traced []Traced) (notes []string) {
 	for _, t := range traced {
 		add := func(note string) { notes = append(notes, t.name()+": "+note) }
@@ -250,8 +267,8 @@ func traceNotes(traced []Traced) (notes []string) {
 		if e == nil { // the failure says why
 			continue
 		}
-		if len(e.Totals) == 0 {
-			add("no " + stallsOverThreshold)
+		for _, sentence := range e.Unseen {
+			notes = result.AppendNew(notes, printable(sentence))
 		}
 		if e.LostEvents > 0 {
 			add(chart.Count(int64(e.LostEvents)) + " events were lost, so some stalls may be missing")
@@ -285,7 +302,7 @@ func (t Traced) describeLengthAndLoad() string {
 	length := chart.Elapsed(t.Explanation.Duration)
 	switch {
 	case t.Run == nil:
-		return length + ", from " + t.Explanation.Start.Format(wallClockLayout+" MST")
+		return length + ", from " + t.Explanation.Start.Format(wallClockLayout+" MST (-07:00)")
 	case len(t.Run.Steps) == 0:
 		return length
 	case len(t.Run.Steps) == 1:

@@ -1,10 +1,13 @@
 package report
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -37,7 +40,7 @@ func tracedRuns() (traced []Traced) {
 		addStalls(e, explain.Lookup, []explain.Cause{explain.FaultRead, explain.Read}[i/2], "", 200, 12)
 		addStalls(e, explain.Destroy, explain.Discard, "", 10, 60)
 		addStalls(e, explain.Machine, explain.Hypervisor, "", 3, 20)
-		e.SlowCalls = map[string]time.Duration{explain.Lookup: 3 * time.Second}
+		e.SlowCalls = map[string]time.Duration{explain.Append: time.Second, explain.Lookup: 3 * time.Second}
 		traced = append(traced, Traced{Config: run.Config, Explanation: e, Run: run})
 	}
 	return traced
@@ -64,6 +67,85 @@ func stallsText(t *testing.T, width int, traced ...Traced) string {
 	var b strings.Builder
 	must(t, Terminal{Columns: width}.Stalls(&b, traced))
 	return b.String()
+}
+
+func TestConclusion_BlamesWhatDelaysRequestsMost(t *testing.T) {
+	type stalls struct {
+		thread    string
+		cause     explain.Cause
+		count, ms int // in ten seconds
+	}
+	healthy := []stalls{
+		{"GroupCommitServ", explain.Sync, 3000, 3},
+		{"FlushConsumeQue", explain.Sync, 10, 300},
+		{"C2 CompilerThre", explain.NoCPU, 1000, 4},
+		{"SendMessageThre", explain.NoCPU, 500, 2},
+		{"PullMessageThre", explain.NoCPU, 500, 2},
+		{"NettyServerCode", explain.NoCPU, 500, 2},
+		{explain.Machine, explain.GC, 10, 9},
+	}
+	faults := stalls{"PullMessageThre", explain.FaultRead, 5000, 5}
+	starved := stalls{"ReputMessageSer", explain.NoCPU, 9000, 9}
+	for name, c := range map[string]struct {
+		added []stalls
+		want  explain.Cause
+	}{
+		"a healthy broker":          {},
+		"a main thread that syncs":  {[]stalls{{"redis-server", explain.Sync, 500, 3}}, explain.Sync},
+		"a flush that hangs":        {[]stalls{{"FlushRealTimeSe", explain.Sync, 1, 5000}}, explain.Sync},
+		"one long stall":            {[]stalls{{"SendMessageThre", explain.Journal, 1, 300}}, explain.Journal},
+		"faults and a short pause":  {[]stalls{faults, {explain.Machine, explain.JVMPause, 1, 120}}, explain.FaultRead},
+		"faults on busy CPUs":       {[]stalls{faults, starved}, explain.FaultRead},
+		"busy CPUs prolong a pause": {[]stalls{starved, {explain.Machine, explain.JVMPause, 2, 200}}, explain.NoCPU},
+		"a long pause":              {[]stalls{starved, {explain.Machine, explain.Safepoint, 1, 900}}, explain.Safepoint},
+		"a quota":                   {[]stalls{faults, starved, {explain.Machine, explain.Quota, 100, 60}}, explain.Quota},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := &explain.Explanation{Duration: 10 * time.Second, IOLimit: "rbps=1"}
+			for _, s := range slices.Concat(healthy, c.added) {
+				addStalls(e, s.thread, s.cause, "", s.count, s.ms)
+			}
+			watched := Traced{Config: "java", Explanation: e}
+			sentence, blamed := watched.Conclusion()
+			if cmp.Or(blamed...) != c.want || !strings.Contains(sentence, string(c.want)) {
+				t.Errorf("%q blames %q, want %q", sentence, blamed, c.want)
+			}
+			text := oneLine(stallsText(t, 80, watched))
+			if !strings.HasPrefix(text, sentence) || !strings.Contains(text, remedyFor(c.want)) {
+				t.Errorf("want the conclusion first, and its remedy: %s", text)
+			}
+			if strings.Contains(text, e.IOLimit) != c.want.IsDiskWait() {
+				t.Errorf("want the I/O limit only if disk waits lead: %s", text)
+			}
+		})
+	}
+}
+
+func TestStalls_OfAProcessFitOneScreenAndBeginWithItsStops(t *testing.T) {
+	watched := watchedBroker()
+	addStalls(watched.Explanation, "SendMessageThre", explain.Quota, "", 3, 50)
+	addStalls(watched.Explanation, explain.Machine, explain.Quota, "", 1, 50)
+	if first := watched.processRows()[0]; first.cause != explain.Quota || first.overall().total != 50*time.Millisecond {
+		t.Errorf("the first row is %+v, want the wall-clock time of the quota", first)
+	}
+	if text := stallsText(t, 80, watched); strings.Count(text, "\n") > 24 {
+		t.Errorf("the answer is longer than a screen:\n%s", text)
+	}
+}
+
+func TestStalls_AreSavedWithTheirBlindSpotsEvenIfThereAreNone(t *testing.T) {
+	e := &explain.Explanation{Duration: time.Second, Threshold: 7 * time.Millisecond, Unseen: []string{"a child"}}
+	traced := []Traced{{Config: "idle", Explanation: e}}
+	dir := t.TempDir()
+	must(t, SaveStalls(dir, "title", traced))
+	for _, name := range []string{"stalls.txt", PageFile} {
+		text := oneLine(readFile(t, filepath.Join(dir, name)))
+		for _, want := range []string{blindSpots(traced), "7 ms", "a child"} {
+			if !strings.Contains(text, want) {
+				t.Errorf("%q is missing from %s", want, name)
+			}
+		}
+	}
 }
 
 func TestStalls_FoldingKeepsAllTimeAndWhatMatters(t *testing.T) {
@@ -140,7 +222,7 @@ func TestStalls_FitTheTerminal(t *testing.T) {
 	}
 }
 
-func TestStallsJSON_AlwaysHasTheList(t *testing.T) {
+func TestStallsJSON_AlwaysHasTheListWithTheSameKeys(t *testing.T) {
 	decode := func(traced ...Traced) []map[string]any {
 		var b strings.Builder
 		must(t, StallsJSON(&b, traced))
@@ -152,13 +234,15 @@ func TestStallsJSON_AlwaysHasTheList(t *testing.T) {
 		t.Error("got no list, want an empty one")
 	}
 	got := decode(tracedRuns()...)[0]
-	for key, want := range map[string]any{
+	want := map[string]any{
 		"config": "plain", "operation": "append", "cause": string(explain.Journal),
 		"total_ns": 270e6, "longest_ns": 9e6,
-	} {
-		if got[key] != want {
-			t.Errorf("%s is %v, want %v", key, got[key], want)
-		}
+	}
+	if !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+	if got := decode(watchedBroker())[2]; got["function"] != "odd_wait" || len(got) != len(want)+1 {
+		t.Errorf("got %v, want the same keys and the function", got)
 	}
 }
 
@@ -175,15 +259,19 @@ func TestSaveStalls_KeepsEveryProfileInsideTheDirectory(t *testing.T) {
 	}
 }
 
-func TestReadme_GuideHasEveryCause(t *testing.T) {
+func TestReadme_GuideHasEveryCauseWithItsRemedy(t *testing.T) {
 	guide := readFile(t, "../README.md")
 	causes := regexp.MustCompile(`Cause += "(.*)"`).FindAllStringSubmatch(readFile(t, "../explain/cause.go"), -1)
 	if len(causes) == 0 {
 		t.Fatal("found no cause")
 	}
 	for _, cause := range causes {
-		if !strings.Contains(guide, "\n| "+cause[1]+" |") {
-			t.Errorf("the guide has no line for %q", cause[1])
+		row := regexp.MustCompile(`(?m)^(\| ` + regexp.QuoteMeta(cause[1]) + ` \|.*\| ).* \|$`)
+		remedy := remedies[explain.Cause(cause[1])]
+		if remedy == "" || !row.MatchString(guide) {
+			t.Errorf("%q needs a remedy and a row in the guide", cause[1])
 		}
+		guide = row.ReplaceAllString(guide, "${1}"+remedy+" |")
 	}
+	wantFile(t, "../README.md", guide)
 }

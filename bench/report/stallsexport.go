@@ -19,8 +19,8 @@ const stallsProfileSuffix = ".stalls.pprof"
 
 var unsafeInFileName = regexp.MustCompile(`^[.-]|[^\w.=+-]+`)
 
-// SaveStalls writes stalls.json, the page, and CONFIG.stalls.pprof for each trace that has a
-// profile. It creates dir if necessary. If one file fails, it still writes the others.
+// SaveStalls writes stalls.txt, stalls.json, the page, and CONFIG.stalls.pprof for each trace that
+// has a profile. It creates dir if necessary. If one file fails, it still writes the others.
 func SaveStalls(dir, title string, traced []Traced) error {
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return err
@@ -37,6 +37,7 @@ func SaveStalls(dir, title string, traced []Traced) error {
 		}
 	}
 	save(textfile.StallsFile, func(w io.Writer) error { return StallsJSON(w, traced) })
+	save("stalls.txt", func(w io.Writer) error { return Terminal{Columns: lineWidth}.Stalls(w, traced) })
 	save(PageFile, func(w io.Writer) error { return StallsHTML(w, title, traced) })
 	usedNames := map[string]bool{}
 	for _, t := range withExplanation(traced) {
@@ -61,6 +62,9 @@ type jsonTotal struct {
 type jsonTrace struct {
 	Config     string                   `json:"config"`
 	Failure    string                   `json:"failure,omitempty"`
+	Conclusion string                   `json:"conclusion,omitempty"`
+	Unseen     []string                 `json:"unseen,omitempty"`
+	Threshold  time.Duration            `json:"threshold_ns,omitempty"`
 	Start      time.Time                `json:"start,omitzero"`
 	Duration   time.Duration            `json:"duration_ns"`
 	LostEvents uint64                   `json:"lost_events"`
@@ -102,6 +106,9 @@ func newJSONTrace(t Traced) jsonTrace {
 	if e == nil {
 		return j
 	}
+	j.Conclusion, _ = t.Conclusion()
+	j.Unseen = e.Unseen
+	j.Threshold = e.Threshold
 	j.Start = e.Start
 	j.Duration = e.Duration
 	j.LostEvents = e.LostEvents

@@ -12,12 +12,12 @@ import (
 
 // A stallsPage holds what page.html shows of traces.
 type stallsPage struct {
-	Title         string
-	Before, Notes []string
-	Legend        []chart.Key
-	Operations    []operationBars
-	Shares        []fact
-	Traces        []traceSection
+	Conclusion, Notes, Conditions []string
+	Process                       []causeBars // only for a watched process
+	ProcessNotes, Legend          []string
+	Operations                    []operationBars
+	Shares                        []fact
+	Traces                        []traceSection
 }
 
 type operationBars struct {
@@ -26,12 +26,12 @@ type operationBars struct {
 }
 
 type causeBars struct {
-	Name string
-	Bars []bar // one for each trace
+	Name, Note, Class string
+	Bars              []bar // one for each trace
 }
 
 type bar struct {
-	Class, Text, Tip string
+	Trace, Text, Tip string
 	Share            float64 // of the full length
 }
 
@@ -42,77 +42,89 @@ type traceSection struct {
 	Notable, All *grid
 }
 
-// StallsHTML writes one page that needs no other file. It has the causes as bars, and the longest
-// stalls of each trace over time.
+// StallsHTML writes one page that needs no other file. It has the conclusion, the causes as bars,
+// and the longest stalls of each trace over time. traced is as for [Terminal.Stalls].
 func StallsHTML(w io.Writer, title string, traced []Traced) error {
 	usableTraces := withExplanation(traced)
 	groups := causeGroups(usableTraces)
 	p := &stallsPage{
-		Title:  causesTitle,
-		Before: slices.Concat([]string{title}, traceConditions(usableTraces), causesLegend(groups)),
-		Notes:  traceNotes(traced),
-		Shares: explainedShares(usableTraces),
+		Conclusion: stallsConclusion(usableTraces),
+		Notes:      traceNotes(traced),
+		Conditions: slices.Concat([]string{blindSpots(usableTraces), title}, traceConditions(usableTraces)),
+		Legend:     causesLegend(groups),
+		Shares:     explainedShares(usableTraces),
 	}
-	var names []string
-	for _, t := range usableTraces {
-		names = append(names, t.name())
+	var processRows []causeRow
+	if t := usableTraces[0]; t.Run == nil {
+		processRows = t.processRows()
+		p.ProcessNotes = t.processNotes()
 	}
-	colors := colorsOf(names)
+	style := newBarStyle(processRows, groups)
+	p.Process = style.bars(processRows, usableTraces)
+	for _, group := range groups {
+		p.Operations = append(p.Operations, operationBars{group.operation, style.bars(group.rows, usableTraces)})
+	}
 	var timelines []*chart.Timeline
 	for _, t := range usableTraces {
-		p.Legend = append(p.Legend, chart.Key{Name: t.name(), Class: colors[t.name()]})
-		section := newTraceSection(t, colors[t.name()])
+		section := newTraceSection(t, style.colors)
 		p.Traces = append(p.Traces, section)
 		timelines = append(timelines, section.Time)
 	}
 	chart.AlignTimelines(timelines...)
-	for _, group := range groups {
-		p.Operations = append(p.Operations, newOperationBars(group, lossOfFullBar(group, groups), p.Legend))
-	}
 	return pageTemplate.Execute(w, page{Name: title, Stalls: p})
 }
 
-// lossOfFullBar returns the loss that a full-length bar stands for in a group's chart. Normally
-// that is the highest loss in all groups. Each operation of the store is instead scaled to its own
-// highest loss, because many concurrent lookups would dwarf the appends.
-func lossOfFullBar(group causeGroup, all []causeGroup) (highestMsPerSecond float64) {
-	sameScale := all
-	if slices.Contains(storeOperations, group.operation) {
-		sameScale = []causeGroup{group}
-	}
-	for _, g := range sameScale {
-		for _, r := range g.rows {
-			for _, l := range r.losses {
-				highestMsPerSecond = max(highestMsPerSecond, l.msPerSecond)
-			}
-		}
-	}
-	return highestMsPerSecond
+// A barStyle has the scale and the colors that all bars of a page share.
+type barStyle struct {
+	fullMsPerSecond float64
+	colors          map[explain.Cause]string // the CSS classes of the largest causes; the others are gray
 }
 
-// newOperationBars returns a bar for each cause in a group and each trace. fullBarLoss is the loss
-// per second that a bar of full length stands for.
-func newOperationBars(group causeGroup, fullBarLoss float64, traces []chart.Key) operationBars {
-	o := operationBars{Name: group.operation}
-	for _, r := range group.rows {
-		cause := causeBars{Name: r.label}
+func newBarStyle(processRows []causeRow, groups []causeGroup) barStyle {
+	rows := slices.Clone(processRows)
+	for _, group := range groups {
+		rows = append(rows, group.rows...)
+	}
+	sortRows(rows)
+	s := barStyle{colors: map[explain.Cause]string{}}
+	for _, r := range rows {
+		if r.cause != explain.Other && s.colors[r.cause] == "" && len(s.colors) < chart.ColorCount {
+			s.colors[r.cause] = chart.Class(len(s.colors))
+		}
+		for _, l := range r.losses {
+			s.fullMsPerSecond = max(s.fullMsPerSecond, l.msPerSecond)
+		}
+	}
+	return s
+}
+
+// bars returns a bar for each row and each trace.
+func (s barStyle) bars(rows []causeRow, traced []Traced) (all []causeBars) {
+	for _, r := range rows {
+		cause := causeBars{Name: r.label, Class: s.colors[r.cause]}
+		if r.threads != "" {
+			cause.Note = fmt.Sprintf("longest: %s; threads: %s", r.losses[0].longestText(), r.threads)
+		}
 		for i, l := range r.losses {
-			b := bar{Class: traces[i].Class, Text: l.perSecondText(), Tip: traces[i].Name}
+			b := bar{Text: l.perSecondText()}
+			if len(traced) > 1 {
+				b.Trace = traced[i].name()
+			}
 			if l.total > 0 {
-				b.Share = l.msPerSecond / fullBarLoss
-				b.Tip += fmt.Sprintf(": total %s, longest %s", formatDuration(l.total), l.longestText())
+				b.Share = l.msPerSecond / s.fullMsPerSecond
+				b.Tip = fmt.Sprintf("total %s, longest %s", formatDuration(l.total), l.longestText())
 			}
 			cause.Bars = append(cause.Bars, b)
 		}
-		o.Causes = append(o.Causes, cause)
+		all = append(all, cause)
 	}
-	return o
+	return all
 }
 
 // newTraceSection returns the timeline of a trace and the tables of its stalls. The top lane
 // (horizontal strip) of the timeline shows the stalls. If the trace belongs to a run, the lanes
 // below show that run's measurements.
-func newTraceSection(t Traced, colorClass string) traceSection {
+func newTraceSection(t Traced, colors map[explain.Cause]string) traceSection {
 	const maxNotable = 12
 	notable := notableStalls(t.Explanation, maxNotable)
 	timeline := &chart.Timeline{Length: t.Explanation.Duration}
@@ -120,8 +132,8 @@ func newTraceSection(t Traced, colorClass string) traceSection {
 		timeline = newTimeline(t.Run)
 	}
 	timeline.Title = Shorten(t.name(), 40)
-	timeline.Class = colorClass
-	timeline.Lanes = slices.Insert(timeline.Lanes, 0, stallsLane(t, notable))
+	timeline.Class = "gray"
+	timeline.Lanes = slices.Insert(timeline.Lanes, 0, stallsLane(t, notable, colors))
 	return traceSection{
 		Title:   t.longestTitle(),
 		Time:    timeline,
@@ -132,7 +144,7 @@ func newTraceSection(t Traced, colorClass string) traceSection {
 
 // stallsLane returns a lane with the longest stalls of a trace, and a numbered pin on each notable
 // one.
-func stallsLane(t Traced, notable []explain.Stall) chart.Lane {
+func stallsLane(t Traced, notable []explain.Stall, colors map[explain.Cause]string) chart.Lane {
 	lane := chart.Lane{Name: "Longest stalls", WhyEmpty: "none", Layers: make([][]chart.Span, 1)}
 	for _, s := range longestFirst(t.Explanation.Longest) {
 		start := t.startOffset(s)
@@ -146,6 +158,7 @@ func stallsLane(t Traced, notable []explain.Stall) chart.Lane {
 		lane.Pins = append(lane.Pins, chart.Pin{
 			At:    t.startOffset(s),
 			Value: float64(s.Duration),
+			Class: colors[s.Cause],
 			Label: stallNumber(s, notable),
 			Tip: fmt.Sprintf("%s, %s, %s: %s",
 				t.formatStart(s), printable(s.Operation), formatDuration(s.Duration), causeOf(s)),

@@ -15,8 +15,6 @@ import (
 )
 
 const (
-	// longStall is the length from which one stall is shown, however little it adds to the total.
-	longStall = 100 * time.Millisecond
 	// A cause is folded if it lost less than this share of what its operation's largest cause lost.
 	smallNamedShare, smallUnnamedShare = 0.1, 0.05
 	// maxThreads is the number of threads of one trace that are shown even without a long stall.
@@ -33,15 +31,20 @@ type causeGroup struct {
 
 // A causeRow holds what each trace lost to one cause, or to several that were folded.
 type causeRow struct {
-	label  string
-	cause  explain.Cause
-	losses []loss // one for each trace
+	label   string
+	cause   explain.Cause
+	losses  []loss // one for each trace
+	threads string // only in the rows of a whole process
 }
 
 // A loss is the time that was spent in stalls.
 type loss struct {
 	total, longest time.Duration
 	msPerSecond    float64 // milliseconds lost per second of the trace
+}
+
+func (t Traced) loss(total, longest time.Duration) loss {
+	return loss{total, longest, 1000 * total.Seconds() / t.Explanation.Duration.Seconds()}
 }
 
 func (l loss) plus(other loss) loss {
@@ -120,25 +123,27 @@ func minorThreadsGroup(rowsByThread map[string][]causeRow) causeGroup {
 func causeRows(traced []Traced) map[string][]causeRow {
 	rowsByOperation := map[string][]causeRow{}
 	for traceIndex, t := range traced {
-		traceSeconds := max(t.Explanation.Duration, explain.Threshold).Seconds() // never divide by 0
 		for _, total := range t.Explanation.Totals {
-			label := string(total.Cause)
-			if total.Function != "" {
-				label += ": " + printable(total.Function)
-			}
+			label := causeLabel(total)
 			rows := rowsByOperation[total.Operation]
 			rowIndex := slices.IndexFunc(rows, func(r causeRow) bool { return r.label == label })
 			if rowIndex < 0 {
 				rowIndex = len(rows)
-				rows = append(rows, causeRow{label, total.Cause, make([]loss, len(traced))})
+				rows = append(rows, causeRow{label: label, cause: total.Cause, losses: make([]loss, len(traced))})
 			}
-			msPerSecond := 1000 * total.Total.Seconds() / traceSeconds
-			lost := loss{total: total.Total, longest: total.Longest, msPerSecond: msPerSecond}
+			lost := t.loss(total.Total, total.Longest)
 			rows[rowIndex].losses[traceIndex] = rows[rowIndex].losses[traceIndex].plus(lost)
 			rowsByOperation[total.Operation] = rows
 		}
 	}
 	return rowsByOperation
+}
+
+func causeLabel(total explain.Total) string {
+	if total.Function == "" {
+		return string(total.Cause)
+	}
+	return string(total.Cause) + ": " + printable(total.Function)
 }
 
 // notableThreads returns the threads that get their own rows in the table of causes. From each
@@ -153,7 +158,7 @@ func notableThreads(traced []Traced) (notable []string) {
 			if !isThread || slices.Contains(notableInTrace, name) {
 				continue
 			}
-			if len(notableInTrace) < maxThreads || total.Longest >= longStall {
+			if len(notableInTrace) < maxThreads || total.Longest >= explain.LongStall {
 				notableInTrace = append(notableInTrace, name)
 			}
 		}
@@ -190,7 +195,7 @@ func (r causeRow) isSmall(largestPerTrace []time.Duration) bool {
 		maxShare = smallUnnamedShare
 	}
 	for i, l := range r.losses {
-		if l.longest >= longStall || float64(l.total) > maxShare*float64(largestPerTrace[i]) {
+		if l.longest >= explain.LongStall || float64(l.total) > maxShare*float64(largestPerTrace[i]) {
 			return false
 		}
 	}
@@ -217,7 +222,7 @@ func foldRows(rows []causeRow, labelFormat string, selected func(causeRow) bool)
 // sumRows returns a row with each trace's total loss in one or more rows. It mixes causes, so its
 // own cause is Other.
 func sumRows(label string, rows []causeRow) causeRow {
-	sum := causeRow{label, explain.Other, make([]loss, len(rows[0].losses))}
+	sum := causeRow{label: label, cause: explain.Other, losses: make([]loss, len(rows[0].losses))}
 	for _, r := range rows {
 		for i, l := range r.losses {
 			sum.losses[i] = sum.losses[i].plus(l)

@@ -33,6 +33,8 @@ type Options struct {
 	// profiles in the result directory and is not evaluated. It uses the first disk, and needs the
 	// engine.
 	Profiles []profile.Kind
+	// StallThreshold raises the duration that a stall must exceed in a trace.
+	StallThreshold time.Duration
 
 	// CheckPlan can refuse a new or resumed study before its first run.
 	CheckPlan func(result.Study) error

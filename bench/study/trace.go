@@ -161,7 +161,7 @@ func (r *runner) trace(ctx context.Context, s store, setup setup) (TracedRun, er
 	if s.unavailableErr != nil {
 		return TracedRun{Run: s.unavailableRun()}, nil
 	}
-	session, err := explain.NewSession(r.Out)
+	session, err := explain.NewSession(r.Out, max(r.StallThreshold, explain.Threshold))
 	if err != nil {
 		return TracedRun{}, err
 	}

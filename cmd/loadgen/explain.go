@@ -18,8 +18,9 @@ import (
 
 // explainCommand names the causes of the stalls in a study's stores, or in a running process.
 type explainCommand struct {
-	Study string `arg:"" optional:"" help:"A study file (YAML), the name of a built-in study, or a result directory, whose plan is run again. Default: quick. Without --duration, short steps are stretched to 10s in all."`
-	Pid   *int   `placeholder:"PID" help:"Watch a process that is already running, in place of a study. Sends no load. Ends after --duration, or with Ctrl-C."`
+	Study     string        `arg:"" optional:"" help:"A study file (YAML), the name of a built-in study, or a result directory, whose plan is run again. Default: quick. Without --duration, short steps are stretched to 10s in all."`
+	Pid       []int         `sep:"none" placeholder:"PID" help:"Watch a process that is already running, in place of a study. Sends no load. Ends after --duration, or with Ctrl-C."`
+	Threshold time.Duration `default:"1ms" placeholder:"TIME" help:"Count only the stalls that are longer than this. Default and minimum: 1ms."`
 	planFlags
 	outputFlags
 }
@@ -31,16 +32,20 @@ func (c *explainCommand) Run(ctx context.Context, con console) error {
 	if err != nil {
 		return usageError(fmt.Errorf("--duration: %w", err))
 	}
+	if c.Threshold < explain.Threshold {
+		return usageError(fmt.Errorf("--threshold: got %v, want at least %v", c.Threshold, explain.Threshold))
+	}
 	if c.Pid != nil {
 		return c.watch(ctx, con, duration)
 	}
 	display := newStudyDisplay(con, c.Quiet)
 	traces, err := c.trace(ctx, duration, study.Options{
-		Out:        c.Out,
-		Dir:        c.Dir,
-		Executable: executablePath(),
-		OnProgress: display.update,
-		Note:       display.printNote,
+		Out:            c.Out,
+		Dir:            c.Dir,
+		Executable:     executablePath(),
+		OnProgress:     display.update,
+		Note:           display.printNote,
+		StallThreshold: c.Threshold,
 	})
 	display.close()
 	switch {
@@ -133,14 +138,17 @@ func tracingFailure(traces study.Traces) error {
 // watch traces the process of --pid for the given duration, and reports its stalls. With a duration
 // of 0, it traces until it is interrupted, and the interruption is not an error.
 func (c *explainCommand) watch(ctx context.Context, con console, duration time.Duration) error {
-	pid := *c.Pid
+	if len(c.Pid) != 1 {
+		return usageError(fmt.Errorf("--pid: got %d processes, want one; run one command for each", len(c.Pid)))
+	}
+	pid := c.Pid[0]
 	if c.Study != "" || c.Dir != "" || c.changesPlan() {
 		return usageError(errors.New("--pid sends no load, so it takes no study, no --dir and no flag that changes a study"))
 	}
 	if pid <= 0 || pid > math.MaxInt32 {
 		return usageError(fmt.Errorf("--pid: got %d, want the ID of a process", pid))
 	}
-	watcher, err := explain.Attach(pid)
+	watcher, err := explain.Attach(pid, c.Threshold)
 	if err != nil {
 		return err
 	}

@@ -33,6 +33,7 @@ type Pin struct {
 	Value float64
 	Label string // up to two characters; omitted where it would cover an earlier one
 	Tip   string
+	Class string // selects the color; default: that of the timeline
 }
 
 // These are the heights of the parts of a lane, in pixels.
@@ -93,7 +94,7 @@ func (l Lane) draw(c *canvas, axis timeAxis, topY float64) {
 func (l Lane) drawPins(c *canvas, axis timeAxis, toY func(float64) float64) {
 	const labelSize = 2*letterWidth + 2 // both width and height
 	for _, pin := range l.Pins {
-		c.dot("marker", axis.toX(pin.At), toY(pin.Value), markerRadius, pin.Tip)
+		c.dot("marker "+pin.Class, axis.toX(pin.At), toY(pin.Value), markerRadius, pin.Tip)
 	}
 	var drawnLabels []point
 	for _, pin := range l.Pins {

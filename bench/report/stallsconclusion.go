@@ -1,0 +1,152 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"commitlab/bench/explain"
+	"commitlab/bench/report/chart"
+	"commitlab/bench/result"
+)
+
+// stallsConclusion returns the sentences that open the answer of loadgen explain: the conclusion of
+// each trace, and then the remedies. Every trace must have an explanation.
+func stallsConclusion(traced []Traced) (sentences []string) {
+	var blamed []explain.Cause
+	var advice []string
+	for _, t := range traced {
+		conclusion, causes := t.Conclusion()
+		sentences = append(sentences, conclusion)
+		if limit := t.Explanation.IOLimit; limit != "" && slices.ContainsFunc(causes, explain.Cause.IsDiskWait) {
+			advice = result.AppendNew(advice, "The cgroup has an I/O limit, which may be the reason: "+limit+".")
+		}
+		blamed = result.AppendNew(blamed, causes...)
+	}
+	for _, cause := range blamed {
+		remedy := remedyFor(cause)
+		if traced[0].Run != nil { // a study's conclusion has several causes
+			remedy = fmt.Sprintf("For %q: %s", cause, remedy)
+		}
+		advice = append(advice, remedy)
+	}
+	return append(sentences, advice...)
+}
+
+// Conclusion says in one sentence why the process stalled, or that no trouble was found. It also
+// returns the causes in that sentence that need a remedy. The trace must have an explanation.
+func (t Traced) Conclusion() (sentence string, blamed []explain.Cause) {
+	e := t.Explanation
+	findings, _ := e.Findings()
+	if len(findings) == 0 {
+		return fmt.Sprintf("No trouble is visible in %s, but this tool cannot see every kind of stall.", t.name()), nil
+	}
+	worst := findings[0]
+	if worst.Trouble && worst.WholeProcess {
+		cause := fmt.Sprintf("%q", worst.Cause)
+		if worst.Cause == explain.Quota {
+			cause = fmt.Sprintf("its CPU quota (%.3g CPUs)", e.QuotaCPUs)
+		}
+		return fmt.Sprintf("All of %s stood still for %s of %s because of %s.",
+			t.name(), formatDuration(worst.Lost), formatDuration(e.Duration), cause), []explain.Cause{worst.Cause}
+	}
+	if e.SlowCalls[explain.Append] > 0 { // a store of the lab, whose calls are timed
+		clauses, blamed := t.requestCauses(findings)
+		return fmt.Sprintf("In %s, %s.", t.name(), strings.Join(clauses, ", and ")), blamed
+	}
+	lost := t.loss(worst.Lost, worst.Longest)
+	if !worst.Trouble {
+		return fmt.Sprintf("No trouble is visible in %s: it had only minor stalls, such as %q for up to %s.",
+			t.name(), worst.Cause, lost.longestText()), nil
+	}
+	largest := worst.Totals[0]
+	return fmt.Sprintf("The main cause of stalls in %s is %q: its threads lost %s per second, above all %s.",
+		t.name(), causeLabel(largest), lost.perSecondText(), printable(largest.Operation)), []explain.Cause{worst.Cause}
+}
+
+// requestCauses returns a clause with the largest cause of appends, and one for lookups. blamed has
+// those of the two causes that are trouble.
+func (t Traced) requestCauses(findings []explain.Finding) (clauses []string, blamed []explain.Cause) {
+	totals := t.Explanation.Totals
+	for _, operation := range []string{explain.Append, explain.Lookup} {
+		i := slices.IndexFunc(totals, func(total explain.Total) bool { return total.Operation == operation })
+		if i < 0 {
+			continue
+		}
+		largest := totals[i]
+		clauses = append(clauses, fmt.Sprintf("%ss lost most to %q (%s/s)",
+			operation, causeLabel(largest), t.loss(largest.Total, largest.Longest).perSecondText()))
+		if slices.ContainsFunc(findings, func(f explain.Finding) bool { return f.Trouble && f.Cause == largest.Cause }) {
+			blamed = append(blamed, largest.Cause)
+		}
+	}
+	return clauses, blamed
+}
+
+// processRows returns a row for each cause of a watched process. Stops of the whole process come
+// first. The least serious causes share the last row, so that the answer fits one screen.
+func (t Traced) processRows() []causeRow {
+	const alwaysShown = 4
+	findings, _ := t.Explanation.Findings()
+	var stops, waits, minor []causeRow
+	for i, f := range findings {
+		row := causeRow{label: string(f.Cause), cause: f.Cause, losses: []loss{t.loss(f.Lost, f.Longest)}}
+		row.threads = threadList(f.Totals)
+		switch {
+		case f.WholeProcess:
+			row.threads = "all"
+			stops = append(stops, row)
+		case i < alwaysShown || f.Trouble:
+			waits = append(waits, row)
+		default:
+			minor = append(minor, row)
+		}
+	}
+	sortRows(stops)
+	sortRows(waits)
+	return slices.Concat(stops, waits, foldRows(minor, "%d minor causes", func(causeRow) bool { return true }))
+}
+
+// threadList returns the first thread of totals and the number of other names, such as "worker +2".
+func threadList(totals []explain.Total) string {
+	var names []string
+	for _, total := range totals {
+		names = result.AppendNew(names, printable(total.Operation))
+	}
+	if len(names) == 1 {
+		return names[0]
+	}
+	return fmt.Sprintf("%s +%d", names[0], len(names)-1)
+}
+
+// processNotes returns the sentences below the rows of a watched process: when the main cause had
+// its longest stall, and which waits the rows omit.
+func (t Traced) processNotes() (notes []string) {
+	findings, routine := t.Explanation.Findings()
+	if len(findings) > 0 && findings[0].Trouble {
+		for _, s := range longestFirst(t.Explanation.Longest) {
+			includes := func(total explain.Total) bool { return total.Operation == s.Operation && total.Cause == s.Cause }
+			if slices.ContainsFunc(findings[0].Totals, includes) {
+				notes = append(notes, fmt.Sprintf("Longest stall with the main cause: %s at %s (%s).",
+					formatDuration(s.Duration), t.formatStart(s), causeOf(s)))
+				break
+			}
+		}
+	}
+	if len(routine) > 0 {
+		largest := routine[0]
+		notes = append(notes, fmt.Sprintf("Not counted: routine waits of background threads, such as %q in %s (%s/s).",
+			largest.Cause, printable(largest.Operation), t.loss(largest.Total, largest.Longest).perSecondText()))
+	}
+	return notes
+}
+
+// blindSpots says what the traces cannot show. There must be at least one.
+func blindSpots(traced []Traced) string {
+	short := "stalls of up to " + chart.RoundDuration(float64(traced[0].Explanation.Threshold))
+	const waits = "waits for locks, pipes and sockets, asynchronous I/O, CPU work"
+	if traced[0].Run == nil {
+		return "Not visible: " + waits + ", and " + short + "."
+	}
+	return "Not visible: " + short + ". Outside the calls of a Go store, also " + waits + "."
+}
