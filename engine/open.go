@@ -69,7 +69,7 @@ func makeAndLock(path string, o Options) (*storedir.Locked, error) {
 
 // openLocked opens a store like Open, for a caller that already holds the directory lock.
 func openLocked(lock *storedir.Locked, o Options) (*Store, error) {
-	opt, err := o.resolveForDir(lock.Dir)
+	opt, err := o.resolveForDir(lock.Dir())
 	if err != nil {
 		return nil, err
 	}
@@ -95,7 +95,7 @@ func newStore(lock *storedir.Locked, opt Options) *Store {
 		panic("engine: resolved options have invalid delayLevels: " + opt.DelayLevels)
 	}
 	s := &Store{
-		dir:            lock.Dir,
+		dir:            lock.Dir(),
 		opt:            opt,
 		delayLevels:    delayLevels,
 		readLimits:     defaultReadLimits,
@@ -108,7 +108,7 @@ func newStore(lock *storedir.Locked, opt Options) *Store {
 		closing:        make(chan struct{}),
 	}
 	s.opt.Logger = slog.New(s.warningLimiter)
-	s.opt.modTimes = lock.ModTimes
+	s.opt.modTimes = fsutil.NewModTimes(s.dir.CheckpointPath())
 	s.optionalCalls = segment.NewOptionalCalls(s.opt.Logger)
 	s.reaper = s.newReaper()
 	return s
@@ -218,9 +218,9 @@ func (s *Store) mappingNeed(queues *consumequeue.Table) budget.MappingNeed {
 // delayed messages that were put before Options.DelayLevels changed, and RocketMQ's timer messages,
 // which this store never delivers.
 func (s *Store) warnDelayed() {
-	queues := s.newDelayQueues()
-	queues.WarnChangedLevels(s.delivery, s.opt.DelayLevels)
-	queues.WarnTimers()
+	config := s.scheduleConfig()
+	config.WarnChangedLevels(s.delivery, s.opt.DelayLevels)
+	config.WarnTimers()
 }
 
 // logSettings logs the settings for retention and memory, and warns if the existing files are too

@@ -42,7 +42,7 @@ func Repair(ctx context.Context, dir string, o Options) (records int64, err erro
 	records, err = repairLocked(ctx, lock, o)
 	if corrupt, ok := errors.AsType[*CorruptionError](err); ok && corrupt.NextValid < 0 { // at the end of the log
 		err = fmt.Errorf("%w; if the directory is a copy of a running store, or the loss of the last messages is acceptable, remove %s and try again",
-			err, lock.Dir.CheckpointPath())
+			err, lock.Dir().CheckpointPath())
 	}
 	if err := errors.Join(err, lock.Release()); err != nil {
 		return 0, fmt.Errorf("repair store %s: %w", dir, err)
@@ -51,7 +51,7 @@ func Repair(ctx context.Context, dir string, o Options) (records int64, err erro
 }
 
 func repairLocked(ctx context.Context, lock *storedir.Locked, o Options) (records int64, err error) {
-	dir := lock.Dir
+	dir := lock.Dir()
 	if err := dir.CheckRepairable(); err != nil {
 		return 0, err
 	}

@@ -15,7 +15,6 @@ import (
 	"commitlab/engine/internal/schedule"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/service"
-	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 )
 
@@ -268,25 +267,15 @@ func (s *Store) newWriter() recordWriter {
 
 // connectDelivery creates the service that delivers delayed messages.
 func (s *Store) connectDelivery(opener *recovery.Opener) {
-	s.delivery = s.newDelivery(opener.DelayOffsets, opener.Delivered())
+	s.delivery = schedule.New(s.scheduleConfig(), opener.DelayOffsets, opener.Delivered())
 	s.cleaner.Delivery = s.delivery
 	s.checkpoint.Delivery = s.delivery
 }
 
-// newDelivery returns the service that delivers delayed messages. Each delay level resumes at its
-// queue offset in saved. delivered lists, by level, the log offsets of later messages that must not
-// be delivered again.
-func (s *Store) newDelivery(saved storedir.DelayOffsets, delivered map[int][]int64) *schedule.Service {
-	queues := s.newDelayQueues()
-	return schedule.New(queues, queues.Levels(), saved, delivered)
-}
-
-// newDelayQueues returns access to the system queues in which delayed messages wait until they are
-// due.
-func (s *Store) newDelayQueues() *schedule.Queues {
+func (s *Store) scheduleConfig() schedule.Config {
 	writer := s.writer
 	writer.Gate = nil // delivery waits for back-pressure in waitWhileOverloaded, not in each put
-	return &schedule.Queues{
+	return schedule.Config{
 		Dir:      s.dir,
 		Log:      s.log,
 		Table:    s.queues,

@@ -12,7 +12,7 @@ import (
 
 // A level tracks which messages in the queue of one delay level have been delivered.
 type level struct {
-	store  Store
+	store  store
 	number int // starts at 1
 
 	mu          sync.Mutex
@@ -60,7 +60,7 @@ const neverMs int64 = math.MaxInt64
 // newLevel returns the delivery state of one delay level. All messages before the queue offset
 // savedOffset have been delivered. deliveredLogOffsets lists the later messages that have also
 // been delivered.
-func newLevel(store Store, number int, savedOffset int64, deliveredLogOffsets []int64) *level {
+func newLevel(store store, number int, savedOffset int64, deliveredLogOffsets []int64) *level {
 	first, next := store.Bounds(number)
 	start := max(savedOffset, first)      // retention may have deleted waiting messages
 	start = min(start, store.End(number)) // recovery may have truncated the queue

@@ -10,14 +10,14 @@ import (
 	"commitlab/engine/message"
 )
 
-// Deliver implements Store by putting the message into its real topic and queue. It stores
+// Deliver implements store by putting the message into its real topic and queue. It stores
 // the log offset of the original record in PreparedOffset, which otherwise only transactions use,
 // so that recovery can tell which messages were delivered.
 //
 // A message that is corrupt, illegal or without a destination is skipped with a warning. After any
 // other failure, Deliver returns an error, and later messages of the level wait. A message is not
 // delivered to a topic that was deleted after it was put.
-func (d *Queues) Deliver(level int, offset int64, entry Entry) error {
+func (d *delayQueues) Deliver(level int, offset int64, entry Entry) error {
 	skip := func(reason error) error {
 		d.Logger.Warn("skipping a delayed message that cannot be delivered",
 			"level", level, "queueOffset", offset, "reason", reason)
@@ -62,7 +62,7 @@ func (d *Queues) Deliver(level int, offset int64, entry Entry) error {
 
 // putUnlessDeleted delivers the delayed message m, unless its topic was deleted while it waited.
 // originalOffset is the log offset at which it was first put.
-func (d *Queues) putUnlessDeleted(m *message.Message, originalOffset int64) error {
+func (d *delayQueues) putUnlessDeleted(m *message.Message, originalOffset int64) error {
 	return d.Dispatch.WithDeletions(func(deleted storedir.DeletedTopics) error {
 		// The store forgets deletions before the start of the log. If the original is that old, its
 		// topic may have been deleted without a trace, so the message is dropped as well.
@@ -85,7 +85,7 @@ func (d *Queues) putUnlessDeleted(m *message.Message, originalOffset int64) erro
 // The new record can exceed the record size limit, for example because the destination topic has a
 // longer name. To make it fit, putToDestination drops the properties that held the destination
 // (REAL_TOPIC and REAL_QID).
-func (d *Queues) putToDestination(m *message.Message) (commitlog.Position, error) {
+func (d *delayQueues) putToDestination(m *message.Message) (commitlog.Position, error) {
 	// A message that Open has not scanned may list light queues. It must still reach its own queue.
 	pos, err := d.putWithout(m, message.PropertyLightQueues)
 	if isRejected(err) {
@@ -95,7 +95,7 @@ func (d *Queues) putToDestination(m *message.Message) (commitlog.Position, error
 }
 
 // putWithout deletes the given properties from m and appends it.
-func (d *Queues) putWithout(m *message.Message, properties ...string) (commitlog.Position, error) {
+func (d *delayQueues) putWithout(m *message.Message, properties ...string) (commitlog.Position, error) {
 	deleteProperties(m, properties...)
 	limits := d.Limits
 	limits.MaxBodyBytes = math.MaxInt32 // no limit: the body was accepted when it was first put

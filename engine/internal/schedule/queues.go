@@ -13,9 +13,8 @@ import (
 	"commitlab/engine/message"
 )
 
-// Queues implements [Store]: it reads the queues of delayed messages and puts due
-// messages into their real queues. Only one goroutine at a time may deliver, sync or save.
-type Queues struct {
+// Config holds the parts of a store that a Service uses, and its settings.
+type Config struct {
 	Dir      storedir.Layout
 	Log      *commitlog.Log
 	Table    *consumequeue.Table
@@ -28,7 +27,12 @@ type Queues struct {
 	Put func(*message.Message, *message.Plan) (commitlog.Position, error)
 	// AwaitDurable waits until a record is as durable as an acknowledged put.
 	AwaitDurable func(commitlog.Position) error
+}
 
+// delayQueues implements store: it reads the queues of delayed messages and puts due messages into
+// their real queues. Only one goroutine at a time may deliver, sync or save.
+type delayQueues struct {
+	Config
 	saveCount     int64
 	lastDelivered commitlog.Position
 }
@@ -52,12 +56,12 @@ func queueID(level int) int32 { return int32(level - 1) }
 func LevelOf(queueID int32) int { return int(queueID) + 1 }
 
 // queue returns the queue of a delay level, or nil if it does not exist.
-func (d *Queues) queue(level int) *consumequeue.Queue {
+func (d *delayQueues) queue(level int) *consumequeue.Queue {
 	return d.Table.Get(message.ScheduleTopic, queueID(level))
 }
 
-// Levels returns all configured delay levels, and any higher level that has a queue.
-func (d *Queues) Levels() []int {
+// levels returns all configured delay levels, and any higher level that has a queue.
+func (d *delayQueues) levels() []int {
 	var levels []int
 	for i := range d.Delays {
 		levels = append(levels, i+1)
@@ -70,22 +74,22 @@ func (d *Queues) Levels() []int {
 	return levels
 }
 
-// Bounds implements Store. It returns the range of readable offsets in a level's queue.
-func (d *Queues) Bounds(level int) (first, next int64) {
+// Bounds implements store. It returns the range of readable offsets in a level's queue.
+func (d *delayQueues) Bounds(level int) (first, next int64) {
 	return d.Reader.Bounds(d.queue(level))
 }
 
-// End implements Store. It also consults the commit log, because the queue may be
+// End implements store. It also consults the commit log, because the queue may be
 // incomplete after a start on a full disk.
-func (d *Queues) End(level int) int64 {
+func (d *delayQueues) End(level int) int64 {
 	_, next := d.Bounds(level)
 	return max(next, d.Log.NextQueueOffset(message.ScheduleTopic, queueID(level)))
 }
 
-// Entry implements Store. It returns the log offset and the delivery time of a delayed
+// Entry implements store. It returns the log offset and the delivery time of a delayed
 // message. For a permanently lost message it returns lostEntry and true. It returns false if the
 // queue entry cannot be read.
-func (d *Queues) Entry(level int, offset int64) (Entry, bool) {
+func (d *delayQueues) Entry(level int, offset int64) (Entry, bool) {
 	q := d.queue(level)
 	if q == nil {
 		return Entry{}, false
@@ -100,7 +104,7 @@ func (d *Queues) Entry(level int, offset int64) (Entry, bool) {
 
 // deliverAtMs returns the delivery time of a delayed message. That is normally the TagsCode of its
 // queue entry, or of the extension entry to which the queue entry points.
-func (d *Queues) deliverAtMs(q *consumequeue.Queue, entry consumequeue.Entry) int64 {
+func (d *delayQueues) deliverAtMs(q *consumequeue.Queue, entry consumequeue.Entry) int64 {
 	if ext, extended := q.ReadExt(entry.TagsCode); extended {
 		entry.TagsCode = ext.TagsCode
 	}
@@ -119,7 +123,7 @@ var lostEntry = Entry{PhysicalOffset: -1}
 // isLost reports whether a delayed message is permanently lost, which is so if its queue entry is a
 // placeholder. If the entry is merely missing, isLost asks the dispatcher to rebuild it from the
 // log and returns false.
-func (d *Queues) isLost(q *consumequeue.Queue, level int, offset int64) bool {
+func (d *delayQueues) isLost(q *consumequeue.Queue, level int, offset int64) bool {
 	entries, err := q.Entries(offset, 1)
 	if err != nil { // an unreadable entry does not prove a loss
 		d.Dispatch.QuarantineIfTruncated(q, message.ScheduleTopic, queueID(level), offset)
@@ -135,7 +139,7 @@ func (d *Queues) isLost(q *consumequeue.Queue, level int, offset int64) bool {
 // dueMsFromRecord computes the delivery time from the record, for a queue entry that holds a tag
 // hash instead of a time. RocketMQ 4.9 writes such entries during recovery, before it has loaded
 // its delay levels, and then delivers the messages immediately.
-func (d *Queues) dueMsFromRecord(entry consumequeue.Entry) int64 {
+func (d *delayQueues) dueMsFromRecord(entry consumequeue.Entry) int64 {
 	var rec message.Record
 	view, err := d.Reader.ReadRecord(&rec, entry.PhysicalOffset, 0)
 	if err != nil {
@@ -147,9 +151,9 @@ func (d *Queues) dueMsFromRecord(entry consumequeue.Entry) int64 {
 	return rec.TagsCode(d.Delays) // for a delayed message, this is its delivery time
 }
 
-// StoredMs implements Store. It returns the store time of the entry's message, or 0 if the
+// StoredMs implements store. It returns the store time of the entry's message, or 0 if the
 // message cannot be read.
-func (d *Queues) StoredMs(entry Entry) int64 {
+func (d *delayQueues) StoredMs(entry Entry) int64 {
 	var rec message.Record
 	view, err := d.Reader.ReadRecord(&rec, entry.PhysicalOffset, 0)
 	if err != nil {
@@ -159,15 +163,15 @@ func (d *Queues) StoredMs(entry Entry) int64 {
 	return rec.StoreTimestamp
 }
 
-// Sync implements Store. With synchronous flush, it waits until the last delivered message
+// Sync implements store. With synchronous flush, it waits until the last delivered message
 // is on disk.
-func (d *Queues) Sync() error {
+func (d *delayQueues) Sync() error {
 	return d.AwaitDurable(d.lastDelivered)
 }
 
-// Save implements Store. It flushes the delivered messages before it saves the progress,
+// Save implements store. It flushes the delivered messages before it saves the progress,
 // so a power failure can lose progress but never a message.
-func (d *Queues) Save(offsets map[int]int64, nowMs int64) error {
+func (d *delayQueues) Save(offsets map[int]int64, nowMs int64) error {
 	if err := d.Log.Flush(); err != nil { // unlike Store.Flush, this works during Close
 		return err
 	}
@@ -175,5 +179,5 @@ func (d *Queues) Save(offsets map[int]int64, nowMs int64) error {
 	return d.Dir.SaveDelayOffsets(storedir.DelayOffsets(offsets), d.saveCount, nowMs)
 }
 
-// LogEnd implements Store.
-func (d *Queues) LogEnd() int64 { return d.Log.Appended() }
+// LogEnd implements store.
+func (d *delayQueues) LogEnd() int64 { return d.Log.Appended() }

@@ -30,8 +30,8 @@ type Entry struct {
 	DeliverAtMs    int64
 }
 
-// Store is the part of the message store that the delivery service uses. Delay levels start at 1.
-type Store interface {
+// store is the part of the message store that the delivery service uses. Delay levels start at 1.
+type store interface {
 	// Bounds returns the range [first, next) of queue offsets in a delay level's queue.
 	Bounds(level int) (first, next int64)
 	// End returns the queue offset after the last message of a level, including messages that have
@@ -67,7 +67,7 @@ const maxStepDeliveries = 256
 // A Service is the background service that delivers delayed messages when they are due. Step and
 // Finish must not be called concurrently.
 type Service struct {
-	store        Store
+	store        store
 	levels       []*level
 	offsets      map[int]int64 // queue offset of each level's first undelivered message
 	savedOffsets map[int]int64
@@ -90,12 +90,17 @@ type coverage struct {
 // QueueOffsetSum is the sum of the offsets in that file, which reveals an older version of it.
 type Covered struct{ LogOffset, QueueOffsetSum int64 }
 
-// New returns a service that delivers the delayed messages of the given delay levels.
+// New returns a service that delivers the delayed messages of all delay levels.
 //
 // Each level resumes at the queue offset saved[level], clamped to the bounds of its queue. Some
 // messages from there on may have been delivered already, and are skipped. delivered[level] lists
 // their commit log offsets in ascending order.
-func New(store Store, levels []int, saved map[int]int64, delivered map[int][]int64) *Service {
+func New(c Config, saved map[int]int64, delivered map[int][]int64) *Service {
+	queues := &delayQueues{Config: c}
+	return newService(queues, queues.levels(), saved, delivered)
+}
+
+func newService(store store, levels []int, saved map[int]int64, delivered map[int][]int64) *Service {
 	s := &Service{store: store, offsets: make(map[int]int64), savedOffsets: maps.Clone(saved)}
 	maps.Copy(s.offsets, saved)
 	for _, number := range levels {

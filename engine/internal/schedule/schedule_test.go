@@ -55,7 +55,7 @@ func step(t *testing.T, s *Service, now time.Time, want int) {
 
 func TestStep_DeliversDueMessagesOnceInOrder(t *testing.T) {
 	fakeStore := &fakeStore{entries: map[int][]Entry{1: {{10, 2000}, {11, 2000}, {12, 2500}}, 2: {{20, 6000}}}}
-	s := New(fakeStore, levels, nil, nil)
+	s := newService(fakeStore, levels, nil, nil)
 	step(t, s, at(1999), 0)
 	step(t, s, at(2000), 2)
 	step(t, s, at(2400), 0)
@@ -69,7 +69,7 @@ func TestStep_DeliversDueMessagesOnceInOrder(t *testing.T) {
 
 func TestService_ResumesFromSavedOffsets(t *testing.T) {
 	fakeStore := &fakeStore{entries: map[int][]Entry{1: {{10, 2000}, {11, 2000}}}}
-	s := New(fakeStore, levels, nil, nil)
+	s := newService(fakeStore, levels, nil, nil)
 	step(t, s, at(2000), 2)
 	if err := s.Finish(); err != nil {
 		t.Fatal(err)
@@ -82,7 +82,7 @@ func TestService_ResumesFromSavedOffsets(t *testing.T) {
 	if err := s.Finish(); err != nil || len(fakeStore.saves) != saves {
 		t.Fatalf("unchanged progress was saved again (%v)", err)
 	}
-	again := New(fakeStore, levels, last, nil)
+	again := newService(fakeStore, levels, last, nil)
 	step(t, again, at(9000), 0)
 }
 
@@ -91,7 +91,7 @@ func TestStep_RetriesAFailedDeliveryWithoutBlockingOtherLevels(t *testing.T) {
 		entries: map[int][]Entry{1: {{10, 2000}}, 2: {{20, 2000}}},
 		fail:    errors.New("disk is full"),
 	}
-	s := New(fakeStore, levels, nil, nil)
+	s := newService(fakeStore, levels, nil, nil)
 	if n, err := s.Step(at(2000)); n != 1 || !errors.Is(err, fakeStore.fail) {
 		t.Fatalf("got %d, %v; want one of the other level and the failure", n, err)
 	}
@@ -101,7 +101,7 @@ func TestStep_RetriesAFailedDeliveryWithoutBlockingOtherLevels(t *testing.T) {
 
 func TestStep_DeliversAfterTheClockIsSetBack(t *testing.T) {
 	fakeStore := &fakeStore{entries: map[int][]Entry{1: {{10, 1_000_000}}}, storedMs: 999_000}
-	s := New(fakeStore, levels, nil, nil)
+	s := newService(fakeStore, levels, nil, nil)
 	step(t, s, at(998_000), 0) // a step of one second only delays delivery
 	step(t, s, at(900_000), 1)
 }
@@ -112,7 +112,7 @@ func TestNew_ClampsOffsetsToTheQueue(t *testing.T) {
 		entries: map[int][]Entry{1: {{10, 2000}, {11, 2000}}, 2: {{20, 2000}}},
 	}
 	// Retention deleted the saved entry of level 1, and truncation that of level 2.
-	s := New(fakeStore, levels, map[int]int64{1: 0, 2: 77}, nil)
+	s := newService(fakeStore, levels, map[int]int64{1: 0, 2: 77}, nil)
 	step(t, s, at(3000), 1)
 	if want := []int64{11}; !slices.Equal(fakeStore.delivered, want) {
 		t.Fatalf("delivered %v, want %v", fakeStore.delivered, want)
@@ -122,7 +122,7 @@ func TestNew_ClampsOffsetsToTheQueue(t *testing.T) {
 // Recovery trusts the saved offsets only for the part of the log that they cover.
 func TestCovered_AdvancesOnlyWithSavedOffsets(t *testing.T) {
 	fakeStore := &fakeStore{entries: map[int][]Entry{1: {{10, 2000}}}}
-	s := New(fakeStore, levels, nil, nil)
+	s := newService(fakeStore, levels, nil, nil)
 	if c := s.Covered(); c != nil {
 		t.Errorf("covers %+v before a step", *c)
 	}
@@ -164,7 +164,7 @@ func (s *unrestoredStore) Bounds(level int) (first, next int64) {
 // Otherwise the next recovery would overlook the delivery, and the message would arrive twice.
 func TestCovered_WaitsForTheQueueEntriesOfEarlierDeliveries(t *testing.T) {
 	store := &unrestoredStore{fakeStore: fakeStore{entries: map[int][]Entry{1: {{10, 2000}}}}}
-	s := New(store, levels, nil, map[int][]int64{1: {10}})
+	s := newService(store, levels, nil, map[int][]int64{1: {10}})
 	step(t, s, at(3000), 0)
 	if c := s.Covered(); c != nil {
 		t.Errorf("covers %+v, although the delivery is not saved", *c)
@@ -181,7 +181,7 @@ func TestCovered_WaitsForTheQueueEntriesOfEarlierDeliveries(t *testing.T) {
 // In apache/rocketmq#3296, one sync per message limited a level to 600 deliveries per second.
 func TestStep_SyncsOnceForManyDeliveries(t *testing.T) {
 	fakeStore := &fakeStore{entries: map[int][]Entry{1: make([]Entry, 200), 2: make([]Entry, 200)}}
-	s := New(fakeStore, levels, nil, nil)
+	s := newService(fakeStore, levels, nil, nil)
 	step(t, s, at(1000), 400)
 	step(t, s, at(1000), 0)
 	if fakeStore.syncs != 1 {
@@ -195,7 +195,7 @@ func TestStep_SyncsOnceForManyDeliveries(t *testing.T) {
 func TestStep_DeliversByDueTimeAfterADelayIsReduced(t *testing.T) {
 	entries := []Entry{{10, 9000}, {11, 9100}, {12, 5000}, {13, 5100}, {14, 1000}, {15, 1100}, {16, 7000}}
 	fakeStore := &fakeStore{entries: map[int][]Entry{1: entries}}
-	s := New(fakeStore, levels, nil, nil)
+	s := newService(fakeStore, levels, nil, nil)
 	for _, c := range []struct {
 		ms   int64
 		want []int64 // delivered by then
@@ -224,7 +224,7 @@ func TestStep_DeliversByDueTimeAfterADelayIsReduced(t *testing.T) {
 		if len(fakeStore.saves) > 0 {
 			saved = fakeStore.saves[len(fakeStore.saves)-1]
 		}
-		s = New(fakeStore, levels, saved, map[int][]int64{1: sorted})
+		s = newService(fakeStore, levels, saved, map[int][]int64{1: sorted})
 		var n, first int64
 		for _, w := range s.Waiting(0, 16) {
 			n, first = n+w.Messages, w.First.PhysicalOffset
@@ -243,7 +243,7 @@ func TestWaiting_SkipsLostMessages(t *testing.T) {
 		"at the start": {lost, lost, {10, 1}, {40, 2}},
 		"at the end":   {{10, 1}, {40, 2}, lost, lost, lost},
 	} {
-		s := New(&fakeStore{entries: map[int][]Entry{1: entries}}, levels, nil, nil)
+		s := newService(&fakeStore{entries: map[int][]Entry{1: entries}}, levels, nil, nil)
 		for _, c := range []struct{ from, to, first int64 }{{0, 100, 10}, {10, 11, 10}, {11, 100, 40}, {40, 41, 40}} {
 			if w := s.Waiting(c.from, c.to); len(w) != 1 || w[0].First.PhysicalOffset != c.first {
 				t.Errorf("%s: in [%d, %d) %+v wait, want the one at %d first", name, c.from, c.to, w, c.first)
@@ -257,7 +257,7 @@ func TestWaiting_SkipsLostMessages(t *testing.T) {
 
 func TestCovered_FollowsTheLogButNotPastAnUnsavedDelivery(t *testing.T) {
 	store := &fakeStore{entries: map[int][]Entry{1: {{10, 2000}}}}
-	s := New(store, levels, nil, nil)
+	s := newService(store, levels, nil, nil)
 	expect := func(when string, want int64) {
 		t.Helper()
 		if got := s.Covered().LogOffset; got != want {

@@ -9,17 +9,14 @@ import (
 
 // Locked is a store directory that is pinned and locked, for an open store or a repair.
 type Locked struct {
-	*fsutil.DirLock
-	Dir      Layout
-	ModTimes *fsutil.ModTimes
-
+	lock         *fsutil.DirLock
+	dir          Layout
 	unpin        func()
 	unpinSubdirs []func()
 }
 
 // Lock takes the lock of the store directory at path without writing to the directory; see
-// fsutil.ReserveLock. It also pins the directory: until Release, the field Dir of the result refers
-// to that directory even if it is renamed.
+// fsutil.ReserveLock.
 func Lock(path string) (*Locked, error) {
 	dir, unpin := Pin(path)
 	lock, err := fsutil.ReserveLock(dir.LockPath())
@@ -27,14 +24,20 @@ func Lock(path string) (*Locked, error) {
 		unpin()
 		return nil, err
 	}
-	return &Locked{DirLock: lock, Dir: dir, ModTimes: fsutil.NewModTimes(dir.CheckpointPath()), unpin: unpin}, nil
+	return &Locked{lock: lock, dir: dir, unpin: unpin}, nil
 }
+
+// Dir returns the directory. Until Release, its paths stay valid even if it is renamed.
+func (l *Locked) Dir() Layout { return l.dir }
+
+// Claim completes the lock before the first write to the directory; see fsutil.DirLock.Claim.
+func (l *Locked) Claim() error { return l.lock.Claim() }
 
 // HoldSubdirectories protects the commit log directory, and every subdirectory that is a
 // symbolic link. It pins each one, so that its path keeps referring to the same directory until
 // UnpinSubdirectories. It also locks each one, so that no other store can use it.
 func (l *Locked) HoldSubdirectories() error {
-	for _, subdir := range l.Dir.SeparableDirs() {
+	for _, subdir := range l.dir.SeparableDirs() {
 		unpin, err := fsutil.PinBelow(subdir)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue // recovery creates it, or reports the broken link
@@ -43,7 +46,7 @@ func (l *Locked) HoldSubdirectories() error {
 			return err
 		}
 		l.unpinSubdirs = append(l.unpinSubdirs, unpin)
-		if err := l.Include(subdir); err != nil { // extends the lock to subdir
+		if err := l.lock.Include(subdir); err != nil { // extends the lock to subdir
 			return err
 		}
 	}
@@ -62,5 +65,5 @@ func (l *Locked) UnpinSubdirectories() {
 // Release unlocks and unpins the directory.
 func (l *Locked) Release() error {
 	defer l.unpin()
-	return l.DirLock.Release()
+	return l.lock.Release()
 }
