@@ -104,8 +104,7 @@ func (l *Log) append(m *message.Message, plan *message.Plan, d *putwait.Deadline
 	if queued {
 		*nextQueueOffset++
 	}
-	const recordCount = 1
-	l.finishAppend(tail, recordCount, size, pos.StoreTimestamp)
+	l.finishAppend(tail, 1, size, pos.StoreTimestamp)
 	return pos, nil
 }
 

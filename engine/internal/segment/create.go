@@ -161,7 +161,7 @@ func (f *File) unlockPages(o *Options) {
 	if !f.refs.tryAcquire() {
 		return // unmapping a closed file releases its locks anyway
 	}
-	defer f.refs.release()
+	defer f.release()
 	err := f.region.Unlock(0, f.size)
 	o.OptionalCalls.Record("munlock", err, "pages stay locked until the file is unmapped")
 }

@@ -49,16 +49,18 @@ func (f *File) Destroy(now time.Time, grace time.Duration) (done bool, err error
 // period, it replaces their pages with zeros. Steps that an earlier call has completed are skipped.
 func (f *File) unlinkAndRelease() error {
 	triedUnlink, _, err := f.runTeardownStep(destroyCaller) // unlinks, unless an earlier call did
-	releasedOwnerNow := f.releaseOwner()
+	first, last := f.releaseOwner()
 	triedReplace := false
 	if err == nil {
 		// The next step replaces the pages, but only if the grace period has expired.
 		triedReplace, _, err = f.runTeardownStep(destroyCaller)
 	}
-	triedStep := triedUnlink || triedReplace
-	// The file may now be ready to be unmapped or closed. If this call released the owner's
-	// reference, whoever releases the last reference schedules that work. Otherwise do so here.
-	if triedStep && !releasedOwnerNow {
+	switch {
+	case last && f.opt.FreeInDestroy && f.opt.Reaper != nil && !f.freesGradually():
+		f.opt.Reaper.freedBytes.Add(f.tearDown())
+	case last, triedReplace:
+		f.scheduleTeardown()
+	case triedUnlink && !first: // the last reader may have left before the unlink
 		f.scheduleTeardown()
 	}
 	return err
@@ -81,29 +83,14 @@ func (t *teardown) requestDestroy(now time.Time, grace time.Duration) {
 }
 
 // releaseOwner rejects new readers and releases the owner's reference, which a File has from its
-// creation. It returns false if that reference was already released.
-//
-// The background Reaper normally unmaps and closes the file afterwards. With Options.FreeInDestroy,
-// releaseOwner does that itself, unless the file has readers or is to be truncated gradually.
-func (f *File) releaseOwner() (releasedNow bool) {
-	freeInDestroy := f.opt.FreeInDestroy && f.opt.Reaper != nil && !f.freesGradually()
-	if !freeInDestroy || !f.Available() {
-		return f.refs.shutdown()
+// creation. The results are those of lifetime.shutdown. Whoever releases the last reference must
+// perform or schedule the teardown.
+func (f *File) releaseOwner() (first, last bool) {
+	first, last = f.refs.shutdown()
+	if last {
+		f.onLastRelease()
 	}
-	f.teardown.setDestroyWillFree(true) // keeps shutdown from passing the file to the Reaper
-	releasedNow = f.refs.shutdown()
-	f.teardown.setDestroyWillFree(false)
-	freedBytes := f.tearDown()
-	f.opt.Reaper.freedBytes.Add(freedBytes)
-	return releasedNow
-}
-
-// setDestroyWillFree records whether Destroy is about to unmap and close the file itself. While
-// that is true, scheduleTeardown does nothing.
-func (t *teardown) setDestroyWillFree(willFree bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.destroyWillFree = willFree
+	return first, last
 }
 
 // RejectReaders rejects new readers of the file without deleting it yet. The caller must call
@@ -115,7 +102,9 @@ func (f *File) RejectReaders(now time.Time, grace time.Duration) (held bool) {
 	t.markDestroying(now)
 	withinGrace := now.Sub(t.firstRequest.callerTime) < grace
 	t.mu.Unlock()
-	f.refs.shutdown()
+	if _, last := f.releaseOwner(); last {
+		f.scheduleTeardown()
+	}
 	return withinGrace && f.Held()
 }
 
@@ -139,10 +128,8 @@ func (f *File) Shutdown() {
 		f.teardown.state = unnamed // skips the unlink step
 	}
 	f.teardown.mu.Unlock()
-	alreadyShutDown := !f.refs.shutdown() // for example by RejectReaders
-	if alreadyShutDown {
-		// Releasing the last reference normally schedules the teardown. But that release may have
-		// come before the state change above, when the file could not be unmapped yet.
+	// After RejectReaders, the last reader may have left before the state change above.
+	if first, last := f.releaseOwner(); last || !first {
 		f.scheduleTeardown()
 	}
 }

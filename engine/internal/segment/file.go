@@ -77,7 +77,7 @@ func newFile(path string, base int64, o *Options) *File {
 		f.allocatedPos.Store(f.size) // so that appends never allocate blocks
 	}
 	f.seenResident = make([]atomic.Bool, f.size/ResidencyBytes+1)
-	f.refs.init(f.onLastRelease)
+	f.refs.init()
 	f.prefetchesNext = o.Prefetch && o.TransientPool == nil
 	if o.TransientPool != nil {
 		f.buffers = newStage(o.TransientPool)
@@ -198,7 +198,7 @@ func (f *File) View(pos, n int64) (View, error) {
 		return View{}, ErrClosed
 	}
 	if err := f.ensureOpen(); err != nil {
-		f.refs.release()
+		f.release()
 		return View{}, err
 	}
 	return View{file: f, bytes: f.data[pos : pos+n : pos+n]}, nil
@@ -233,7 +233,7 @@ func (f *File) ReadAt(p []byte, pos int64) (n int, err error) {
 	if !f.refs.tryAcquire() {
 		return 0, ErrClosed
 	}
-	defer f.refs.release()
+	defer f.release()
 	if err := f.ensureOpen(); err != nil {
 		return 0, err
 	}
@@ -271,7 +271,7 @@ func (f *File) Commit() (int64, error) {
 	if !f.refs.tryAcquire() {
 		return 0, ErrClosed
 	}
-	defer f.refs.release()
+	defer f.release()
 	before := f.committedPos.Load()
 	err := f.buffers.commit(f)
 	return f.committedPos.Load() - before, err // a failed commit may have written a part

@@ -21,7 +21,7 @@ func (f *File) SyncBefore(pos int64, method SyncPath) (int64, error) {
 	if !f.refs.tryAcquire() {
 		return 0, ErrClosed
 	}
-	defer f.refs.release()
+	defer f.release()
 	if err := f.ensureOpen(); err != nil {
 		return 0, err
 	}

@@ -39,7 +39,7 @@ func (f *File) EnsureOpen() error {
 	if !f.refs.tryAcquire() {
 		return ErrClosed
 	}
-	defer f.refs.release()
+	defer f.release()
 	return f.openOnce()
 }
 

@@ -197,7 +197,7 @@ func TestLazyOpen_NeverOpensANewerFileOfTheSameName(t *testing.T) {
 	if _, err := f.Destroy(start, 0); err != nil || f.revoked.Load() {
 		t.Errorf("by force: %v, revoked %v", err, f.revoked.Load())
 	}
-	f.refs.release()
+	f.release()
 	if gone, err := f.Destroy(start, 0); !gone || err != nil || count(heap, mmaptest.OpMap) != mapped {
 		t.Errorf("gone %v (%v), %d mappings", gone, err, count(heap, mmaptest.OpMap)-mapped)
 	}

@@ -48,7 +48,7 @@ func (f *File) syncMetadata() error {
 	if !f.refs.tryAcquire() {
 		return ErrClosed
 	}
-	defer f.refs.release()
+	defer f.release()
 	if err := f.ensureOpen(); err != nil {
 		return err
 	}

@@ -66,7 +66,7 @@ func (f *File) whileMapped(do func() error) error {
 	if !f.refs.tryAcquire() {
 		return ErrClosed
 	}
-	defer f.refs.release()
+	defer f.release()
 	if err := f.ensureOpen(); err != nil {
 		return err
 	}

@@ -125,7 +125,7 @@ func (w *Window) populateNextStride(expectHugePage bool) (populatedBytes int64) 
 	if !f.refs.tryAcquire() { // the file is closed
 		return 0
 	}
-	defer f.refs.release()
+	defer f.release()
 	for piecePos, pieceLen := range w.pacedPieces(f, stridePos, strideLen) {
 		prefault := func() bool { return f.populate(piecePos, pieceLen, o) }
 		populated := o.OptionalCalls.touchAndCheckHuge(expectHugePage, pieceLen, prefault)
@@ -195,7 +195,7 @@ func (w *Window) eachFile(from, to int64, do func(f *File, pos, n int64)) {
 		}
 		overlapBytes := min(to, f.End()) - from
 		do(f, from-f.base, overlapBytes)
-		f.refs.release()
+		f.release()
 		from = f.End()
 	}
 }

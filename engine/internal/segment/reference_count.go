@@ -2,15 +2,14 @@ package segment
 
 import "sync/atomic"
 
-// A lifetime counts the references to a file. It runs cleanup exactly once, when the file has been
-// shut down and the last reference is released.
+// A lifetime counts the references to a file. Exactly one call of release or shutdown reports
+// that it has released the last one.
 //
 //	state = references<<1 | closed
 //
 // The file's owner holds the first reference, which shutdown releases.
 type lifetime struct {
-	state   atomic.Int64
-	cleanup func() // set before first use; called once
+	state atomic.Int64
 }
 
 const (
@@ -18,10 +17,7 @@ const (
 	oneReference = 2
 )
 
-func (l *lifetime) init(cleanup func()) {
-	l.cleanup = cleanup
-	l.state.Store(oneReference)
-}
+func (l *lifetime) init() { l.state.Store(oneReference) }
 
 // tryAcquire acquires a reference. It returns false if the file has been shut down.
 func (l *lifetime) tryAcquire() bool {
@@ -36,32 +32,27 @@ func (l *lifetime) tryAcquire() bool {
 	}
 }
 
-// release releases a reference, and runs cleanup if that was the last reference to a file that is
-// shut down. It panics if there are more releases than references.
-func (l *lifetime) release() {
+// release releases a reference, and reports whether it was the last one. It panics if there are
+// more releases than references.
+func (l *lifetime) release() (last bool) {
 	state := l.state.Add(-oneReference)
-	switch {
-	case state == closedBit: // shut down, and no references are left
-		l.cleanup()
-	case state < closedBit: // the count is negative, or has reached 0 before shutdown
+	if state < closedBit { // the count is negative, or has reached 0 before shutdown
 		panic("segment: a file reference was released more often than it was acquired")
 	}
+	return state == closedBit
 }
 
 // shutdown rejects new references and releases the owner's reference. It reports whether this was
-// the first call.
-func (l *lifetime) shutdown() bool {
+// the first call, and whether it has released the last reference.
+func (l *lifetime) shutdown() (first, last bool) {
 	for {
 		state := l.state.Load()
 		if state&closedBit != 0 {
-			return false
+			return false, false
 		}
 		closedWithoutOwner := (state | closedBit) - oneReference
 		if l.state.CompareAndSwap(state, closedWithoutOwner) {
-			if state == oneReference { // the owner held the only reference
-				l.cleanup()
-			}
-			return true
+			return true, state == oneReference
 		}
 	}
 }

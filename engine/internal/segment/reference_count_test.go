@@ -12,10 +12,9 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-func TestLifetime_CleansUpOnceAfterTheLastRelease(t *testing.T) {
-	cleaned := 0
+func TestLifetime_ReportsTheLastRelease(t *testing.T) {
 	var l lifetime
-	l.init(func() { cleaned++ })
+	l.init()
 	for range 3 {
 		if !l.tryAcquire() {
 			t.Fatal("no reference on an open file")
@@ -24,20 +23,18 @@ func TestLifetime_CleansUpOnceAfterTheLastRelease(t *testing.T) {
 	if got := l.state.Load() >> 1; got != 4 {
 		t.Errorf("references: got %d, want 3 and the owner's", got)
 	}
-	if !l.shutdown() || l.shutdown() {
-		t.Error("shutdown must return true on the first call only")
+	for i := range 2 {
+		if first, last := l.shutdown(); first != (i == 0) || last {
+			t.Errorf("shutdown %d of a held file: first %v, last %v", i, first, last)
+		}
 	}
 	if l.tryAcquire() || l.available() {
 		t.Error("a reference was given after shutdown")
 	}
-	for range 3 {
-		if cleaned != 0 {
-			t.Fatal("cleaned up while held")
+	for i := range 3 {
+		if last := l.release(); last != (i == 2) {
+			t.Errorf("release %d of 3: last %v", i+1, last)
 		}
-		l.release()
-	}
-	if cleaned != 1 {
-		t.Errorf("cleaned up %d times, want once", cleaned)
 	}
 	defer func() {
 		if recover() == nil {
@@ -47,16 +44,20 @@ func TestLifetime_CleansUpOnceAfterTheLastRelease(t *testing.T) {
 	l.release()
 }
 
-func TestLifetime_CleansUpOnceUnderContention(t *testing.T) {
+func TestLifetime_ReportsOneLastReleaseUnderContention(t *testing.T) {
 	for range 200 {
 		var cleaned, held atomic.Int64
 		var l lifetime
-		l.init(func() {
+		l.init()
+		cleanUpIf := func(last bool) {
+			if !last {
+				return
+			}
 			if held.Load() != 0 {
 				t.Error("cleaned up while held")
 			}
 			cleaned.Add(1)
-		})
+		}
 		var users sync.WaitGroup
 		for i := range 4 {
 			users.Go(func() {
@@ -64,9 +65,10 @@ func TestLifetime_CleansUpOnceUnderContention(t *testing.T) {
 					held.Add(1)
 					runtime.Gosched()
 					held.Add(-1)
-					l.release()
+					cleanUpIf(l.release())
 					if i == 0 {
-						l.shutdown()
+						_, last := l.shutdown()
+						cleanUpIf(last)
 					}
 				}
 			})

@@ -87,13 +87,12 @@ type teardown struct {
 	shrinkFile       *os.File    // used only by the action in progress; see openForShrink
 	destroyRequested atomic.Bool // Destroy or RejectReaders was called
 
-	mu              sync.Mutex
-	state           state        // guarded by mu
-	stepRunning     bool         // guarded by mu
-	graceExpired    bool         // guarded by mu
-	destroyWillFree bool         // guarded by mu; Destroy is about to tear the file down
-	firstRequest    *destroyCall // set once, under mu and before destroyRequested
-	err             error        // guarded by mu; errors from unmapping and closing
+	mu           sync.Mutex
+	state        state        // guarded by mu
+	stepRunning  bool         // guarded by mu
+	graceExpired bool         // guarded by mu
+	firstRequest *destroyCall // set once, under mu and before destroyRequested
+	err          error        // guarded by mu; errors from unmapping and closing
 }
 
 // A destroyCall records when the deletion of a file was first requested, by a call to Destroy or
@@ -166,9 +165,8 @@ func (f *File) tearDown() (freedBytes int64) {
 func (f *File) scheduleTeardown() {
 	f.teardown.mu.Lock()
 	step, _ := f.nextTeardownStep()
-	destroyWillFree := f.teardown.destroyWillFree
 	f.teardown.mu.Unlock()
-	if step == noAction || step.runsInDestroy() || destroyWillFree {
+	if step == noAction || step.runsInDestroy() {
 		return
 	}
 	if f.Destroying() {
@@ -178,8 +176,16 @@ func (f *File) scheduleTeardown() {
 	}
 }
 
-// onLastRelease returns the file's transient buffers to the pool and schedules its teardown. It
-// runs once, when the last reference is released, possibly on a reader's goroutine.
+// release releases a reference that refs.tryAcquire has given.
+func (f *File) release() {
+	if f.refs.release() {
+		f.onLastRelease()
+		f.scheduleTeardown()
+	}
+}
+
+// onLastRelease returns the file's transient buffers to the pool and reports the wait for readers.
+// It runs once, when the last reference is released, possibly on a reader's goroutine.
 func (f *File) onLastRelease() {
 	if f.buffers != nil {
 		f.buffers.discard()
@@ -187,5 +193,4 @@ func (f *File) onLastRelease() {
 	if f.teardown.destroyRequested.Load() {
 		f.reportPhase(PhaseWait, f.teardown.firstRequest.realTime, noPause)
 	}
-	f.scheduleTeardown()
 }

@@ -32,7 +32,7 @@ func (v *View) Release() {
 	f := v.file
 	v.file, v.bytes = nil, nil
 	if f != nil {
-		f.refs.release()
+		f.release()
 	}
 }
 
