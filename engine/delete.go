@@ -40,7 +40,7 @@ func (s *Store) DeleteExpired() (Deleted, error) {
 // The file is kept, without an error, in these cases:
 //
 //   - It is being written, or is not yet flushed and dispatched.
-//   - It holds undelivered delayed messages (see Options.DisableKeepDelayed).
+//   - It holds undelivered delayed messages.
 //   - 32 deleted files are already waiting to be unmapped.
 //
 // With DestroyBlocking, if readers still hold the file, the call only makes it unreadable. A later

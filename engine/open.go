@@ -240,7 +240,6 @@ func (s *Store) logSettings() {
 		"diskCleanForciblyPercent", o.DiskCleanForciblyPercent,
 		"diskWarningPercent", o.DiskWarningPercent,
 		"cleanFileForcibly", !o.DisableCleanFileForcibly,
-		"keepDelayed", !o.DisableKeepDelayed,
 		"destroy", string(o.Destroy))
 	memory, limitedBy := mmap.Memory()
 	o.Logger.Info("messages more than coldAfterBytes before the end of the commit log are assumed not to be in the page cache",

@@ -140,12 +140,10 @@ type Options struct {
 
 	// Transient buffers, which hold appended records until SyncPwrite writes them to the file
 
-	// TransientBuffers is the number of buffers, at least 2. Default: 4.
+	// TransientBuffers is the number of buffers, at least 2. Each has 8 MiB, or more if MaxBodyBytes
+	// needs that, but at most the size of a log file. Default: 4.
 	// RocketMQ: transientStorePoolSize.
 	TransientBuffers int
-	// TransientBufferBytes is the size of each buffer, which must fit the largest record that a put
-	// accepts. Default: 8 MiB, or the size of that record if it is more.
-	TransientBufferBytes int64
 	// CommitInterval is the time between writes of the buffers to the file with FlushAsync.
 	// Default: 200ms. RocketMQ: commitIntervalCommitLog.
 	CommitInterval time.Duration
@@ -206,7 +204,9 @@ type Options struct {
 	// RocketMQ's consoles search these entries; this package does not read them.
 	IndexTags bool
 
-	// Retention. The commit log file that is being written is never deleted.
+	// Retention. The commit log file that is being written is never deleted. A file with undelivered
+	// delayed messages is kept with all later ones, unless it is deleted by force; see
+	// DiskCleanForciblyPercent.
 
 	// DeleteWhen lists the hours of the day, in local time, during which expired files are deleted,
 	// in the form "02;14". Default: "04". RocketMQ: deleteWhen.
@@ -228,10 +228,6 @@ type Options struct {
 	// DisableCleanFileForcibly keeps unexpired files and undelivered delayed messages, however full
 	// the disk is. RocketMQ: cleanFileForciblyEnable.
 	DisableCleanFileForcibly bool
-	// DisableKeepDelayed lets retention delete files that hold undelivered delayed messages, which
-	// are then lost. By default such a file and all later ones are kept, regardless of FileReserved
-	// and MaxLogBytes, unless they are deleted by force; see DiskCleanForciblyPercent.
-	DisableKeepDelayed bool
 	// CleanInterval is the time between retention passes and between checks of disk usage. A pass
 	// deletes at most 10 commit log files. The store also checks as the log grows. Above
 	// MaxLogBytes or DiskCleanForciblyPercent, it deletes without waiting for a pass or a pause.
@@ -253,10 +249,6 @@ type Options struct {
 	// RecoverFrom selects the commit log file at which Open starts to verify the log and to check
 	// the consume queues and the index against it. Default: RecoverDurable.
 	RecoverFrom RecoveryStart
-	// DisableRecoverCRC makes Open verify the lengths and offsets of records but not their
-	// checksums. A record torn by a crash may then remain in the log.
-	// RocketMQ: checkCRCOnRecover.
-	DisableRecoverCRC bool
 
 	// Callbacks. A callback may be nil. It must not block or call the store.
 

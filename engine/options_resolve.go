@@ -61,6 +61,12 @@ func (o Options) resolve(volume retention.Disk) (Options, error) {
 // recordOverheadBytes is an upper bound on the size of a record without its body.
 const recordOverheadBytes = 64 << 10
 
+// transientBufferBytes returns the size of each transient buffer. A buffer fits the largest record,
+// and holds data of only one file.
+func (o Options) transientBufferBytes() int64 {
+	return min(max(8<<20, o.MaxBodyBytes+recordOverheadBytes), o.CommitLogFileBytes)
+}
+
 // resolveLog fills in and validates the options for writing and flushing the commit log.
 func (o *Options) resolveLog(r *resolver) {
 	defaultMinMax(r, "commitLogFileBytes", &o.CommitLogFileBytes, retention.StandardFileBytes, 4096, math.MaxInt32)
@@ -77,10 +83,7 @@ func (o *Options) resolveLog(r *resolver) {
 	r.defaultDuration("flushThoroughInterval", &o.FlushThoroughInterval, 10*time.Second)
 	r.defaultDuration("putTimeout", &o.PutTimeout, 5*time.Second)
 
-	maxRecordBytes := min(o.MaxBodyBytes+recordOverheadBytes, o.CommitLogFileBytes)
 	defaultMinMax(r, "transientBuffers", &o.TransientBuffers, 4, 2, 1<<10)
-	defaultBufferBytes := max(8<<20, maxRecordBytes)
-	defaultMinMax(r, "transientBufferBytes", &o.TransientBufferBytes, defaultBufferBytes, maxRecordBytes, 1<<31)
 	r.defaultDuration("commitInterval", &o.CommitInterval, 200*time.Millisecond)
 }
 

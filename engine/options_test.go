@@ -31,7 +31,6 @@ func TestResolve_FillsInTheDocumentedDefaults(t *testing.T) {
 		FlushThoroughInterval:             10 * time.Second,
 		PutTimeout:                        5 * time.Second,
 		TransientBuffers:                  4,
-		TransientBufferBytes:              8 << 20,
 		CommitInterval:                    200 * time.Millisecond,
 		Allocate:                          AllocateFallocate,
 		Populate:                          PopulateWindow,

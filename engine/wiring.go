@@ -33,7 +33,6 @@ func (s *Store) recoveryConfig() recovery.Config {
 		SearchQueueEnds: s.opt.MaxMappedQueues != AllQueues,
 		StartRule:       string(s.opt.RecoverFrom),
 		OnCorruption:    string(s.opt.OnCorruption),
-		DisableCRC:      s.opt.DisableRecoverCRC,
 		Workers:         s.opt.recoveryWorkers,
 		BeforeMapping:   s.expectMappings,
 	}
@@ -88,7 +87,7 @@ func (o Options) logOptions(optionalCalls *segment.OptionalCalls, reaper *segmen
 		MaxUnflushedFiles:     budget.UnflushedFileLimit(),
 
 		TransientBuffers:     o.TransientBuffers,
-		TransientBufferBytes: o.TransientBufferBytes,
+		TransientBufferBytes: o.transientBufferBytes(),
 
 		ColdRead:       segment.ColdRead(o.ColdRead),
 		ColdAfterBytes: o.memoryBudget().Log,
@@ -188,7 +187,6 @@ func (o Options) retentionPolicy() retention.Policy {
 		DiskCleanForciblyPercent: o.DiskCleanForciblyPercent,
 		DiskWarningPercent:       o.DiskWarningPercent,
 		CleanFileForcibly:        !o.DisableCleanFileForcibly,
-		KeepDelayed:              !o.DisableKeepDelayed,
 		FilesPerPass:             maxFilesPerPass,
 	}
 }

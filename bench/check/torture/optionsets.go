@@ -77,7 +77,6 @@ func optionsOf(name string, seed uint64, maxLogBytes int64, overrides Overrides)
 		o.IndexSlots = 500
 		o.CommitLogFileBytes = (largestFileBytes / 4) << (seed % 3) // 64, 128 or 256 KiB
 		o.TransientBuffers = 6
-		o.TransientBufferBytes = o.CommitLogFileBytes
 		flushOften(&o)
 	}
 	o.MaxMappedQueues = 3 // of the 12 queues; with ConsumeQueueExt, all are mapped anyway

@@ -23,9 +23,8 @@ var optionDocs = map[string]string{
 	"flushThoroughInterval": "Time between background flushes that ignore flushLeastPages.",
 	"putTimeout":            "How long a put waits for its flush, or for the store to catch up.",
 
-	"transientBuffers":     "Number of buffers that collect records with syncPath=pwrite.",
-	"transientBufferBytes": "Size of each buffer that collects records with syncPath=pwrite.",
-	"commitInterval":       "Time between writes of the transient buffers to the file in an asynchronous workload.",
+	"transientBuffers": "Number of buffers that collect records with syncPath=pwrite.",
+	"commitInterval":   "Time between writes of the transient buffers to the file in an asynchronous workload.",
 
 	"populateWindowBytes": "Limit on how far ahead of the writer populate=window faults pages in. The distance follows the write rate.",
 	"coldAfterBytes":      "Distance from the end of the commit log beyond which records are assumed not to be in the page cache.",
@@ -47,7 +46,6 @@ var optionDocs = map[string]string{
 
 	"onCorruption": "What recovery does if a flushed part of the commit log is corrupt or missing.",
 	"recoverFrom":  "Rule that selects where in the commit log recovery starts.",
-	"recoverCRC":   "Verifies record checksums during recovery.",
 }
 
 const generatorDeletes = "the generator deletes files, to keep the log at the workload's size"
@@ -63,6 +61,5 @@ var reservedReasons = map[string]string{
 	"diskMaxUsedPercent":       generatorDeletes,
 	"diskCleanForciblyPercent": generatorDeletes,
 	"cleanFileForcibly":        generatorDeletes,
-	"keepDelayed":              generatorDeletes,
 	"deleteFileInterval":       generatorDeletes,
 }

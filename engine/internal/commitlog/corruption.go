@@ -109,8 +109,8 @@ func (l *Log) NextValid(offset, limit int64) (next int64, err error) {
 	defer view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	// Reuse recovery's scanner. It stops at History.DurableOffset, so that field carries the limit.
-	options := &ScanOptions{History: History{DurableOffset: limit}, SkipChecksums: true}
-	s := scanner{log: l, opt: options, file: f, data: view.Bytes()}
+	options := &ScanOptions{History: History{DurableOffset: limit}}
+	s := scanner{log: l, opt: options, checksum: message.ChecksumNone, file: f, data: view.Bytes()}
 	pos, found, err := s.nextValidRecord(offset - f.Base())
 	searchEnd := min(f.End(), limit)
 	if err != nil {

@@ -30,7 +30,6 @@ type Config struct {
 
 	StartRule    string // see FindStart
 	OnCorruption string // see FindEnd
-	DisableCRC   bool   // verify only the lengths and offsets of records
 	Workers      int    // number of log files that are verified in parallel
 
 	// BeforeMapping is called before the first file is mapped.

@@ -83,7 +83,6 @@ func (o *Opener) scanOptions() commitlog.ScanOptions {
 		VerifyFrom:     o.start.VerifyFrom,
 		Workers:        o.cfg.Workers,
 		History:        o.history(),
-		SkipChecksums:  o.cfg.DisableCRC,
 		OnProgress:     service.Progress(o.cfg.Logger, "verifying the commit log", scanBytes),
 	}
 	if !o.onDisk.CleanShutdown {

@@ -34,24 +34,26 @@ func (c *Cleaner) reportKeptForDelayed(state State) {
 		return // they have just been delivered, or their queue entries cannot be read
 	}
 	c.warnedKept = true
-	c.Logger.Warn("commit log files are kept past their retention because they hold undelivered delayed messages; keepDelayed=off deletes the files and loses those messages",
+	c.Logger.Warn("commit log files are kept past their retention because they hold undelivered delayed messages",
 		"firstFile", keptFiles[0].Path, "files", len(keptFiles), "messages", messages,
 		"firstDue", time.UnixMilli(dueMs), "reason", keptFiles[0].Reason)
 }
 
 // keptForDelayed returns the files that would be deleted if no delayed message were waiting. It
-// finds them by listing the due files with and without Policy.KeepDelayed. It returns nil while
-// the real policy still has files to delete.
+// returns nil while the policy still has files to delete.
 func (c *Cleaner) keptForDelayed(state State) []Deletion {
-	ignoringDelayed := c.Policy
-	ignoringDelayed.KeepDelayed = false
-	ignoringDelayed.FilesPerPass = math.MaxInt // list all due files
-	if len(c.Policy.DueFiles(state)) > 0 || len(ignoringDelayed.DueFiles(state)) == 0 {
+	if len(c.Policy.DueFiles(state)) > 0 {
+		return nil
+	}
+	state.OldestDelayedPlusOne = 0
+	unlimited := c.Policy
+	unlimited.FilesPerPass = math.MaxInt
+	if len(unlimited.DueFiles(state)) == 0 {
 		return nil
 	}
 	// So far, state has listed only the oldest few files. Repeat with all of them.
 	state.Files = c.Log.FileStates(math.MaxInt)
-	return ignoringDelayed.DueFiles(state)
+	return unlimited.DueFiles(state)
 }
 
 // reportLostDelayed counts and logs the undelivered delayed messages in a commit log file that is

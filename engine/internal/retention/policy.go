@@ -25,7 +25,6 @@ type Policy struct {
 	DiskCleanForciblyPercent int
 	DiskWarningPercent       int
 	CleanFileForcibly        bool
-	KeepDelayed              bool
 	FilesPerPass             int // maximum number of files that one pass deletes
 }
 
@@ -124,7 +123,7 @@ func (p Policy) due(s State, i int) (file Deletion, isDue bool) {
 		return file, true
 	}
 	holdsDelayed := s.OldestDelayedPlusOne > 0 && file.End >= s.OldestDelayedPlusOne
-	if p.KeepDelayed && holdsDelayed {
+	if holdsDelayed {
 		return p.dueByForce(s, i)
 	}
 	if s.Request == RequestOldest && i == 0 {

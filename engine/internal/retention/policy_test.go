@@ -40,7 +40,7 @@ const hour = time.Hour
 // defaults is the policy of a store with default options.
 var defaults = Policy{
 	FileReserved: 72 * hour, DeleteHours: Hours{4: true}, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85,
-	CleanFileForcibly: true, KeepDelayed: true, FilesPerPass: 10, DiskWarningPercent: 90, FileBytes: planFile,
+	CleanFileForcibly: true, FilesPerPass: 10, DiskWarningPercent: 90, FileBytes: planFile,
 }
 
 func TestDueFiles_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
@@ -222,11 +222,6 @@ func TestDueFiles_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 			defaults,
 			State{Now: four, Files: same(four, 5, 73*hour), OldestDelayedPlusOne: 1, Disks: at(86), FreeingSpace: true},
 			0, "", false,
-		},
-		"delayed message, keepDelayed off": {
-			with(func(p *Policy) { p.KeepDelayed = false }),
-			State{Now: four, Files: same(four, 5, 73*hour), OldestDelayedPlusOne: 1},
-			4, "expired", false,
 		},
 		"several hours": {
 			with(func(p *Policy) { p.DeleteHours = Hours{2: true, 12: true} }),

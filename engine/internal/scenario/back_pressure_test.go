@@ -112,19 +112,16 @@ func TestPut_DoesNotWaitForMessagesThatCannotBeDispatched(t *testing.T) {
 // In apache/rocketmq#721, puts outlasted their timeout on a stalled disk. Here they wait for the
 // flush, then for a buffer or the next file, and meanwhile for each other.
 func TestPut_StopsWaitingForAStalledDisk(t *testing.T) {
-	for name, buffers := range map[string]int{"buffer": 2, "file": 8} {
+	for name, o := range map[string]Options{
+		"buffer": {TransientBuffers: 2, CommitLogFileBytes: 32 << 20, MaxBodyBytes: 1 << 20},
+		"file":   {TransientBuffers: 8, CommitLogFileBytes: 256 << 10, MaxBodyBytes: 32 << 10},
+	} {
 		t.Run(name, func(t *testing.T) {
 			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-			o := Options{
-				Flush:                FlushSync,
-				TransientBuffers:     buffers,
-				MaxBodyBytes:         32 << 10,
-				TransientBufferBytes: 96 << 10,
-				CommitLogFileBytes:   256 << 10,
-			}
+			o.Flush = FlushSync
 			o = withSystem(o, disk)
 			s := openStore(t, scratch(t), small(o))
-			m := newMessage("t", 0, text("large", 32<<10))
+			m := newMessage("t", 0, text("large", int(o.MaxBodyBytes)))
 			put(t, s, m)
 			partsOf(s).SetPutTimeouts(time.Millisecond)
 			resume := stall(disk, func(mmaptest.Op) bool { return true })

@@ -376,8 +376,8 @@ func TestRetention_KeepsDelayedMessagesWhoseQueueCannotBeRead(t *testing.T) {
 }
 
 // In apache/rocketmq#9006 delayed messages were silently deleted if their delay exceeded the
-// retention period. Here their files are kept until delivery. If the disk is too full or an option
-// allows it, they are deleted with a warning and counted as lost.
+// retention period. Here their files are kept until delivery. If the disk is too full,
+// they are deleted with a warning and counted as lost.
 func TestRetention_KeepsOrReportsPendingDelayedMessages(t *testing.T) {
 	for name, c := range map[string]struct {
 		retention Options
@@ -387,7 +387,6 @@ func TestRetention_KeepsOrReportsPendingDelayedMessages(t *testing.T) {
 		"by age":              {Options{FileReserved: time.Millisecond}, 80, 0},
 		"by size":             {Options{MaxLogBytes: 1}, 80, 0},
 		"by size, disk full":  {Options{MaxLogBytes: 1}, 86, 2},
-		"by age, not kept":    {Options{FileReserved: time.Millisecond, DisableKeepDelayed: true}, 80, 2},
 		"by force, disk full": {Options{}, 86, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -753,12 +752,15 @@ func TestClose_DeletesAFileHeldByReaders(t *testing.T) {
 func TestRetention_ReportsDelayedMessagesInAHeldFile(t *testing.T) {
 	var w warnings
 	o := Options{
-		DelayLevels:        "1h",
-		Logger:             w.logger(),
-		FileReserved:       time.Millisecond,
-		DisableKeepDelayed: true,
-		Destroy:            DestroyBlocking,
+		DelayLevels:              "1h",
+		Logger:                   w.logger(),
+		DiskMaxUsedPercent:       75,
+		DiskCleanForciblyPercent: 85,
+		DiskWarningPercent:       90,
+		Destroy:                  DestroyBlocking,
 	}
+	disk := &fakeDisk{percent: 50}
+	o = withDiskUsage(o, disk.usage)
 	o.CleanInterval, o.DeleteFileInterval = never, time.Millisecond
 	s := openStore(t, scratch(t), small(o))
 	stopService(s, "clean")
@@ -768,12 +770,14 @@ func TestRetention_ReportsDelayedMessagesInAHeldFile(t *testing.T) {
 	}
 	dispatched(t, s)
 	expire(t)
+	disk.shrinkTo(s)
+	disk.set(86, nil)
 	held, err := s.At(waits.PhysicalOffset)
 	if err != nil {
 		t.Fatal(err)
 	}
 	now := at(1, 4)
-	for _, files := range []int64{0, 0, 2} {
+	for _, files := range []int64{0, 0, 1} {
 		if files > 0 {
 			held.Release()
 		}

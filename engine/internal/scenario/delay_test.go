@@ -506,7 +506,7 @@ func TestDelay_DeliversAMessageLargerThanATransientBuffer(t *testing.T) {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		o.MaxBodyBytes, o.TransientBufferBytes = 4<<20, 8<<20 // the defaults
+		o.MaxBodyBytes = 4 << 20 // the default
 		s = openByHand(t, dirOf(s), o)
 		deliverAt(t, s, time.Now().Add(2*time.Hour).UnixMilli())
 		if got := bodies(t, s, "t", 0); !slices.Equal(got, want) {

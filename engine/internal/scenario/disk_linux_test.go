@@ -119,7 +119,7 @@ func TestFullDisk_FailsPutsUntilSpaceIsFreed(t *testing.T) {
 		} {
 			t.Run(string(allocate)+" "+name, func(t *testing.T) {
 				dir := mountMemory(t, "8m")
-				o.Allocate, o.CommitLogFileBytes, o.TransientBufferBytes = allocate, 512<<10, 512<<10
+				o.Allocate, o.CommitLogFileBytes = allocate, 512<<10
 				s := openStore(t, filepath.Join(dir, "store"), small(o))
 				first := newMessage("t", 0, "first")
 				p, err := s.Put(first)
@@ -612,7 +612,7 @@ func TestMemoryLock_LocksOnlyTheActiveAndNextFile(t *testing.T) {
 				}
 				most := int64(2 * size)
 				if path == SyncPwrite {
-					most += int64(s.Options().TransientBuffers) * s.Options().TransientBufferBytes
+					most += int64(s.Options().TransientBuffers) * min(size, 8<<20)
 				}
 				// Full files are unlocked in the background.
 				eventually(t, fmt.Sprintf("at most %d bytes are locked", most), func() bool {

@@ -53,9 +53,6 @@ func small(o Options) Options {
 	if o.CommitLogFileBytes == 0 {
 		o.CommitLogFileBytes = 16 << 10
 	}
-	if o.TransientBufferBytes == 0 {
-		o.TransientBufferBytes = o.CommitLogFileBytes
-	}
 	if o.FlushInterval == 0 {
 		o.FlushInterval = 20 * time.Millisecond
 	}

@@ -272,11 +272,8 @@ func TestOpen_RejectsOtherFileSizes(t *testing.T) {
 func TestOpen_RejectionChangesNothing(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(t *testing.T, dir string, o *Options){
-		"bad option": func(t *testing.T, dir string, o *Options) { o.Flush = "never" },
-		"other size": func(t *testing.T, dir string, o *Options) {
-			o.CommitLogFileBytes *= 2
-			o.TransientBufferBytes *= 2
-		},
+		"bad option":  func(t *testing.T, dir string, o *Options) { o.Flush = "never" },
+		"other size":  func(t *testing.T, dir string, o *Options) { o.CommitLogFileBytes *= 2 },
 		"unsupported": func(t *testing.T, dir string, o *Options) { create(t, dir, "future", "data") },
 		"corrupt log": func(t *testing.T, dir string, o *Options) {
 			patch(t, dir, fileBytes, 200, func(b []byte) { b[0] ^= 1 })

@@ -438,9 +438,7 @@ func TestLogFile_IsCreatedOnlyOnce(t *testing.T) {
 	f.Shutdown()
 }
 
-// With checksum verification off, Open checks only the lengths and the offset of a record, as
-// RocketMQ does with checkCRCOnRecover=false.
-func TestOpen_AcceptsACorruptBodyWithoutChecksums(t *testing.T) {
+func TestOpen_RejectsACorruptBodyInTheLastRecord(t *testing.T) {
 	o := small(Options{})
 	s := openStore(t, scratch(t), o)
 	last := put(t, s, newMessage("t", 0, "body"))
@@ -462,17 +460,6 @@ func TestOpen_AcceptsACorruptBodyWithoutChecksums(t *testing.T) {
 	defer flip() // the final audit needs a valid store
 	var corruption *CorruptionError
 	if _, err := Open(dirOf(s), o); !errors.As(err, &corruption) || corruption.Offset != last.PhysicalOffset {
-		t.Errorf("with checksums: %v, want corruption at %d", err, last.PhysicalOffset)
-	}
-	o.DisableRecoverCRC = true
-	s, err := Open(dirOf(s), o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if end := logOf(s).Appended(); end != last.PhysicalOffset+int64(last.Size) {
-		t.Errorf("without checksums the log ends at %d, want no truncation", end)
-	}
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
+		t.Errorf("got %v, want corruption at %d", err, last.PhysicalOffset)
 	}
 }

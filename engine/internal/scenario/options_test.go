@@ -85,7 +85,7 @@ func (sparseDisk) Fallocate(*os.File, int64) error { return nil }
 func TestOptions_ExtremeValuesLoseNoMessages(t *testing.T) {
 	skipIfShort(t)
 	base := small(withDiskUsage(withDisk(Options{
-		CommitLogFileBytes: 4 << 10, SyncPath: SyncPwrite, TransientBufferBytes: 8 << 20,
+		CommitLogFileBytes: 4 << 10, SyncPath: SyncPwrite,
 		// Expired files are deleted at any hour.
 		DeleteWhen: "0;1;2;3;4;5;6;7;8;9;10;11;12;13;14;15;16;17;18;19;20;21;22;23",
 	}, sparseDisk{}), (&fakeDisk{}).usage))

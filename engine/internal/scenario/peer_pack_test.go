@@ -70,10 +70,7 @@ func (p *peerPack) open(t *testing.T) *Store {
 	if err := storedir.Layout(p.dir).SaveDelayOffsets(delivered, 1, 1); err != nil {
 		t.Fatal(err)
 	}
-	s, err := Open(p.dir, p.script.Header.Options(Options{
-		TransientBufferBytes: 1 << 20,
-		Logger:               discard,
-	}))
+	s, err := Open(p.dir, p.script.Header.Options(Options{Logger: discard}))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -47,15 +47,14 @@ func TestPut_RejectsARecordLargerThanAFile(t *testing.T) {
 // too large.
 func TestPutBatch_RejectsABatchLargerThanATransientBuffer(t *testing.T) {
 	o := small(Options{
-		SyncPath:             "pwrite",
-		CommitLogFileBytes:   1 << 20,
-		TransientBufferBytes: 70_000,
-		MaxBodyBytes:         1000,
+		SyncPath:           "pwrite",
+		CommitLogFileBytes: 16 << 20,
+		MaxBodyBytes:       100_000,
 	})
 	s := openStore(t, scratch(t), o)
 	batch := make([]message.Message, 100)
 	for i := range batch {
-		batch[i] = *newMessage("t", 0, text(body(i), 1000))
+		batch[i] = *newMessage("t", 0, text(body(i), 100_000))
 	}
 	if _, err := s.PutBatch(batch); !errors.Is(err, ErrRecordTooLarge) {
 		t.Errorf("got %v, want ErrRecordTooLarge", err)

@@ -102,9 +102,6 @@ func TestRebuild_ProducesIdenticalFiles(t *testing.T) {
 			if o.ConsumeQueueFileBytes == 0 {
 				o.ConsumeQueueFileBytes = 7 * consumequeue.EntryBytes
 			}
-			if o.CommitLogFileBytes > 0 {
-				o.TransientBufferBytes = 8 << 20
-			}
 			o = small(o)
 			s := openStore(t, scratch(t), o)
 			putAllKinds(t, s, c.n, c.sizes...)
