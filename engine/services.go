@@ -9,6 +9,7 @@ import (
 	"commitlab/engine/internal/checkpoint"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/dispatch"
+	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/service"
 	"commitlab/engine/mmap"
 )
@@ -80,9 +81,6 @@ func (s *Store) jobs() []job {
 			waker:     s.wakers.dispatch,
 			afterStop: s.dispatch.Finish,
 		},
-		{ // warns if dispatch lags
-			service: dispatch.NewLagWatch(s.dispatch, s.opt.Logger),
-		},
 		{ // creates the next log file
 			service:    log.Prealloc.Service,
 			waker:      log.Prealloc.Waker,
@@ -130,9 +128,9 @@ func (s *Store) jobs() []job {
 			beforeStep: s.waitWhileOverloaded,
 			afterStop:  s.delivery.Finish,
 		},
-		{ // measures disk usage
-			service:  s.diskWatch,
-			interval: s.opt.CleanInterval,
+		{ // measures disk usage and dispatch lag
+			service:  watch{s.diskWatch, dispatch.NewLagWatch(s.dispatch, s.opt.Logger)},
+			interval: min(s.opt.CleanInterval, dispatch.LagWarning),
 		},
 		{ // deletes old files
 			service:   s.cleaner,
@@ -142,6 +140,22 @@ func (s *Store) jobs() []job {
 			afterStop: s.cleaner.End,
 		},
 	}
+}
+
+// watch is the service that notices what the cleaner and the dispatcher cannot report while they
+// hang: a full disk, and dispatch lag. Both measurements may wait for the disk, so they cannot run
+// in the log's pulse, which must detect a stalled append.
+type watch struct {
+	disk *retention.DiskWatch
+	lag  *dispatch.LagWatch
+}
+
+func (watch) Name() string { return "watch" }
+
+func (w watch) Step(now time.Time) (int, error) {
+	err := w.disk.Check()
+	w.lag.Check(now)
+	return 0, err
 }
 
 // services lists the enabled jobs of a store.

@@ -8,8 +8,8 @@ import (
 // LagWarning is the age of the oldest undispatched message at which a LagWatch warns.
 const LagWarning = 10 * time.Second
 
-// A LagWatch is the service that measures dispatch lag every second. It logs a warning once the lag
-// reaches LagWarning. It is separate from the dispatcher, which could not report its own stall.
+// A LagWatch logs a warning once dispatch lags by LagWarning. It is separate from the
+// dispatcher, which could not report its own stall.
 type LagWatch struct {
 	dispatcher *Dispatcher
 	logger     *slog.Logger
@@ -22,11 +22,8 @@ func NewLagWatch(d *Dispatcher, logger *slog.Logger) *LagWatch {
 	return &LagWatch{dispatcher: d, logger: logger}
 }
 
-// Name implements service.Service.
-func (w *LagWatch) Name() string { return "lag-watch" }
-
-// Step measures the lag, and logs when it reaches LagWarning or falls below it again.
-func (w *LagWatch) Step(now time.Time) (workDone int, err error) {
+// Check measures the lag, and logs when it reaches LagWarning or falls below it again.
+func (w *LagWatch) Check(now time.Time) {
 	const maxExamples = 1
 	lag := w.dispatcher.Lag(now)
 	lagging := lag.Ms >= LagWarning.Milliseconds()
@@ -39,5 +36,4 @@ func (w *LagWatch) Step(now time.Time) (workDone int, err error) {
 		w.logger.Info("consume queues have caught up with the commit log", "bytes", lag.Bytes, "oldestMs", lag.Ms)
 	}
 	w.warned = lagging
-	return 0, nil
 }

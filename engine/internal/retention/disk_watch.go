@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"commitlab/engine/fsutil"
 )
@@ -13,7 +12,7 @@ import (
 // ErrDiskFull is wrapped by the error for a put on a disk that is too full.
 var ErrDiskFull = errors.New("disk is full")
 
-// A DiskWatch is the service that measures disk usage. It is separate from the Cleaner, so that it
+// A DiskWatch measures disk usage. It is separate from the Cleaner, so that it
 // stops puts even while a deletion hangs. It is safe for concurrent use.
 //
 // A disk is too full while its usage exceeds DiskWarningPercent. A disk that cannot be measured keeps
@@ -46,13 +45,10 @@ func NewDiskWatch(
 	}
 }
 
-// Name implements service.Service.
-func (d *DiskWatch) Name() string { return "disk-watch" }
-
-// Step measures the disks once. It returns 0, because no work is left for an immediate next step.
-func (d *DiskWatch) Step(time.Time) (int, error) {
+// Check measures the disks once.
+func (d *DiskWatch) Check() error {
 	_, err := d.measure()
-	return 0, err
+	return err
 }
 
 // measure returns the usage of every disk that can be measured, and an error for the others. It

@@ -11,14 +11,13 @@ import (
 	. "commitlab/engine"
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/retention"
-	"commitlab/engine/internal/service"
 )
 
 // percentUsed returns the usage of the file system that holds dir, without the reservations of s.
 func percentUsed(t testing.TB, s *Store, dir string) int {
 	t.Helper()
 	watch := retention.NewDiskWatch(retention.Policy{}, fsutil.Usage, logOf(s).ReservedBytes, layoutOf(s).CommitLogDir(), dir)
-	_, err := watch.Step(time.Now())
+	err := watch.Check()
 	noErrors(t, err)
 	return watch.UsedPercent()
 }
@@ -242,10 +241,9 @@ func TestForcedDeletion_FreesSpaceImmediately(t *testing.T) {
 func runCleaningSteps(t testing.TB, s *Store) {
 	t.Helper()
 	for range 10 {
-		for _, svc := range []service.Service{partsOf(s).DiskWatch, partsOf(s).Cleaner} {
-			if _, err := svc.Step(time.Now().Add(s.Options().CleanInterval)); err != nil {
-				t.Fatal(err)
-			}
+		noErrors(t, partsOf(s).DiskWatch.Check())
+		if _, err := partsOf(s).Cleaner.Step(time.Now().Add(s.Options().CleanInterval)); err != nil {
+			t.Fatal(err)
 		}
 	}
 }

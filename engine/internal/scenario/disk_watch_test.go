@@ -80,7 +80,7 @@ func TestDiskWatch_RejectsPutsOnlyAboveTheWarningLevel(t *testing.T) {
 		{100, nil, true}, {12, nil, false},
 	} {
 		disk.set(c.percent, c.err)
-		_, err := d.Step(time.Time{})
+		err := d.Check()
 		if !errors.Is(err, c.err) {
 			t.Errorf("%d: step returned %v, want %v", i, err, c.err)
 		}
@@ -117,7 +117,7 @@ func TestDiskWatch_ReportsTheFullestDisk(t *testing.T) {
 		{89, 91, "/queue is 91 %"},
 	} {
 		percents["/log"], percents["/queue"] = c.log, c.queue
-		if _, err := d.Step(time.Time{}); err != nil && !errors.Is(err, errNoDisk) {
+		if err := d.Check(); err != nil && !errors.Is(err, errNoDisk) {
 			t.Fatal(err)
 		}
 		wantErr := c.named != ""

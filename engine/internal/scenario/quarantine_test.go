@@ -200,18 +200,14 @@ func TestDispatch_ReportsThatItIsStuck(t *testing.T) {
 		}
 	}
 	s := openStore(t, t.TempDir(), o)
-	stopService(s, "lag-watch")
+	stopService(s, "watch")
 	first := put(t, s, newMessage("t", 0, "dispatched, and the last one for long"))
 	eventually(t, "dispatch of the first message", func() bool { return partsOf(s).Dispatcher.CompleteBelow() > 0 })
 	for range 300 { // more than one log file, so that the lag includes a blank record
 		put(t, s, newMessage("t", 0, "waits"))
 	}
 	watch := dispatch.NewLagWatch(partsOf(s).Dispatcher, o.Logger)
-	check := func(after time.Duration) {
-		if _, err := watch.Step(time.Now().Add(after)); err != nil {
-			t.Fatal(err)
-		}
-	}
+	check := func(after time.Duration) { watch.Check(time.Now().Add(after)) }
 	check(0)
 	if lag := s.Snapshot().Lag; lag.Messages != 300 || lag.Bytes != logOf(s).Committed()-first.End() || lag.Ms == 0 {
 		t.Errorf("lag %+v, want 300 messages from offset %d to %d", lag, first.End(), logOf(s).Committed())

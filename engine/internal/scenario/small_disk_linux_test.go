@@ -89,7 +89,7 @@ func TestReservations_DoNotFillTheDisk(t *testing.T) {
 				}
 				dispatched(t, s)
 				eventually(t, "only the data counts as used", func() bool {
-					_, err := partsOf(s).DiskWatch.Step(time.Now())
+					err := partsOf(s).DiskWatch.Check()
 					return err == nil && int64(partsOf(s).DiskWatch.UsedPercent()) <= percent+3
 				})
 				noErrors(t, partsOf(s).DiskWatch.FullError(), s.Close())
