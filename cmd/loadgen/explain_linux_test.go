@@ -3,8 +3,10 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -123,6 +125,35 @@ func TestExplain_AnswersHoweverTheWatchEnds(t *testing.T) {
 			}
 			stalledConfigs(t, stdout.String())
 		})
+	}
+}
+
+func TestExplain_AppliesTheThresholdAndNamesUnwatchedChildren(t *testing.T) {
+	skipIfShort(t)
+	needTracer(t)
+	shell := exec.Command("sh", "-c", "sleep 600 & echo $!; wait")
+	shell.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	output, err := shell.StdoutPipe()
+	must(t, err, shell.Start())
+	t.Cleanup(func() {
+		must(t, syscall.Kill(-shell.Process.Pid, syscall.SIGKILL))
+		_ = shell.Wait() // reports the signal
+	})
+	var child string
+	_, err = fmt.Fscanln(output, &child)
+	must(t, err, shell.Process.Signal(syscall.SIGSTOP))
+	_, err = syscall.Wait4(shell.Process.Pid, nil, syscall.WUNTRACED, nil)
+	must(t, err)
+
+	for threshold, wantStalls := range map[string]bool{"1ms": true, "1h": false} {
+		stdout, stderr, _ := call(t, time.Hour, "explain", "--pid", strconv.Itoa(shell.Process.Pid),
+			"--threshold", threshold, "--duration", "20ms", "--format", "json", "--out", t.TempDir())
+		if hasStalls := len(stalledConfigs(t, stdout)) > 0; hasStalls != wantStalls {
+			t.Errorf("with a threshold of %s, a stopped process got:\n%s%s", threshold, stdout, stderr)
+		}
+		if !strings.Contains(stdout, "pid "+child) {
+			t.Errorf("the child %s is missing from:\n%s", child, stdout)
+		}
 	}
 }
 
