@@ -7,7 +7,8 @@
 //
 // The kernel reports each context switch and wake-up, and samples the running threads. The timeline
 // turns those events into spans: periods in which one thread was idle, blocked, runnable or running.
-// The rules give each span a cause, from the functions on its stack.
+// The rules give each span a cause, from the functions on its stack. Two causes have no events, so
+// their counters are polled: the CPU quota of a cgroup, and the pauses of a JVM.
 //
 // A [Watcher] knows only the spans, so it reports the stalls of threads. A [Session] traces a store of
 // the lab. A store in Go also sends its execution trace, in which it marks its slow calls. That trace

@@ -160,12 +160,17 @@ type child struct {
 }
 
 func startProgram(t *testing.T, dir string, args ...string) *child {
-	c := &child{dir: dir}
 	self, err := os.Executable()
 	succeed(t, err)
 	// With a real-time priority, other work on the machine does not become a second cause.
-	cmd := exec.Command("chrt", append([]string{"--rr", "1", self}, args...)...)
-	cmd.Dir = c.dir
+	return startChild(t, dir, exec.Command("chrt", append([]string{"--rr", "1", self}, args...)...))
+}
+
+// startChild starts cmd in dir, and waits until it is prepared.
+func startChild(t *testing.T, dir string, cmd *exec.Cmd) *child {
+	c := &child{dir: dir}
+	cmd.Dir = dir
+	var err error
 	c.input, err = cmd.StdinPipe()
 	succeed(t, err)
 	c.output, err = cmd.StdoutPipe()
@@ -241,14 +246,19 @@ func slowDiscards(t *testing.T) string {
 	return dir
 }
 
-func competeForCPU(t *testing.T, c *child) {
-	var allowed, one unix.CPUSet
+func firstCPU(t *testing.T) int {
+	var allowed unix.CPUSet
 	succeed(t, unix.SchedGetaffinity(0, &allowed))
 	cpu := 0
 	for !allowed.IsSet(cpu) {
 		cpu++
 	}
-	one.Set(cpu)
+	return cpu
+}
+
+func competeForCPU(t *testing.T, c *child) {
+	var one unix.CPUSet
+	one.Set(firstCPU(t))
 	succeed(t, unix.SchedSetAttr(c.pid, &unix.SchedAttr{Policy: unix.SCHED_NORMAL}, 0))
 	succeed(t, unix.SchedSetaffinity(c.pid, &one))
 	for range 3 {

@@ -17,6 +17,7 @@ const (
 	signalStopped              // stopped by a signal or a debugger
 	runnable
 	running
+	throttled // runnable, while its cgroup has used up its CPU quota
 	cpuStolen // runnable or running on a virtual CPU that the hypervisor did not run
 	cpuFrozen // the same on real hardware, where the reason is not known
 	parked    // only for goroutines
@@ -32,6 +33,7 @@ type site struct {
 	detail      string // see Stall.Detail
 	operation   string // if the stack shows it
 	hasGoFrames bool
+	inUserFault bool // in a page fault outside a system call
 }
 
 // maxSites bounds the memory for stacks. Later sites keep their cause, but not their stack.
@@ -98,6 +100,7 @@ func (t *siteTable) key(st state, stack []string, cpuUser string) uint64 {
 func classify(st state, stack []string) *site {
 	s := &site{state: st, detail: labelOf(stack, activities), operation: labelOf(stack, engineOperations)}
 	s.hasGoFrames = stackMatches(stack, "*.*") // only the names of Go functions have a dot
+	s.inUserFault = stackMatches(stack, pageFault) && !stackMatches(stack, "do_syscall_64 el0_svc*")
 	switch st {
 	case blocked:
 		s.cause = causeOf(stack, blockedRules, Other)
@@ -107,6 +110,8 @@ func classify(st state, stack []string) *site {
 		s.cause = causeOf(stack, parkedRules, Other)
 	case runnable:
 		s.cause = NoCPU
+	case throttled:
+		s.cause = Quota
 	case signalStopped:
 		s.cause = Signal
 	case cpuStolen, wokenLate:

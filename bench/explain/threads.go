@@ -1,7 +1,6 @@
 package explain
 
 import (
-	"bytes"
 	"cmp"
 	"strings"
 )
@@ -18,7 +17,6 @@ const (
 type threadStalls struct {
 	tally      *tally
 	openStalls map[*thread]*threadStall
-	jvmPause   period // the latest
 }
 
 // A threadStall is a series of waits of one thread, with little work between them.
@@ -36,9 +34,6 @@ func newThreadStalls(to *tally) *threadStalls {
 // stall. The stall is kept in ts.openStalls between calls, and is counted when it finishes. Work on
 // a CPU is not part of a stall.
 func (ts *threadStalls) add(t *thread, s span) {
-	if isJVMPauseThread(t.name) {
-		ts.trackJVMPause(s)
-	}
 	stall := ts.openStalls[t]
 	if stall == nil {
 		stall = new(threadStall)
@@ -91,35 +86,6 @@ func (ts *threadStalls) finish(t *thread, stall *threadStall) {
 		ts.tally.addStall(operation, stall.parts)
 	}
 	*stall = threadStall{parts: stall.parts[:0]} // reuses the slice
-}
-
-// isJVMPauseThread reports whether name belongs to a HotSpot thread that runs during stop-the-world
-// pauses. Such a thread reveals a pause, whereas the paused Java threads just look idle.
-func isJVMPauseThread(name taskName) bool {
-	// A name ends with a NUL byte, so the second prefix matches only that exact name.
-	return bytes.HasPrefix(name[:], []byte("GC Thread#")) || bytes.HasPrefix(name[:], []byte("VM Thread\x00"))
-}
-
-// trackJVMPause detects a JVM's stop-the-world pauses from the activity of its GC and VM threads. s
-// is the next span of one of those threads. Spans that are at most maxJoinGapNs apart form one
-// pause, which is kept in ts.jvmPause between calls.
-func (ts *threadStalls) trackJVMPause(s span) {
-	switch {
-	case s.site.isAsleep(): // not part of a pause
-	case s.endsThread():
-		ts.finishJVMPause()
-	case s.from <= ts.jvmPause.to+maxJoinGapNs: // the current pause continues
-		ts.jvmPause.to = max(ts.jvmPause.to, s.to)
-	case s.site.state == running: // a new pause begins
-		ts.finishJVMPause()
-		ts.jvmPause = s.period
-	}
-}
-
-// finishJVMPause counts the JVM's current pause, unless it is empty or short, and clears it.
-func (ts *threadStalls) finishJVMPause() {
-	ts.tally.addMachineStall(span{ts.jvmPause, gcSite})
-	ts.jvmPause = period{}
 }
 
 // threadGroup returns a thread's name without its number, so that a pool has one row.

@@ -92,6 +92,7 @@ type cpu struct {
 	lastEventAt, lastTickAt int64    // lastTickAt may be noTick
 	ticksWhenIdle           bool     // not every kernel samples an idle CPU
 	stops                   []period // the latest in which the CPU did not run
+	ranUserCode             []period // the latest in which all ticks hit traced threads outside the kernel
 	sampledTask             task     // the thread of the last tick
 	sampledChain            []uint64 // its stack, if it is traced
 }
@@ -105,6 +106,9 @@ type timeline struct {
 	emit         func(*thread, span)
 	cpuStopState state // cpuStolen or cpuFrozen
 	traceStart   int64 // spans do not begin earlier
+	quotas       quotas
+	// readThreads returns the threads and their present states; see existingThreads.
+	readThreads func() map[uint32]*thread
 
 	threads    map[uint32]*thread // by task.id or provisionalID
 	cpus       []cpu
@@ -120,7 +124,7 @@ func (l *timeline) add(e *event) {
 	c := &l.cpus[e.cpu]
 	switch e.kind {
 	case eventsLost:
-		l.endAllThreads(c.lastEventAt) // the threads' states are no longer known, so start afresh
+		l.restart()
 	case clockThrottled:
 		c.lastTickAt = noTick // so that the missing ticks do not look like a stopped CPU
 	case woken:
@@ -136,6 +140,17 @@ func (l *timeline) add(e *event) {
 		l.switchOut(e, c)
 		l.switchIn(e, c)
 	}
+}
+
+// restart forgets the states of the threads after events were lost, and reads them again. A thread
+// that hangs has no further event that would reveal it.
+func (l *timeline) restart() {
+	var lastEventAt int64
+	for _, c := range l.cpus {
+		lastEventAt = max(lastEventAt, c.lastEventAt)
+	}
+	l.endAllThreads(lastEventAt)
+	l.threads = l.readThreads()
 }
 
 // detectStop checks whether the CPU was stopped, for example by the hypervisor, before its event at
@@ -205,9 +220,12 @@ func (l *timeline) wake(e *event, c *cpu) {
 // traced, its time since the previous tick or context switch is emitted as a span with that stack.
 // The sample is also kept in c, to explain later what other threads were waiting for.
 func (l *timeline) tick(e *event, c *cpu) {
+	previousTickAt := c.lastTickAt
 	c.lastTickAt = e.at
 	c.sampledTask = c.current
-	if c.current.id == idleTask && e.pid == idleTask {
+	// c.current is not known before the first switch. e.pid alone does not show an idle CPU either,
+	// because in a container it is 0 for all processes of the host.
+	if c.currentSince != 0 && c.current.id == idleTask && e.pid == idleTask {
 		c.ticksWhenIdle = true // not every kernel samples an idle CPU, but this one does
 	}
 	c.sampledChain = c.sampledChain[:0]
@@ -215,9 +233,21 @@ func (l *timeline) tick(e *event, c *cpu) {
 	if t == nil || t.state != running {
 		return
 	}
+	if len(userFrames(e.chain)) == len(e.chain) { // a throttled thread may still run in the kernel
+		c.addUserCode(period{max(previousTickAt, c.currentSince), e.at})
+	}
 	c.sampledChain = append(c.sampledChain, e.chain...)
 	t.chain = append(t.chain[:0], e.chain...)
 	l.changeState(t, running, e.at, c) // the state stays the same, but a new span begins
+}
+
+// addUserCode adds p to c.ranUserCode, and closes a gap that is too short for a tick.
+func (c *cpu) addUserCode(p period) {
+	if n := len(c.ranUserCode); n > 0 && p.from-c.ranUserCode[n-1].to < tickPeriodNs {
+		c.ranUserCode[n-1].to = p.to
+		return
+	}
+	c.ranUserCode = appendRecent(c.ranUserCode, p)
 }
 
 // switchOut ends the running span of the thread that leaves the CPU, and records its new state and
@@ -265,20 +295,25 @@ func (l *timeline) switchIn(e *event, c *cpu) {
 // old state as a span.
 //
 // If t was running or runnable, it was also delayed whenever the CPU c was stopped, for example by
-// the hypervisor. Each such stop gets its own span: running, stopped, running.
+// the hypervisor. Each such stop gets its own span: running, stopped, running. So does each part
+// of a wait for a CPU in which t was throttled.
 func (l *timeline) changeState(t *thread, next state, now int64, c *cpu) {
-	remaining := period{max(t.stateSince, l.traceStart), now}
+	whole := period{max(t.stateSince, l.traceStart), now}
+	var stops, throttledParts []period
 	if t.state == running || t.state == runnable {
-		for _, stop := range c.stops {
-			stop = stop.clippedTo(remaining)
-			if stop.length() > 0 {
-				l.emitSpan(t, t.state, period{remaining.from, stop.from}, c)
-				l.emitSpan(t, l.cpuStopState, stop, c)
-				remaining.from = stop.to
-			}
+		stops = c.stops
+	}
+	cpuUser := noCPUUser
+	if t.state == runnable && whole.length() > tickPeriodNs {
+		throttledParts = l.quotas.throttledParts(whole, c)
+		if len(throttledParts) == 0 { // otherwise, that program only took a CPU that t could not use
+			cpuUser = l.cpuUserSince(whole.from, c)
 		}
 	}
-	l.emitSpan(t, t.state, remaining, c)
+	emitOwn := func(p period) { l.emitSpan(t, t.state, p, cpuUser) }
+	emitStopped := func(_, p period) { l.emitSpan(t, l.cpuStopState, p, noCPUUser) }
+	emitThrottled := func(_, p period) { l.emitSpan(t, throttled, p, noCPUUser) }
+	partition(throttledParts, whole, func(p period) { partition(stops, p, emitOwn, emitStopped) }, emitThrottled)
 	t.state = next
 	t.stateSince = max(now, t.stateSince) // some callers pass a time in the past
 	t.initialStack = nil
@@ -286,13 +321,9 @@ func (l *timeline) changeState(t *thread, next state, now int64, c *cpu) {
 
 // emitSpan reports to l.emit that t spent the period p in the state st, together with the function
 // names of t's stack. It skips very short periods and the state unknown.
-func (l *timeline) emitSpan(t *thread, st state, p period, c *cpu) {
+func (l *timeline) emitSpan(t *thread, st state, p period, cpuUser string) {
 	if st == unknown || p.length() < minSpanNs {
 		return
-	}
-	cpuUser := noCPUUser
-	if st == runnable && p.length() > tickPeriodNs {
-		cpuUser = l.cpuUserSince(p.from, c)
 	}
 	chain := t.chain
 	if st != blocked && st != running {
@@ -317,9 +348,13 @@ func (l *timeline) cpuUserSince(since int64, c *cpu) string {
 // threads and CPUs.
 func (l *timeline) endAllThreads(now int64) {
 	for id, t := range l.threads {
+		end := now
+		if t.state == runnable {
+			end = l.quotas.knownUntil(now)
+		}
 		if t.state != running {
 			// The thread's CPU is unknown. An empty cpu attributes no time to a stopped CPU.
-			l.changeState(t, unknown, now, new(cpu))
+			l.changeState(t, unknown, end, new(cpu))
 		}
 		l.endThread(id)
 	}

@@ -33,8 +33,9 @@ func newScript() *script {
 	s.timeline = timeline{
 		symbols: &symbols{kernel: []kernelSymbol{{faultAddress, "filemap_fault"}, {oddAddress, "odd_driver_wait"}}},
 		sites:   newSiteTable(), threads: make(map[uint32]*thread), cpuStopState: cpuStolen,
-		isTraced: func(pid uint32) bool { return pid == worker.id },
-		emit:     newThreadStalls(s.tally).add,
+		isTraced:    func(pid uint32) bool { return pid == worker.id },
+		readThreads: func() map[uint32]*thread { return make(map[uint32]*thread) },
+		emit:        newThreadStalls(s.tally).add,
 	}
 	return s
 }
@@ -96,6 +97,56 @@ func TestTimeline_FindsTheStallsOfAThread(t *testing.T) {
 				s.leave(0, blocked, faultAddress)
 				s.add(&event{kind: eventsLost})
 				s.resume(9*ms, 9*ms)
+			},
+			map[string]int64{},
+		},
+		"a thread that hangs is found again after lost events": {
+			func(s *script) {
+				hung := &thread{name: worker.name, state: blocked, stateSince: 30 * ms, initialStack: []string{"filemap_fault"}}
+				s.readThreads = func() map[uint32]*thread { return map[uint32]*thread{worker.id: hung} }
+				s.leave(0, blocked, faultAddress)
+				s.add(&event{kind: ticked, at: 20 * ms, cpu: 1})
+				s.add(&event{kind: eventsLost})
+			},
+			map[string]int64{key(FaultRead): 90 * ms},
+		},
+		"a tick of the host's process does not make idle time stolen": {
+			func(s *script) {
+				s.add(&event{kind: ticked, at: ms}) // in a container, its PID is 0
+				s.add(&event{kind: switched, at: ms, pid: worker.id, prev: worker, prevState: runnable})
+				s.add(&event{kind: switched, at: 51 * ms, next: worker})
+			},
+			map[string]int64{key(NoCPU): 50 * ms},
+		},
+		"a quota gets no more time than cpu.stat reports": {
+			func(s *script) {
+				s.quotas.releases = []release{{period{45 * ms, 55 * ms}, 30 * ms}}
+				s.leave(0, runnable)
+				s.resume(50*ms, 50*ms)
+			},
+			map[string]int64{key(Quota): 30 * ms, key(NoCPU): 20 * ms},
+		},
+		"a quota gets no time in which the CPU ran the process": {
+			func(s *script) {
+				s.quotas.releases = []release{{period{45 * ms, 55 * ms}, 400 * ms}} // on many CPUs
+				s.leave(0, runnable)
+				s.cpus[0].addUserCode(period{0, 10 * ms})
+				s.resume(50*ms, 50*ms)
+			},
+			map[string]int64{key(Quota): 40 * ms, key(NoCPU): 10 * ms},
+		},
+		"a quota gets no wait that ends before the throttling does": {
+			func(s *script) {
+				s.quotas.releases = []release{{period{45 * ms, 55 * ms}, 400 * ms}}
+				s.leave(0, runnable)
+				s.resume(20*ms, 20*ms)
+			},
+			map[string]int64{key(NoCPU): 20 * ms},
+		},
+		"a throttling that outlasts the trace is no wait for a CPU": {
+			func(s *script) {
+				s.quotas.releases = []release{{period{0, 10 * ms}, 90 * ms}}
+				s.leave(20*ms, runnable)
 			},
 			map[string]int64{},
 		},

@@ -32,6 +32,9 @@ type tracer struct {
 	events       *perfEvents
 	timeline     timeline
 	tally        *tally
+	jvm          *jvmPauses
+	ioLimit      string
+	unseen       []string
 	wallStart    time.Time
 	tracedPeriod period
 	stopAt       chan int64
@@ -51,7 +54,7 @@ func newSymbols() (*symbols, error) {
 // the initial threads from the process main.
 //
 // A background goroutine calls emit for each span, which is a period that a thread spent in one
-// state. If the hypervisor or a signal stopped the thread, the span is also added to stalls.
+// state. If the hypervisor, a quota or a signal stopped the thread, the span is also added to stalls.
 func startTracer(
 	symbolTable *symbols, main procfs.Proc, isTraced func(pid uint32) bool, stalls *tally, emit func(*thread, span),
 ) (*tracer, error) {
@@ -62,21 +65,30 @@ func startTracer(
 		cpuStopState = cpuStolen
 	}
 	userStacks := symbolTable.goFunctions != nil // only a Go program's addresses can be resolved
+	cpuGroups, ioGroups := cgroupDirs(main, "cpu"), cgroupDirs(main, "blkio")
 	events, err := openPerfEvents(userStacks)
 	if err != nil {
 		return nil, err
 	}
 	t := &tracer{events: events, tally: stalls, stopAt: make(chan int64), done: make(chan struct{})}
+	t.jvm = newJVMPauses(openHsperfdata(main), stalls)
+	t.ioLimit = ioLimit(ioGroups)
+	if len(cpuGroups) == 0 {
+		t.unseen = append(t.unseen, "The cgroup of the process is not visible, so a CPU quota looks like a wait for a CPU.")
+	}
 	t.timeline = timeline{
 		symbols:      symbolTable,
 		sites:        newSiteTable(),
 		isTraced:     isTraced,
 		cpuStopState: cpuStopState,
 		threads:      existingThreads(main.PID),
+		readThreads:  func() map[uint32]*thread { return existingThreads(main.PID) },
+		quotas:       newQuotas(cpuGroups),
 		emit: func(th *thread, s span) {
-			if s.site.state == cpuStolen || s.site.state == signalStopped {
+			if s.site.state == cpuStolen || s.site.state == throttled || s.site.state == signalStopped {
 				stalls.addMachineStall(s)
 			}
+			t.jvm.add(th, s)
 			emit(th, s)
 		},
 	}
@@ -98,13 +110,22 @@ func (t *tracer) run() {
 		select {
 		case <-ticker.C:
 			// Leave the newest events, because another CPU may still report earlier ones.
-			t.events.read(monotonicNanos()-int64(readInterval), &t.timeline)
+			t.read(monotonicNanos() - int64(readInterval))
 		case end := <-t.stopAt:
-			t.events.read(end, &t.timeline)
+			t.read(end)
 			t.timeline.endAllThreads(end)
+			t.jvm.finish(end)
 			return
 		}
 	}
+}
+
+// read processes the events up to a time in the past. It first polls the counters that explain them.
+func (t *tracer) read(until int64) {
+	t.timeline.quotas.poll()
+	t.jvm.poll()
+	t.events.read(until, &t.timeline)
+	t.jvm.countUntil(until)
 }
 
 // stop ends the trace now, and waits until the remaining events have been processed.
@@ -118,6 +139,12 @@ func (t *tracer) stop() {
 func (t *tracer) explanation() *Explanation {
 	e := &Explanation{Start: t.wallStart, Duration: time.Duration(t.tracedPeriod.length()), LostEvents: t.events.lost}
 	t.tally.fill(e)
+	t.timeline.quotas.fill(e)
+	e.IOLimit, e.Unseen = t.ioLimit, t.unseen
+	if t.jvm.isJVM && t.jvm.file == nil {
+		e.Unseen = append(e.Unseen, "The JVM shares no counters, as with -XX:+PerfDisableSharedMem,"+
+			" so its pauses are estimated from the activity of its threads.")
+	}
 	return e
 }
 
@@ -127,7 +154,7 @@ func monotonicNanos() int64 {
 	return t.Nano()
 }
 
-// existingThreads reads the initial states of a process's threads from /proc. A thread that already
+// existingThreads reads the present states of a process's threads from /proc. A thread that already
 // hangs produces no events, so the trace would otherwise miss it.
 //
 // The map's keys are the host's thread IDs, which the kernel's events use. A container does not see
@@ -142,7 +169,7 @@ func existingThreads(pid int) map[uint32]*thread {
 		if err != nil { // the thread has just ended
 			continue
 		}
-		t := &thread{tid: uint32(p.PID)}
+		t := &thread{tid: uint32(p.PID), stateSince: monotonicNanos()}
 		copy(t.name[:], stat.Comm)
 		switch stat.State {
 		case "D": // uninterruptible sleep

@@ -57,12 +57,14 @@ says "no huge pages"
 check "without pressure stall information" start -p User=root -p InaccessiblePaths=/proc/pressure "${run[@]}"
 says "no stall times"
 
-# Switching a tracepoint on or off patches the kernel's code. Under QEMU 7.2 that occasionally hangs
-# another CPU, even without loadgen, so this check comes last and has one CPU.
+# Switching a tracepoint or a CPU quota on or off patches the kernel's code. Under QEMU 7.2 that
+# occasionally hangs another CPU, even without loadgen, so these checks come last and have one CPU.
 echo 0 > /sys/devices/system/cpu/cpu1/online
 check "root: explain names cold mapped reads and syncs" root /opt/bin/explain.test -known-causes -test.v -test.run='KnownCauses_AreNamed/mapped-read|KnownCauses_AreNamed/sync'
 says "PASS: .*/mapped-read"
 says "PASS: .*/fsync"
+check "root: explain names a CPU quota" root /opt/bin/explain.test -known-causes -test.v -test.run=KnownCauses_AQuota
+says "PASS: .*/parent"
 
 echo "done (${SECONDS}s)"
 exit $failed
