@@ -53,6 +53,8 @@ type Explanation struct {
 	// SlowCalls is the measured time of the slow calls of each operation, where the store measures it.
 	// The totals of that operation include what is left of it as NotExplained.
 	SlowCalls map[string]time.Duration `json:"slow_calls_ns,omitempty"`
+	// MostCPUWait is the most time that a single thread waited for a CPU, background threads excepted.
+	MostCPUWait time.Duration `json:"-"`
 	// LostEvents counts what the kernel dropped because the tracer was too slow. Stalls are then missing.
 	LostEvents uint64 `json:"lost_events"`
 	// Exited reports that a watched process ended before the trace did.

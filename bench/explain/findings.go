@@ -6,20 +6,21 @@ import (
 	"time"
 )
 
-// A cause is trouble if it reaches one of these limits. The shares are those of the trace's duration
-// that one pool of threads, or the whole process, has lost.
+// A cause is trouble if it reaches one of these limits.
 const (
 	// LongStall is the length from which a single stall matters.
-	LongStall    = 100 * time.Millisecond
+	LongStall = 100 * time.Millisecond
+	// troubleShare is the share of the time that a pool of threads, or the whole process, has lost.
 	troubleShare = 0.05
-	// Threads that wake up together queue for the CPUs even on a healthy machine.
-	troubleShareOfCPUWaits = 0.25
+	// starvedShare replaces it for waits for a CPU, and applies to a single thread. The threads of a
+	// healthy pool wake up together and queue for the CPUs, so their sum says little.
+	starvedShare = 1.0 / 3
 )
 
 // backgroundThreads are the threads of RocketMQ, Redis, the JVM and our store that serve no requests.
 // Linux truncates their names to 15 bytes.
 const backgroundThreads = "*Flush* *flush* GroupCommit* AllocateMapped* StoreScheduled* BrokerControlle*" +
-	" bio_* *CompilerThre* G1* GC*Thread " + Destroy + " " + Background
+	" ScheduleMessage TransactionMetr bio_* *CompilerThre* G1* GC*Thread " + Destroy + " " + Background
 
 // A Finding is the time that a process lost to one cause.
 type Finding struct {
@@ -49,7 +50,7 @@ func (e *Explanation) Findings() (findings []Finding, routine []Total) {
 		}
 	}
 	for _, totals := range byCause {
-		findings = append(findings, newFinding(totals, e.Duration))
+		findings = append(findings, e.newFinding(totals))
 	}
 	slices.SortFunc(findings, func(a, b Finding) int {
 		return cmp.Or(cmp.Compare(b.severity, a.severity), cmp.Compare(b.Lost, a.Lost), cmp.Compare(a.Cause, b.Cause))
@@ -58,7 +59,7 @@ func (e *Explanation) Findings() (findings []Finding, routine []Total) {
 }
 
 // newFinding evaluates the totals of one cause, which must be sorted largest first.
-func newFinding(totals []Total, traced time.Duration) Finding {
+func (e *Explanation) newFinding(totals []Total) Finding {
 	f := Finding{Cause: totals[0].Cause, Totals: totals}
 	if i := slices.IndexFunc(totals, func(t Total) bool { return t.Operation == Machine }); i >= 0 {
 		f.WholeProcess = true
@@ -69,15 +70,16 @@ func newFinding(totals []Total, traced time.Duration) Finding {
 		f.Longest = max(f.Longest, t.Longest)
 	}
 	// A pool does not become more important by having more threads, so its share ends at 1.
-	share := min(f.Totals[0].Total.Seconds()/traced.Seconds(), 1)
-	limit, weight := troubleShare, 1.0
+	share := min(f.Totals[0].Total.Seconds()/e.Duration.Seconds(), 1)
+	frequent, weight := share >= troubleShare, 1.0
 	switch {
 	case f.WholeProcess: // it delays every request, and prolongs the other stalls
 		weight = 3
 	case f.Cause.isCPUWait(): // it often follows another stall, when all threads catch up at once
-		limit, weight = troubleShareOfCPUWaits, 0.5
+		weight = 0.5
+		frequent = min(share, e.MostCPUWait.Seconds()/e.Duration.Seconds()) >= starvedShare
 	}
-	f.Trouble = share >= limit || f.Longest >= LongStall
+	f.Trouble = frequent || f.Longest >= LongStall
 	if f.Trouble {
 		f.severity = weight * max(share/troubleShare, f.Longest.Seconds()/LongStall.Seconds())
 	}

@@ -30,6 +30,7 @@ type tally struct {
 	totals         map[totalKey]*Total
 	longest        map[string][]Stall // by operation
 	lostNsByStack  map[sampleKey]int64
+	mostCPUWait    time.Duration
 	slowCallTime   map[string]time.Duration
 	machinePeriods map[Cause][]period // the latest stalls of Machine, in order and without overlaps
 }
@@ -195,6 +196,7 @@ func (t *tally) fill(e *Explanation) {
 	}
 	slices.SortFunc(e.Longest, longerFirst)
 	e.Threshold = t.threshold
+	e.MostCPUWait = t.mostCPUWait
 	e.SlowCalls = t.slowCallTime
 	e.Profile = newProfile(t.lostNsByStack, e.Start, e.Duration)
 }

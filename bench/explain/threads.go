@@ -3,6 +3,7 @@ package explain
 import (
 	"cmp"
 	"strings"
+	"time"
 )
 
 const (
@@ -84,6 +85,12 @@ func (ts *threadStalls) finish(t *thread, stall *threadStall) {
 			operation = cmp.Or(stall.lastGoSite.operation, operation)
 		}
 		ts.tally.addStall(operation, stall.parts)
+		for _, s := range stall.parts {
+			if s.site.cause.isCPUWait() && !matchesAny(operation, backgroundThreads) {
+				t.cpuWaitNs += s.length()
+			}
+		}
+		ts.tally.mostCPUWait = max(ts.tally.mostCPUWait, time.Duration(t.cpuWaitNs))
 	}
 	*stall = threadStall{parts: stall.parts[:0]} // reuses the slice
 }

@@ -83,6 +83,7 @@ type thread struct {
 	chain            []uint64 // its stack in this state, if known
 	initialStack     []string // replaces chain for a thread that was blocked before the trace began
 	wokenBeforeSleep bool     // a wake-up came while it was still on its way to sleep
+	cpuWaitNs        int64    // in all of its stalls
 }
 
 // A cpu is what the timeline remembers about one CPU.

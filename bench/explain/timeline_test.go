@@ -61,6 +61,23 @@ func lostTimes(t *tally) map[string]int64 {
 	return lost
 }
 
+func TestFindings_CPUWaitsAreTroubleOnlyIfOneThreadStarves(t *testing.T) {
+	for poolSize, want := range map[int64]bool{1: true, 10: false} {
+		stalls := newThreadStalls(newTally())
+		pool := make([]thread, poolSize)
+		for i := range int64(100) {
+			next := &pool[i%poolSize]
+			stalls.add(next, span{period{10 * i * ms, (10*i + 6) * ms}, classify(runnable, nil)})
+			stalls.add(next, span{site: classify(idle, nil)})
+		}
+		e := &Explanation{Duration: time.Second}
+		stalls.tally.fill(e)
+		if findings, _ := e.Findings(); findings[0].Trouble != want {
+			t.Errorf("with %d threads, got %+v, want Trouble to be %v", poolSize, findings[0], want)
+		}
+	}
+}
+
 func TestTimeline_FindsTheStallsOfAThread(t *testing.T) {
 	key := func(c Cause) string { return "worker/" + string(c) + "/" }
 	shortFaults := func(work int64) func(*script) {

@@ -79,7 +79,7 @@ func TestConclusion_BlamesWhatDelaysRequestsMost(t *testing.T) {
 		{"GroupCommitServ", explain.Sync, 3000, 3},
 		{"FlushConsumeQue", explain.Sync, 10, 300},
 		{"C2 CompilerThre", explain.NoCPU, 1000, 4},
-		{"SendMessageThre", explain.NoCPU, 500, 2},
+		{"SendMessageThre", explain.NoCPU, 2500, 2},
 		{"PullMessageThre", explain.NoCPU, 500, 2},
 		{"NettyServerCode", explain.NoCPU, 500, 2},
 		{explain.Machine, explain.GC, 10, 9},
@@ -104,6 +104,9 @@ func TestConclusion_BlamesWhatDelaysRequestsMost(t *testing.T) {
 			e := &explain.Explanation{Duration: 10 * time.Second, IOLimit: "rbps=1"}
 			for _, s := range slices.Concat(healthy, c.added) {
 				addStalls(e, s.thread, s.cause, "", s.count, s.ms)
+			}
+			if slices.Contains(c.added, starved) {
+				e.MostCPUWait = 8 * time.Second
 			}
 			watched := Traced{Config: "java", Explanation: e}
 			sentence, blamed := watched.Conclusion()

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -56,26 +57,25 @@ func (t Traced) Conclusion() (sentence string, blamed []explain.Cause) {
 	}
 	lost := t.loss(worst.Lost, worst.Longest)
 	if !worst.Trouble {
-		return fmt.Sprintf("No trouble is visible in %s: it had only minor stalls, such as %q for up to %s.",
+		return fmt.Sprintf("No trouble is visible in %s: it had only short stalls, such as %q for up to %s.",
 			t.name(), worst.Cause, lost.longestText()), nil
 	}
-	largest := worst.Totals[0]
-	return fmt.Sprintf("The main cause of stalls in %s is %q: its threads lost %s per second, above all %s.",
-		t.name(), causeLabel(largest), lost.perSecondText(), printable(largest.Operation)), []explain.Cause{worst.Cause}
+	return fmt.Sprintf("The main cause of stalls in %s is %q: its threads together lost %s per second, up to %s at a time.",
+		t.name(), causeLabel(worst.Totals[0]), lost.perSecondText(), lost.longestText()), []explain.Cause{worst.Cause}
 }
 
-// requestCauses returns a clause with the largest cause of appends, and one for lookups. blamed has
-// those of the two causes that are trouble.
+// requestCauses returns a clause with the largest cause of appends, and one for lookups, the larger
+// first. blamed has those of the two causes that are trouble.
 func (t Traced) requestCauses(findings []explain.Finding) (clauses []string, blamed []explain.Cause) {
-	totals := t.Explanation.Totals
-	for _, operation := range []string{explain.Append, explain.Lookup} {
-		i := slices.IndexFunc(totals, func(total explain.Total) bool { return total.Operation == operation })
-		if i < 0 {
+	largerFirst := func(a, b explain.Total) int { return cmp.Compare(b.Total, a.Total) }
+	pending := map[string]bool{explain.Append: true, explain.Lookup: true}
+	for _, largest := range slices.SortedStableFunc(slices.Values(t.Explanation.Totals), largerFirst) {
+		if !pending[largest.Operation] {
 			continue
 		}
-		largest := totals[i]
-		clauses = append(clauses, fmt.Sprintf("%ss lost most to %q (%s/s)",
-			operation, causeLabel(largest), t.loss(largest.Total, largest.Longest).perSecondText()))
+		delete(pending, largest.Operation)
+		clauses = append(clauses, fmt.Sprintf("%ss lost the most time to %q (%s/s)",
+			largest.Operation, causeLabel(largest), t.loss(largest.Total, largest.Longest).perSecondText()))
 		if slices.ContainsFunc(findings, func(f explain.Finding) bool { return f.Trouble && f.Cause == largest.Cause }) {
 			blamed = append(blamed, largest.Cause)
 		}
@@ -127,8 +127,8 @@ func (t Traced) processNotes() (notes []string) {
 		for _, s := range longestFirst(t.Explanation.Longest) {
 			includes := func(total explain.Total) bool { return total.Operation == s.Operation && total.Cause == s.Cause }
 			if slices.ContainsFunc(findings[0].Totals, includes) {
-				notes = append(notes, fmt.Sprintf("Longest stall with the main cause: %s at %s (%s).",
-					formatDuration(s.Duration), t.formatStart(s), causeOf(s)))
+				notes = append(notes, fmt.Sprintf("The main cause's longest stall began at %s (%s).",
+					t.formatStart(s), causeOf(s)))
 				break
 			}
 		}

@@ -50,7 +50,7 @@ func StallsHTML(w io.Writer, title string, traced []Traced) error {
 	p := &stallsPage{
 		Conclusion: stallsConclusion(usableTraces),
 		Notes:      traceNotes(traced),
-		Conditions: slices.Concat([]string{blindSpots(usableTraces), title}, traceConditions(usableTraces)),
+		Conditions: slices.Concat([]string{title}, traceConditions(usableTraces), []string{blindSpots(usableTraces)}),
 		Legend:     causesLegend(groups),
 		Shares:     explainedShares(usableTraces),
 	}
