@@ -13,6 +13,7 @@ import (
 	"commitlab/engine/internal/logging"
 	"commitlab/engine/internal/recovery"
 	"commitlab/engine/internal/retention"
+	"commitlab/engine/internal/schedule"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
@@ -114,74 +115,89 @@ func newStore(lock *storedir.Locked, opt Options) *Store {
 	return s
 }
 
-// loadAndRecover opens the store's files, verifies the log, and then repairs what a crash has left
-// incomplete. Between these steps, it connects the store's parts. If it fails, the caller must call
-// abandon.
+// loadAndRecover takes the steps of Open that DESIGN.md lists, from after the lock to before the
+// background loops. If it fails, the caller must call abandon.
 func (s *Store) loadAndRecover() error {
 	began := time.Now()
-	opener, err := s.inspect()
+	opener, err := s.load()
 	if err != nil {
 		return err
 	}
-	return s.recoverInspected(opener, began)
+	diskFull := s.opt.retentionPolicy().DiskFull(s.diskWatch)
+	if err := opener.Inspect(); err != nil {
+		return err
+	}
+	if err := opener.Claim(); err != nil { // the first change to the directory
+		return err
+	}
+	if err := s.makeRoom(opener, diskFull); err != nil {
+		return err
+	}
+	recovered, err := opener.Recover()
+	if err != nil {
+		return err
+	}
+	s.recovery = newRecovery(recovered, opener.End.Offset, time.Since(began))
+	return s.buildServices(opener, recovered)
 }
 
-// inspect opens the store's files and verifies the log. It changes nothing, unless a repair has
-// asked for the old queues and index to be removed.
-func (s *Store) inspect() (*recovery.Opener, error) {
+// load opens the store's files, and creates the parts that read and write them. It changes nothing,
+// unless a repair has asked for the old queues and index to be removed.
+func (s *Store) load() (*recovery.Opener, error) {
 	if err := s.dir.ClearForRebuild(s.opt.disk.SyncDir); err != nil {
 		return nil, err
 	}
-	opener := recovery.NewOpener(s.recoveryConfig())
-	if err := s.load(opener); err != nil {
+	opener, err := recovery.Load(s.recoveryConfig())
+	if err != nil {
 		return nil, err
 	}
-	return opener, opener.Inspect(s.cleaner)
-}
-
-// recoverInspected applies what inspect has decided.
-func (s *Store) recoverInspected(opener *recovery.Opener, began time.Time) error {
-	s.connectDelivery(opener) // the cleaner must know which delayed messages are undelivered
-	if err := opener.Recover(); err != nil {
-		return err
-	}
-	s.connectDelivery(opener) // again, because recovery may have created delay queues
-	s.warnDelayed()
-	if err := opener.Finish(); err != nil {
-		return err
-	}
-	s.recovery = newRecovery(opener, time.Since(began))
-	return nil
-}
-
-// load opens the store's files, and creates the parts that work on them.
-func (s *Store) load(opener *recovery.Opener) error {
-	err := opener.Load()
-	// Take the parts even after an error, so that closeFiles closes them.
 	s.log = opener.Log
 	s.queues = opener.Queues
 	s.index = opener.Index
 	s.dispatch = opener.Dispatch
-	s.checkpoint = opener.Checkpoint
+	s.checkpointFile = opener.Checkpoint
+	s.diskWatch = s.newDiskWatch()
+	s.admission = s.newAdmission()
+	s.reader = recordReader{log: s.log, closing: s.closing}
+	s.writer = s.newWriter()
+	return opener, nil
+}
+
+// makeRoom deletes expired files that recovery does not need, if the disk is short of space.
+func (s *Store) makeRoom(opener *recovery.Opener, diskFull bool) error {
+	if s.opt.manualMaintenance {
+		return nil
+	}
+	limit, err := opener.DeletionLimit(diskFull)
 	if err != nil {
 		return err
 	}
-	s.diskWatch = s.newDiskWatch()
-	s.cleaner = s.newCleaner()
-	s.reader = recordReader{log: s.log, closing: s.closing}
-	s.writer = s.newWriter()
+	// This service never runs. It only shows which delayed messages wait in the unrecovered queues.
+	delivery := schedule.New(s.scheduleConfig(), opener.DelayOffsets, opener.Delivered())
+	retention.MakeRoom(s.retentionConfig(delivery, opener.StoreTimesMs()), limit)
+	return nil
+}
+
+// buildServices creates the parts that need a recovered store, and saves the first checkpoint.
+func (s *Store) buildServices(opener *recovery.Opener, recovered recovery.Result) error {
+	s.delivery = schedule.New(s.scheduleConfig(), opener.DelayOffsets, opener.Delivered())
+	s.warnDelayed()
+	s.queueFlusher = s.newQueueFlusher()
+	s.checkpoint = s.newCheckpointWriter()
+	if err := s.checkpointFile.Save(s.checkpoint.Current()); err != nil {
+		return err
+	}
+	s.queueEnds = retention.NewQueueEnds(s.dir, s.log, s.queues, s.queueFlusher, retention.QueueEndsState{
+		DurableBelow: recovered.QueuesDurable,
+		Saved:        opener.QueueEnds,
+		Unrestored:   recovered.UnrestoredEnds,
+	})
+	s.cleaner = retention.NewCleaner(s.retentionConfig(s.delivery, opener.StoreTimesMs()), s.queueEnds)
 	return nil
 }
 
 // start begins the background work of a recovered store.
 func (s *Store) start() {
-	s.connectQueueFlusher()
-	// Recovery could not delete log files whose queue entries were unsynced. The flusher can
-	// now sync the entries, so try again if the disk is still full.
-	if !s.opt.manualMaintenance && s.cleaner.DiskFull() {
-		s.cleaner.MakeRoom(time.Now(), s.cleaner.DeletableBelow())
-	}
-	s.cleaner.Start(time.Now())
 	s.log.Start()
 	s.services = newServices(s.jobs(), s.opt.Logger)
 	s.services.start()

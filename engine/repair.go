@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"commitlab/engine/audit"
 	"commitlab/engine/fsutil"
@@ -110,9 +109,11 @@ func (o Options) forRepair(dir storedir.Layout) Options {
 // recoverForRepair is like loadAndRecover, but also returns the ends of the queues whose records
 // have all expired. It saves them before recovery, which may truncate a queue at a corrupt entry.
 func (s *Store) recoverForRepair(ctx context.Context, levelsGiven bool) ([]storedir.QueueEnd, error) {
-	began := time.Now()
-	opener, err := s.inspect()
+	opener, err := s.load()
 	if err != nil {
+		return nil, err
+	}
+	if err := opener.Inspect(); err != nil {
 		return nil, err
 	}
 	if !levelsGiven && hasWaitingMessages(opener) {
@@ -122,13 +123,18 @@ func (s *Store) recoverForRepair(ctx context.Context, levelsGiven bool) ([]store
 	if err := errors.Join(err, ctx.Err()); err != nil {
 		return nil, err
 	}
-	if err := s.lock.Claim(); err != nil {
+	if err := opener.Claim(); err != nil {
 		return nil, err
 	}
-	if err := s.cleaner.QueueEnds.Replace(ends); err != nil {
+	if err := opener.ReplaceQueueEnds(ends); err != nil {
 		return nil, err
 	}
-	return ends, s.recoverInspected(opener, began)
+	recovered, err := opener.Recover()
+	if err != nil {
+		return nil, err
+	}
+	s.recovery.Clean = recovered.Clean
+	return ends, s.buildServices(opener, recovered)
 }
 
 // hasWaitingMessages reports whether the log has delayed messages past the saved delivery progress.
@@ -148,7 +154,7 @@ func (s *Store) expiredQueueEnds(opener *recovery.Opener) ([]storedir.QueueEnd, 
 	if err != nil {
 		return nil, err
 	}
-	ends := slices.Clone(s.cleaner.QueueEnds.Saved)
+	ends := slices.Clone(opener.QueueEnds)
 	for _, e := range entries {
 		if span := opener.End.QueueSpans[commitlog.QueueKey{Topic: e.Topic, ID: e.QueueID}]; span.To > 0 {
 			continue

@@ -190,7 +190,7 @@ func (s *Store) retentionSnapshot() RetentionSnapshot {
 		FreedBytes:    s.reaper.FreedBytes(),
 		ReaperBacklog: s.reaper.Backlog(),
 	}
-	if err := s.cleaner.Rejection(); err != nil {
+	if err := s.admission.Rejection(); err != nil {
 		r.PutRejection = err.Error()
 	}
 	return r
@@ -280,14 +280,13 @@ type LogRange struct {
 	To   int64 `json:"to"`
 }
 
-func newRecovery(opener *recovery.Opener, duration time.Duration) Recovery {
-	r := opener.Report
+func newRecovery(r recovery.Result, logEnd int64, duration time.Duration) Recovery {
 	return Recovery{
 		Clean:             r.Clean,
 		Reason:            r.Reason,
 		Duration:          duration,
 		StartOffset:       r.StartOffset,
-		EndOffset:         opener.End.Offset,
+		EndOffset:         logEnd,
 		Files:             r.Files,
 		FilesScanned:      r.FilesScanned,
 		BytesScanned:      r.BytesScanned,

@@ -37,6 +37,8 @@ type Store struct {
 	budgetShare *budget.Share
 	reaper      *segment.Reaper
 	diskWatch   *retention.DiskWatch
+	admission   *retention.Admission
+	queueEnds   *retention.QueueEnds
 	cleaner     *retention.Cleaner
 	log         *commitlog.Log
 	queues      *consumequeue.Table
@@ -45,13 +47,14 @@ type Store struct {
 	reader      recordReader
 	writer      recordWriter
 
-	dispatch     *dispatch.Dispatcher
-	queueFlusher *consumequeue.Flusher
-	delivery     *schedule.Service
-	checkpoint   *checkpoint.Writer
-	wakers       wakers
-	services     services
-	recovery     Recovery // not modified after Open
+	dispatch       *dispatch.Dispatcher
+	queueFlusher   *consumequeue.Flusher
+	delivery       *schedule.Service
+	checkpointFile *checkpoint.File
+	checkpoint     *checkpoint.Writer
+	wakers         wakers
+	services       services
+	recovery       Recovery // not modified after Open
 
 	// indexIncomplete is set if the index is missing keys at Close. The next Open adds them.
 	indexIncomplete bool
@@ -137,7 +140,7 @@ func (s *Store) finishQueues() error {
 	}
 	// Retention saves the next offsets of unsynced queues in a separate file. Remove the saved
 	// offsets that the sync has made unnecessary.
-	return s.cleaner.QueueEnds.Prune()
+	return s.queueEnds.Prune()
 }
 
 // finishIndex flushes the index during Close. A failure is only logged, because the next Open can
@@ -172,8 +175,8 @@ func (s *Store) closeFiles() error {
 		errs = append(errs, s.log.Close())
 	}
 	s.reaper.Stop()
-	if s.checkpoint != nil {
-		errs = append(errs, s.checkpoint.Close())
+	if s.checkpointFile != nil {
+		errs = append(errs, s.checkpointFile.Close())
 	}
 	return errors.Join(errs...)
 }

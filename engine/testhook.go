@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"slices"
 	"time"
 
 	"commitlab/engine/internal/commitlog"
@@ -35,6 +36,7 @@ func init() {
 			Delivery:      s.delivery,
 			Checkpointer:  s.checkpoint,
 			Cleaner:       s.cleaner,
+			Admission:     s.admission,
 			DiskWatch:     s.diskWatch,
 			Reaper:        s.reaper,
 			NeededFrom:    s.keepCachedFrom,
@@ -48,6 +50,11 @@ func init() {
 					}
 				}
 				panic("engine: no service " + name)
+			},
+			Restart: func(stopped *service.Loop) {
+				i := slices.IndexFunc(s.services, func(j job) bool { return j.loop == stopped })
+				s.services[i] = newServices(s.services[i:i+1], s.opt.Logger)[0]
+				s.services[i].loop.Start()
 			},
 			SetPutTimeouts: func(timeout time.Duration) {
 				s.writer.AppendTimeout = timeout

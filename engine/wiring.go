@@ -209,22 +209,30 @@ func (s *Store) newDiskWatch() *retention.DiskWatch {
 	return retention.NewDiskWatch(s.opt.retentionPolicy(), usage, reservedBytes, s.dir.CommitLogDir(), s.dir.ConsumeQueueDir())
 }
 
-// newCleaner creates the cleaner for the log, the queues and the index, which must be loaded.
-func (s *Store) newCleaner() *retention.Cleaner {
+func (s *Store) newAdmission() *retention.Admission {
 	var preallocatedDir string // the log directory, if each new file takes all its disk blocks at once
 	if s.opt.WarmUp || s.opt.MemoryLock {
 		preallocatedDir = s.dir.CommitLogDir()
 	}
-	return retention.NewCleaner(retention.Config{
+	return retention.NewAdmission(retention.AdmissionConfig{
+		Policy:          s.opt.retentionPolicy(),
+		Disk:            s.diskWatch,
+		WakeCleaner:     s.wakers.cleaner.Wake,
+		Manual:          s.opt.manualMaintenance,
+		PreallocatedDir: preallocatedDir,
+	})
+}
+
+func (s *Store) retentionConfig(delivery *schedule.Service, storeTimesMs []int64) retention.Config {
+	cfg := retention.Config{
 		Log:            s.log,
 		Disk:           s.diskWatch,
 		Reaper:         s.reaper,
-		QueueEnds:      retention.NewQueueEnds(s.dir, s.log, s.queues),
+		Admission:      s.admission,
 		Queues:         s.queues,
 		Dispatch:       s.dispatch,
-		Index:          s.index,
+		Delivery:       delivery,
 		Logger:         s.opt.Logger,
-		Waker:          s.wakers.cleaner,
 		Closing:        s.closing,
 		OnDestroy:      s.opt.destroyObserver(),
 		Policy:         s.opt.retentionPolicy(),
@@ -233,23 +241,27 @@ func (s *Store) newCleaner() *retention.Cleaner {
 		ReaderGrace:    s.opt.DestroyForceAfter,
 		Manual:         s.opt.manualMaintenance,
 		WaitForReaders: s.opt.Destroy == DestroyBlocking,
-
-		PreallocatedDir: preallocatedDir,
-	})
+		StoreTimesMs:   storeTimesMs,
+	}
+	if s.index != nil {
+		cfg.Index = s.index
+	}
+	return cfg
 }
 
 // newWriter returns the writer for puts, with its back-pressure.
 func (s *Store) newWriter() recordWriter {
 	gate := backpressure.NewGate(backpressure.Config{
 		Log:         s.log,
-		Cleaner:     s.cleaner,
+		Retention:   s.admission,
 		Dispatch:    s.dispatch,
 		VolumeBytes: retention.VolumeOf(s.dir).CapacityBytes,
 		Closing:     s.closing,
 	})
 	return recordWriter{
 		Log:           s.log,
-		Cleaner:       s.cleaner,
+		Admission:     s.admission,
+		Reaper:        s.reaper,
 		Gate:          gate,
 		Waits:         new(putwait.Counters),
 		SyncFlush:     s.opt.Flush == FlushSync,
@@ -261,13 +273,6 @@ func (s *Store) newWriter() recordWriter {
 			AppendCRC:      s.opt.AppendCRC,
 		},
 	}
-}
-
-// connectDelivery creates the service that delivers delayed messages.
-func (s *Store) connectDelivery(opener *recovery.Opener) {
-	s.delivery = schedule.New(s.scheduleConfig(), opener.DelayOffsets, opener.Delivered())
-	s.cleaner.Delivery = s.delivery
-	s.checkpoint.Delivery = s.delivery
 }
 
 func (s *Store) scheduleConfig() schedule.Config {
@@ -294,8 +299,8 @@ func (s *Store) scheduleConfig() schedule.Config {
 	}
 }
 
-func (s *Store) connectQueueFlusher() {
-	s.queueFlusher = consumequeue.NewFlusher(s.queues, consumequeue.FlusherOptions{
+func (s *Store) newQueueFlusher() *consumequeue.Flusher {
+	return consumequeue.NewFlusher(s.queues, consumequeue.FlusherOptions{
 		Interval:     s.opt.FlushConsumeQueueThoroughInterval,
 		LogFileBytes: s.opt.CommitLogFileBytes,
 		Appended:     s.log.Appended,
@@ -303,17 +308,34 @@ func (s *Store) connectQueueFlusher() {
 		OnSynced:     s.wakers.queuesSynced,
 		OnTruncated:  s.dispatch.QuarantineAfterSync,
 	})
-	s.checkpoint.QueueFlush = s.queueFlusher
-	s.cleaner.QueueEnds.Flusher = s.queueFlusher
 }
 
 func (s *Store) newQueueSyncer() *checkpoint.QueueSyncer {
 	return checkpoint.NewQueueSyncer(checkpoint.SyncerConfig{
-		Queues:      s.queues,
-		Flusher:     s.queueFlusher,
-		Dispatch:    s.dispatch,
-		Writer:      s.checkpoint,
-		Interval:    s.opt.FlushIntervalConsumeQueue,
-		UntilGrowth: s.idleUntilGrowth,
+		Flusher:         s.queueFlusher,
+		DurableBelow:    s.checkpointFile.Saved().Positions.QueuesDurable,
+		Dispatched:      s.dispatch.CompleteBelow,
+		LogBytesPerSync: s.queues.LogBytesPerSync,
+		Interval:        s.opt.FlushIntervalConsumeQueue,
+		UntilGrowth:     s.idleUntilGrowth,
 	})
+}
+
+func (s *Store) newCheckpointWriter() *checkpoint.Writer {
+	src := checkpoint.Sources{
+		Log:        s.log,
+		Dispatch:   s.dispatch,
+		Queues:     s.queueFlusher,
+		Replicated: s.opt.Replicated,
+		DelaysSaved: func() (logOffset, sum int64, known bool) {
+			if c := s.delivery.Covered(); c != nil {
+				return c.LogOffset, c.QueueOffsetSum, true
+			}
+			return 0, 0, false
+		},
+	}
+	if s.index != nil {
+		src.Index = s.index
+	}
+	return checkpoint.NewWriter(s.checkpointFile, src)
 }

@@ -10,6 +10,7 @@ import (
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/putwait"
 	"commitlab/engine/internal/retention"
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 )
 
@@ -17,7 +18,8 @@ import (
 // messages. It is safe for concurrent use.
 type recordWriter struct {
 	Log       *commitlog.Log
-	Cleaner   *retention.Cleaner
+	Admission *retention.Admission
+	Reaper    *segment.Reaper
 	Gate      *backpressure.Gate // nil if the caller waits for it
 	Waits     *putwait.Counters
 	Limits    message.Limits
@@ -65,7 +67,7 @@ func (w *recordWriter) admitAndAppend(d *putwait.Deadline, appendRecords func() 
 		return err
 	}
 	for {
-		freedBefore := w.Cleaner.Reaper.FreedFiles()
+		freedBefore := w.Reaper.FreedFiles()
 		err := appendRecords()
 		if err == nil {
 			return nil
@@ -74,11 +76,11 @@ func (w *recordWriter) admitAndAppend(d *putwait.Deadline, appendRecords func() 
 		if !fsutil.IsDiskFull(err) || !mayWaitForSpace {
 			return classify(err)
 		}
-		w.Cleaner.ReportNoSpace()
+		w.Admission.ReportNoSpace()
 		if waitErr := w.Gate.Wait(d); waitErr != nil {
 			return waitErr
 		}
-		if w.Cleaner.Reaper.FreedFiles() == freedBefore { // a retry would find no more space
+		if w.Reaper.FreedFiles() == freedBefore { // a retry would find no more space
 			return classify(err)
 		}
 	}
@@ -87,7 +89,7 @@ func (w *recordWriter) admitAndAppend(d *putwait.Deadline, appendRecords func() 
 // admit applies back-pressure: it waits until a put may append. It returns an error if the disk is
 // full or the wait fails.
 func (w *recordWriter) admit(d *putwait.Deadline) error {
-	if err := w.Cleaner.Rejection(); err != nil {
+	if err := w.Admission.Rejection(); err != nil {
 		return err
 	}
 	if w.Gate == nil { // the caller has already waited
@@ -96,7 +98,7 @@ func (w *recordWriter) admit(d *putwait.Deadline) error {
 	if err := w.Gate.Wait(d); err != nil {
 		return err
 	}
-	return w.Cleaner.Rejection() // retention may have found nothing to delete during the wait
+	return w.Admission.Rejection() // retention may have found nothing to delete during the wait
 }
 
 // AwaitDurable waits until the commit log is on disk up to the end of the given record.

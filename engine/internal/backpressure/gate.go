@@ -10,9 +10,7 @@ import (
 	"time"
 
 	"commitlab/engine/internal/commitlog"
-	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/putwait"
-	"commitlab/engine/internal/retention"
 )
 
 // The first waiting put polls. Between two polls, it sleeps for 1/pollDivisor of the time that it
@@ -27,11 +25,30 @@ const (
 // items have no blocks yet, and must fit in the margin above DiskWarningPercent.
 const undispatchedDivisor = 128
 
-// Config lists the parts of a store whose progress a Gate watches.
+// Log is what a Gate needs from the commit log.
+type Log interface {
+	Appended() int64
+	FlushRoom(logEnd int64) int64
+	MaxUnflushedBytes() int64
+	SyncFailure() error
+}
+
+// Dispatcher is what a Gate needs from the dispatcher.
+type Dispatcher interface {
+	BacklogBytes() int64
+	Failure() error
+}
+
+// Retention says whether a put at the end of the log must wait for a deletion.
+type Retention interface {
+	MustWait(logEnd int64) bool
+}
+
+// Config lists the parts of a store whose progress a Gate watches. Their methods must not block.
 type Config struct {
-	Log         *commitlog.Log
-	Cleaner     *retention.Cleaner
-	Dispatch    *dispatch.Dispatcher
+	Log         Log
+	Retention   Retention
+	Dispatch    Dispatcher
 	VolumeBytes int64           // capacity of the log's volume; 0 if unknown
 	Closing     <-chan struct{} // closed when the store begins to close
 }
@@ -127,10 +144,10 @@ func (g *Gate) lastCause() putwait.Cause { return putwait.Cause(g.cause.Load()) 
 
 // waitCause returns the background work that puts must wait for, or putwait.None.
 func (g *Gate) waitCause() putwait.Cause {
-	if g.cfg.Cleaner.MustWait() {
+	logEnd := g.cfg.Log.Appended()
+	if g.cfg.Retention.MustWait(logEnd) {
 		return putwait.Retention
 	}
-	logEnd := g.cfg.Log.Appended()
 	if logEnd < g.nextCheckOffset.Load() { // still within the room that an earlier call found
 		return putwait.None
 	}

@@ -5,21 +5,27 @@ import (
 
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
-	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/service"
 )
 
 // GrowthInterval is how often the QueueSyncer checks how far a growing log has been dispatched.
 const GrowthInterval = 10 * time.Millisecond
 
+// A Flusher syncs the consume queues; see consumequeue.Flusher.
+type Flusher interface {
+	Step(now time.Time) (int, error)
+	SyncAll() error
+	Durable() *consumequeue.DurableEntries
+}
+
 // SyncerConfig lists what a QueueSyncer works with.
 type SyncerConfig struct {
-	Queues      *consumequeue.Table
-	Flusher     *consumequeue.Flusher
-	Dispatch    *dispatch.Dispatcher
-	Writer      *Writer
-	Interval    time.Duration        // between the periodic runs of the Flusher
-	UntilGrowth func() time.Duration // for how long nothing new will be dispatched
+	Flusher         Flusher
+	DurableBelow    int64                // as in the saved checkpoint; recovery does not sync what it rebuilds
+	Dispatched      func() int64         // the log offset below which the queues are complete
+	LogBytesPerSync func() int64         // how much new log justifies a sync of all queues
+	Interval        time.Duration        // between the periodic runs of the Flusher
+	UntilGrowth     func() time.Duration // for how long nothing new will be dispatched
 }
 
 // A QueueSyncer is the service that runs the flusher of the consume queues: periodically, and for
@@ -32,14 +38,12 @@ type QueueSyncer struct {
 	bytesPerSync int64     // bytes of log between two syncs of all queues
 }
 
-// NewQueueSyncer returns a QueueSyncer. The Writer must not be running yet.
+// NewQueueSyncer returns a QueueSyncer.
 func NewQueueSyncer(cfg SyncerConfig) *QueueSyncer {
-	// Start at the saved checkpoint, because recovery does not sync the entries that it rebuilds.
-	syncedOffset := cfg.Writer.saved.Positions.QueuesDurable
 	return &QueueSyncer{
 		cfg:          cfg,
 		nextRun:      time.Now().Add(cfg.Interval),
-		syncedOffset: syncedOffset,
+		syncedOffset: cfg.DurableBelow,
 	}
 }
 
@@ -70,7 +74,7 @@ func (q *QueueSyncer) syncAllIfGrown() error {
 	if durable := q.cfg.Flusher.Durable(); durable != nil {
 		q.syncedOffset = max(q.syncedOffset, durable.Offset)
 	}
-	dispatched := q.cfg.Dispatch.CompleteBelow()
+	dispatched := q.cfg.Dispatched()
 	q.syncedOffset = min(q.syncedOffset, dispatched) // dispatched can fall during a queue repair
 	unsyncedBytes := dispatched - q.syncedOffset
 	if unsyncedBytes < q.bytesPerSync {
@@ -79,7 +83,7 @@ func (q *QueueSyncer) syncAllIfGrown() error {
 
 	// bytesPerSync depends on the number of queues and is costly to compute, so the check above
 	// used the value of an earlier call. Update it and check again.
-	q.bytesPerSync = max(commitlog.MaxFlushBytes, q.cfg.Queues.LogBytesPerSync())
+	q.bytesPerSync = max(commitlog.MaxFlushBytes, q.cfg.LogBytesPerSync())
 	if unsyncedBytes < q.bytesPerSync {
 		return nil
 	}

@@ -11,8 +11,8 @@
 //
 //	Load     opens the queues, the log and the index
 //	Inspect  FindStart ─► scan the log ─► FindEnd ─► FindDeletions
-//	Recover  make room ─► set the abort marker ─► truncate ─► rebuild the queues and the index
-//	Finish   saves the first checkpoint
+//	Claim    creates the missing files and directories
+//	Recover  set the abort marker ─► truncate ─► rebuild the queues and the index
 //
 // Load and Inspect write nothing, so a rejected directory is left as it was.
 //

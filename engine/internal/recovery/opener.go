@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"errors"
 	"log/slog"
 
 	"commitlab/engine/internal/checkpoint"
@@ -8,7 +9,6 @@ import (
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/index"
-	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/storedir"
 )
 
@@ -36,35 +36,38 @@ type Config struct {
 	BeforeMapping func(queues *consumequeue.Table)
 }
 
-// An Opener recovers one store directory. Call Load, Inspect, Recover and Finish in this order.
+// An Opener recovers one store directory. Call Inspect, Claim and Recover in this order. The
+// exported fields are its findings, which the caller only reads.
 type Opener struct {
-	// Load sets these parts, except a disabled index. The caller must close those that are not
-	// nil, even after an error.
+	// The caller of Load must close these parts. Index is nil if the index is disabled.
 	Log        *commitlog.Log
 	Queues     *consumequeue.Table
 	Index      *index.Set
 	Dispatch   *dispatch.Dispatcher
-	Checkpoint *checkpoint.Writer
+	Checkpoint *checkpoint.File
 
-	LoadedCheckpoint storedir.Checkpoint   // as Load found it
-	DelayOffsets     storedir.DelayOffsets // as Load found them
-	End              End                   // set by Inspect
-	Report           Report
+	DelayOffsets storedir.DelayOffsets
+	QueueEnds    []storedir.QueueEnd
+	End          End // set by Inspect
 
-	cfg            Config
-	onDisk         Directory
-	skippedEarlier commitlog.Ranges // corrupt ranges that an earlier recovery skipped
-	cleaner        *retention.Cleaner
-	diskFull       bool // before the scan
-	start          Start
-	deliveries     Deliveries
+	cfg              Config
+	result           Result
+	loadedCheckpoint storedir.Checkpoint
+	onDisk           Directory
+	skippedEarlier   commitlog.Ranges // corrupt ranges that an earlier recovery skipped
+	start            Start
+	deliveries       Deliveries
 
 	// inferredDeletions holds all deleted topics if Inspect has detected a new one, or else nil.
 	inferredDeletions storedir.DeletedTopics
 }
 
-// A Report says what an Opener has found and done. See engine.Recovery for the fields.
-type Report struct {
+// A Result says what recovery has found and done.
+type Result struct {
+	QueuesDurable  int64               // log offset below which all queue entries are on disk
+	UnrestoredEnds []storedir.QueueEnd // saved ends that could not be written to their queues
+
+	// See engine.Recovery for the other fields.
 	Clean             bool
 	Reason            string
 	StartOffset       int64
@@ -79,12 +82,27 @@ type Report struct {
 	NewlySkipped      int
 }
 
-// NewOpener returns an Opener that has not touched the directory yet.
-func NewOpener(cfg Config) *Opener { return &Opener{cfg: cfg} }
-
 // Load opens the consume queues, the commit log and the index without changing them. It also
 // creates the dispatcher and reads the delivery progress.
-func (o *Opener) Load() error {
+func Load(cfg Config) (*Opener, error) {
+	o := &Opener{cfg: cfg}
+	err := o.load()
+	if err == nil {
+		return o, nil
+	}
+	if o.Index != nil {
+		err = errors.Join(err, o.Index.Close())
+	}
+	if o.Queues != nil {
+		o.Queues.Close()
+	}
+	if o.Log != nil {
+		err = errors.Join(err, o.Log.Close())
+	}
+	return nil, err
+}
+
+func (o *Opener) load() error {
 	if err := o.cfg.Lock.HoldSubdirectories(); err != nil {
 		return err
 	}
@@ -114,16 +132,9 @@ func (o *Opener) Load() error {
 	return o.loadDelayOffsets()
 }
 
-// Inspect verifies the log and decides what Recover will do. It changes no file. The cleaner must
-// be connected to the parts that Load has opened.
-func (o *Opener) Inspect(cleaner *retention.Cleaner) (err error) {
-	o.cleaner = cleaner
-	cleaner.QueueEnds.Saved, err = o.cfg.Dir.LoadQueueEnds()
-	if err != nil {
-		return err
-	}
+// Inspect verifies the log and decides what Recover will do. It changes no file.
+func (o *Opener) Inspect() error {
 	o.start = FindStart(o.onDisk)
-	o.diskFull = cleaner.DiskFull()
 	if err := o.findEnd(); err != nil {
 		return err
 	}
@@ -133,34 +144,24 @@ func (o *Opener) Inspect(cleaner *retention.Cleaner) (err error) {
 	return o.findDeletions()
 }
 
-// Recover truncates all files to the end of the log, and completes the queues and the index. The
-// cleaner must already know which delayed messages are undelivered.
-func (o *Opener) Recover() error {
-	if err := o.claimDirectory(); err != nil {
-		return err
-	}
-	if !o.cleaner.Manual {
-		if err := o.makeRoom(); err != nil {
-			return err
-		}
-	}
+// Recover creates the abort marker, truncates all files to the end of the log, and completes the
+// queues and the index.
+func (o *Opener) Recover() (Result, error) {
 	if err := o.saveInferredDeletions(); err != nil {
-		return err
+		return Result{}, err
 	}
 	// From here on, a crash can leave the queues and the index incomplete.
 	if err := o.cfg.Dir.AbortMarker().Set(); err != nil {
-		return err
+		return Result{}, err
 	}
 	if err := o.truncate(); err != nil {
-		return err
+		return Result{}, err
 	}
-	return o.rebuildAndFlush()
-}
-
-// Finish creates any missing spare files, and saves the first checkpoint of the recovered store.
-func (o *Opener) Finish() error {
+	if err := o.rebuildAndFlush(); err != nil {
+		return Result{}, err
+	}
 	o.cfg.Dir.MakeSpares()
-	return o.Checkpoint.Save(o.Checkpoint.Current())
+	return o.result, nil
 }
 
 // Delivered returns the delayed messages that Inspect found to be delivered already. It maps each

@@ -1,16 +1,17 @@
 package recovery
 
 import (
-	"time"
+	"slices"
 
 	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 )
 
-// claimDirectory makes the first changes to a store directory, after Inspect has found it
+// Claim makes the first changes to a store directory, after Inspect has found it
 // acceptable. It creates the lock file, any missing subdirectories and the checkpoint file. The
 // directory entries are synced later, when the abort marker is created.
-func (o *Opener) claimDirectory() error {
+func (o *Opener) Claim() error {
 	dir := o.cfg.Dir
 	if err := o.cfg.Lock.Claim(); err != nil {
 		return err
@@ -30,38 +31,41 @@ func (o *Opener) claimDirectory() error {
 	return o.Checkpoint.Open()
 }
 
-// makeRoom initializes the cleaner's clock from the store times in the log, and deletes expired
-// files if disk usage is above DiskMaxUsedPercent.
-func (o *Opener) makeRoom() error {
-	storeTimesMs := []int64{o.End.LatestStoreMs}
-	for _, head := range o.onDisk.LogFiles {
-		storeTimesMs = append(storeTimesMs, head.StoreMs)
+// ReplaceQueueEnds saves the queue ends that Recover is to restore. Call it after Claim.
+func (o *Opener) ReplaceQueueEnds(ends []storedir.QueueEnd) error {
+	if slices.Equal(ends, o.QueueEnds) {
+		return nil
 	}
-	o.cleaner.StartClock(time.Now(), storeTimesMs...)
-	limit, err := o.deletionLimit()
-	if err != nil {
-		return err
-	}
-	o.cleaner.MakeRoom(time.Now(), limit)
-	return nil
+	o.QueueEnds = ends
+	return o.cfg.Dir.SaveQueueEnds(ends)
 }
 
-// deletionLimit returns the log offset below which recovery may delete expired files.
+// StoreTimesMs returns the latest store time that Inspect has seen, and the first one of each log
+// file.
+func (o *Opener) StoreTimesMs() []int64 {
+	times := []int64{o.End.LatestStoreMs}
+	for _, head := range o.onDisk.LogFiles {
+		times = append(times, head.StoreMs)
+	}
+	return times
+}
+
+// DeletionLimit returns the log offset below which expired files may be deleted before Recover.
 //
 // Normally, all records from which the queues will be rebuilt are kept. A full disk needs more
 // space, so only the last such record of each queue is kept, which is enough to find the queue's
 // next offset. Delayed messages are kept too, because the cleaner sees only those in the queues.
 //
-// deletionLimit syncs the log if that is needed before a deletion.
-func (o *Opener) deletionLimit() (int64, error) {
+// DeletionLimit syncs the log if that is needed before a deletion.
+func (o *Opener) DeletionLimit(diskFull bool) (int64, error) {
 	limit := o.End.Offset
 	rebuildFrom := min(limit, o.start.QueuesFrom)
 	if len(o.Delivered()) > 0 { // the copies must be durable before their originals are deleted
-		if err := o.Log.SyncRange(o.LoadedCheckpoint.Positions.LogDurable, o.End.Offset); err != nil {
+		if err := o.Log.SyncRange(o.loadedCheckpoint.Positions.LogDurable, o.End.Offset); err != nil {
 			return 0, err
 		}
 	}
-	if !o.diskFull {
+	if !diskFull {
 		return rebuildFrom, nil
 	}
 	for queue, span := range o.End.QueueSpans {

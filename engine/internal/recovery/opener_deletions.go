@@ -38,7 +38,7 @@ func (o *Opener) warnOfMissingQueues(deleted storedir.DeletedTopics) {
 	if o.cfg.StartRule == FromFirstFile && len(o.Queues.All()) == 0 {
 		return // a deliberate rebuild of all queues, as in a repair
 	}
-	saved := o.LoadedCheckpoint.Positions
+	saved := o.loadedCheckpoint.Positions
 	missing := make(map[string][]int32)
 	for key, span := range o.End.QueueSpans {
 		hasLiveRecords := span.To > deleted[key.Topic].BeforeIn(key.ID)

@@ -11,25 +11,28 @@ import (
 	"commitlab/engine/internal/index"
 )
 
-// loadLastState reads what the last process left: the abort marker, the checkpoint and the list of
-// skipped ranges. It also creates the checkpoint writer, and initializes o.onDisk.
+// loadLastState reads what the last process left: the abort marker, the checkpoint, the queue ends
+// and the skipped ranges. It also initializes o.Checkpoint and o.onDisk.
 func (o *Opener) loadLastState() error {
 	dir := o.cfg.Dir
 	aborted, err := dir.AbortMarker().Present()
 	if err != nil {
 		return err
 	}
-	o.LoadedCheckpoint, err = dir.ReadCheckpoint()
+	o.loadedCheckpoint, err = dir.ReadCheckpoint()
 	if err != nil && !errors.Is(err, os.ErrNotExist) { // a new store has no checkpoint
 		return err
 	}
-	o.Checkpoint = checkpoint.NewWriter(dir, o.LoadedCheckpoint, o.cfg.Replicated)
-	o.Report.Clean = !aborted
+	o.Checkpoint = checkpoint.NewFile(dir, o.loadedCheckpoint)
+	o.result.Clean = !aborted
 	o.onDisk = Directory{
 		CleanShutdown:     !aborted,
-		Checkpoint:        o.LoadedCheckpoint,
+		Checkpoint:        o.loadedCheckpoint,
 		Rule:              o.cfg.StartRule,
 		LastIndexedOffset: noOffset, // until loadIndex finds an indexed record
+	}
+	if o.QueueEnds, err = dir.LoadQueueEnds(); err != nil {
+		return err
 	}
 	o.skippedEarlier, err = dir.LoadSkipped()
 	return err
@@ -40,13 +43,13 @@ func (o *Opener) loadLastState() error {
 // end.
 func (o *Opener) loadQueues() error {
 	options := o.queueOptions()
-	options.BinarySearchEnd = o.cfg.SearchQueueEnds && o.LoadedCheckpoint.Positions.Known
+	options.BinarySearchEnd = o.cfg.SearchQueueEnds && o.loadedCheckpoint.Positions.Known
 	if err := o.loadQueuesWith(options); err != nil {
 		return err
 	}
 	// The search can overshoot the end of a queue if stale entries follow it. After a clean
 	// shutdown, no entry should point past the checkpoint.
-	overshot := o.onDisk.CleanShutdown && o.Queues.MaxPhysical() > o.LoadedCheckpoint.Positions.QueuesDurable
+	overshot := o.onDisk.CleanShutdown && o.Queues.MaxPhysical() > o.loadedCheckpoint.Positions.QueuesDurable
 	matchesCheckpoint := o.onDisk.QueuesComplete && !overshot
 	if !options.BinarySearchEnd || matchesCheckpoint {
 		return nil
@@ -63,9 +66,9 @@ func (o *Opener) loadQueuesWith(options consumequeue.Options) (err error) {
 	if err != nil {
 		return err
 	}
-	saved := o.LoadedCheckpoint.Positions
+	saved := o.loadedCheckpoint.Positions
 	o.onDisk.QueuesComplete = o.Queues.Sum(saved.QueuesDurable) == saved.QueuesSum
-	o.Report.Queues = len(o.Queues.All())
+	o.result.Queues = len(o.Queues.All())
 	return nil
 }
 
@@ -73,7 +76,7 @@ func (o *Opener) queueOptions() consumequeue.Options {
 	options := o.cfg.Queues
 	options.CleanShutdown = o.onDisk.CleanShutdown
 	options.Files.UncleanShutdown = !o.onDisk.CleanShutdown
-	options.DurableLogEnd = o.LoadedCheckpoint.Positions.QueuesDurable
+	options.DurableLogEnd = o.loadedCheckpoint.Positions.QueuesDurable
 	return options
 }
 
@@ -86,7 +89,6 @@ func (o *Opener) loadLog() (err error) {
 	if err != nil {
 		return err
 	}
-	o.Checkpoint.Log = o.Log
 	o.onDisk.LogFiles, err = o.Log.Heads()
 	return err
 }
@@ -98,7 +100,7 @@ func (o *Opener) loadIndex() (err error) {
 	log := o.Log
 	withTags := o.cfg.Dispatch.IndexTags
 	options := o.indexOptions()
-	saved := o.LoadedCheckpoint.Positions
+	saved := o.loadedCheckpoint.Positions
 	var searchFrom int64 // no missing index file begins below this log offset
 	// The index uses this callback to detect a missing index file. The callback outlives
 	// recovery, so it must not capture o, which could then never be freed.
@@ -110,7 +112,6 @@ func (o *Opener) loadIndex() (err error) {
 	if err != nil {
 		return err
 	}
-	o.Checkpoint.Index = keyIndex
 	if keyIndex.FilesSum(saved.Indexed) == saved.IndexFilesSum {
 		searchFrom = saved.Indexed
 	}
@@ -133,7 +134,7 @@ func (o *Opener) indexOptions() index.Options {
 	options := o.cfg.Index
 	options.Unclean = !o.onDisk.CleanShutdown
 	options.Files.UncleanShutdown = !o.onDisk.CleanShutdown
-	options.DurableMs = o.LoadedCheckpoint.IndexMs
+	options.DurableMs = o.loadedCheckpoint.IndexMs
 	return options
 }
 
@@ -149,7 +150,6 @@ func (o *Opener) loadDispatcher() error {
 		return err
 	}
 	o.Dispatch = dispatcher
-	o.Checkpoint.Dispatch = dispatcher
 	if o.Index != nil && !o.onDisk.IndexUsable {
 		dispatcher.QuarantineIndex(o.Log.MinOffset(), o.Index.Unavailable())
 	}
@@ -168,6 +168,6 @@ func (o *Opener) loadDelayOffsets() (err error) {
 	for _, offset := range o.DelayOffsets {
 		sum += offset
 	}
-	o.onDisk.DelayOffsetsCurrent = sum >= o.LoadedCheckpoint.Positions.DelaysSum
+	o.onDisk.DelayOffsetsCurrent = sum >= o.loadedCheckpoint.Positions.DelaysSum
 	return nil
 }

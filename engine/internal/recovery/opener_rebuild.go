@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/service"
 )
@@ -22,9 +23,7 @@ func (o *Opener) rebuild() error {
 	if err := o.Dispatch.RecoverDeletions(o.End.Offset); err != nil {
 		return err
 	}
-	// The log cannot supply the next offset of a queue whose records have all been deleted.
-	// Restore the offsets that retention saved for such queues.
-	o.cleaner.QueueEnds.Restore(o.Checkpoint.Saved().Positions.QueuesDurable, o.Dispatch, o.cfg.Logger)
+	o.restoreQueueEnds()
 	if err := o.redispatch(); err != nil {
 		return err
 	}
@@ -37,6 +36,27 @@ func (o *Opener) rebuild() error {
 		o.raiseQueueOffsets()
 	}
 	return nil
+}
+
+// restoreQueueEnds gives the queues whose records have all been deleted their saved next offsets
+// back. It does so by writing a substitute for each queue's last entry.
+func (o *Opener) restoreQueueEnds() {
+	r := &o.result
+	r.QueuesDurable = o.Checkpoint.Saved().Positions.QueuesDurable
+	for _, saved := range o.QueueEnds {
+		if saved.LogEnd > o.Log.MinOffset() {
+			continue // the queue's last record is still in the log
+		}
+		// The deleted record is never read. Only its end matters, so a size of one byte is enough.
+		lastEntry := consumequeue.Entry{PhysicalOffset: saved.LogEnd - 1, Size: 1}
+		if err := o.Dispatch.RestoreExpired(saved.Topic, saved.ID, saved.NextOffset-1, lastEntry); err != nil {
+			o.cfg.Logger.Warn("cannot restore the end of a consume queue whose messages have all expired; its next message still gets the right offset",
+				"topic", saved.Topic, "queue", saved.ID, "err", err)
+			o.Log.RaiseQueueOffset(saved.Topic, saved.ID, saved.NextOffset)
+			r.UnrestoredEnds = append(r.UnrestoredEnds, saved)
+		}
+		r.QueuesDurable = min(r.QueuesDurable, lastEntry.PhysicalOffset) // the new entry is not synced
+	}
 }
 
 // raiseQueueOffsets advances the next offset of each queue past the records that recovery found in
@@ -54,11 +74,11 @@ func (o *Opener) redispatch() error {
 		From:       Clamp(logStart, o.start.DispatchFrom, logEnd),
 		QueuesFrom: o.start.QueuesFrom,
 		Replicated: o.cfg.Replicated,
-		Confirmed:  Clamp(logStart, o.LoadedCheckpoint.ConfirmOffset, logEnd),
+		Confirmed:  Clamp(logStart, o.loadedCheckpoint.ConfirmOffset, logEnd),
 	}
-	if plan.From == o.LoadedCheckpoint.Positions.QueuesDurable {
+	if plan.From == o.loadedCheckpoint.Positions.QueuesDurable {
 		// At this offset, the checkpoint has the store time of the preceding record.
-		plan.StoreMs = o.LoadedCheckpoint.ConsumeQueueMs
+		plan.StoreMs = o.loadedCheckpoint.ConsumeQueueMs
 	}
 	logProgress := service.Progress(o.cfg.Logger, "dispatching the commit log", logEnd-plan.From)
 	plan.Progress = func(bytes int64) {
@@ -68,8 +88,8 @@ func (o *Opener) redispatch() error {
 	if err := o.Dispatch.Rebuild(plan); err != nil {
 		return fmt.Errorf("rebuild consume queues and index from commit log offset %d: %w", plan.From, err)
 	}
-	o.Report.DispatchOffset = plan.From
-	o.Report.RecordsDispatched = o.Dispatch.Records()
+	o.result.DispatchOffset = plan.From
+	o.result.RecordsDispatched = o.Dispatch.Records()
 	return nil
 }
 

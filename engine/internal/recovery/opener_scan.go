@@ -27,7 +27,7 @@ func (o *Opener) findEnd() error {
 			"reason", c.Reason, "nextRecord", c.NextValid, "onCorruption", o.cfg.OnCorruption, "logEnd", o.End.Offset)
 	}
 	if o.cfg.OnCorruption == Skip {
-		o.Report.NewlySkipped = len(o.End.Corruptions)
+		o.result.NewlySkipped = len(o.End.Corruptions)
 	}
 	return nil
 }
@@ -38,11 +38,11 @@ func (o *Opener) history() commitlog.History {
 		Dir:           o.cfg.Dir.CommitLogDir(),
 		CleanShutdown: o.onDisk.CleanShutdown,
 		DurableOffset: noOffset, // unknown, unless the checkpoint has offsets
-		DurableMs:     o.LoadedCheckpoint.CommitLogMs,
+		DurableMs:     o.loadedCheckpoint.CommitLogMs,
 		Skipped:       o.skippedEarlier,
 	}
-	if o.LoadedCheckpoint.Positions.Known {
-		h.DurableOffset = o.LoadedCheckpoint.Positions.LogDurable
+	if o.loadedCheckpoint.Positions.Known {
+		h.DurableOffset = o.loadedCheckpoint.Positions.LogDurable
 	}
 	return h
 }
@@ -99,9 +99,9 @@ func (o *Opener) logFileAt(offset int64) string {
 	return filepath.Join(o.cfg.Dir.CommitLogDir(), segment.FileName(offset-position))
 }
 
-// reportScans records in o.Report how much of the log was verified, and why.
+// reportScans records in o.result how much of the log was verified, and why.
 func (o *Opener) reportScans(scans []commitlog.FileScan) {
-	r := &o.Report
+	r := &o.result
 	r.Reason = o.start.Reason
 	r.Files = len(o.onDisk.LogFiles)
 	r.FilesScanned = len(scans)

@@ -43,7 +43,7 @@ func (o *Opener) truncate() error {
 	return o.Checkpoint.Save(next) // again, with the state of the truncated index
 }
 
-// saveSkipped sets o.Report.Skipped to the old and new corrupt ranges that are still in the log,
+// saveSkipped sets o.result.Skipped to the old and new corrupt ranges that are still in the log,
 // and saves them if they have changed.
 func (o *Opener) saveSkipped() error {
 	skipped := o.skippedEarlier
@@ -51,7 +51,7 @@ func (o *Opener) saveSkipped() error {
 		skipped = skipped.Add(gap)
 	}
 	skipped = skipped.Within(o.Log.MinOffset(), o.End.Offset)
-	o.Report.Skipped = skipped
+	o.result.Skipped = skipped
 	if slices.Equal(o.skippedEarlier, skipped) {
 		return nil
 	}
@@ -64,7 +64,7 @@ func (o *Opener) truncateLog(savedDurable int64) error {
 	plan := commitlog.RecoveryPlan{
 		End:           o.End.Offset,
 		DurableOffset: o.End.Offset,
-		Skipped:       o.Report.Skipped,
+		Skipped:       o.result.Skipped,
 	}
 	if !o.onDisk.CleanShutdown {
 		plan.CheckWholeTail = true

@@ -2,54 +2,19 @@ package retention
 
 import (
 	"errors"
-	"log/slog"
-	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"commitlab/engine/internal/commitlog"
-	"commitlab/engine/internal/consumequeue"
-	"commitlab/engine/internal/dispatch"
-	"commitlab/engine/internal/index"
-	"commitlab/engine/internal/schedule"
-	"commitlab/engine/internal/segment"
-	"commitlab/engine/internal/service"
 )
 
-// Config holds the parts of a store that a Cleaner uses, and its settings.
-type Config struct {
-	Log       *commitlog.Log
-	Disk      *DiskWatch
-	Reaper    *segment.Reaper
-	QueueEnds *QueueEnds
-	Queues    *consumequeue.Table
-	Dispatch  *dispatch.Dispatcher
-	Delivery  *schedule.Service
-	Index     *index.Set // nil if the index is disabled
-	Logger    *slog.Logger
-	Waker     *service.Waker             // wakes the loop that calls Step
-	Closing   <-chan struct{}            // closed when the store begins to close, which ends all deletion
-	OnDestroy func(segment.DestroyPhase) // may be nil
-
-	Policy         Policy
-	PassInterval   time.Duration
-	Pause          time.Duration // time between two files of a pass
-	ReaderGrace    time.Duration // how long readers may hold a deleted file
-	Manual         bool          // delete files only on request
-	WaitForReaders bool          // wait for readers before a file is deleted
-
-	// PreallocatedDir is the log directory if a new file takes all its blocks at once, or else
-	// empty.
-	PreallocatedDir string
-}
-
-// A Schedule spreads the deletions that are not urgent over time.
-type Schedule struct {
-	NextPassAt  time.Time // start of the next pass
-	PausedUntil time.Time // end of the current pause
-	FilesLeft   int       // files that this pass may still delete; 0 between passes
+// A schedule spreads the deletions that are not urgent over time.
+type schedule struct {
+	nextPassAt  time.Time // start of the next pass
+	pausedUntil time.Time // end of the current pause
+	filesLeft   int       // files that this pass may still delete; 0 between passes
 }
 
 // A Cleaner is the service that applies a Policy. It works in passes. A pass deletes commit log
@@ -57,14 +22,15 @@ type Schedule struct {
 // that point only to deleted records. The last file of each kind is always kept.
 //
 // A deleted file leaves the log at once. If it is large or readers hold it, segment.Reaper frees it
-// later. After Start, a Cleaner is safe for concurrent use.
+// later. A Cleaner is safe for concurrent use.
 type Cleaner struct {
-	Config
+	cfg       Config
+	queueEnds *QueueEnds
 	createdAt time.Time // includes a monotonic clock reading
 
 	// The lock is held during every deletion. It guards the fields of this group.
-	sync.Mutex
-	Schedule           Schedule
+	mu                 sync.Mutex
+	schedule           schedule
 	clock              Clock
 	growth             growth
 	unreclaimed        Unreclaimed
@@ -82,98 +48,110 @@ type Cleaner struct {
 	warnedFilling      bool   // see warnFilling
 	warnedAgePath      string // path of the last file with a logged AgeWarning
 
-	decision        atomic.Pointer[Decision] // the last one, which puts obey
-	putFoundNoSpace atomic.Bool              // see ReportNoSpace
-
 	// These fields are reported by Stats.
 	forcedFiles, heldFiles, keptFiles atomic.Int64
 	lostDelayed                       atomic.Int64
 	stallReason                       atomic.Pointer[string]
 }
 
-// NewCleaner returns a Cleaner that looks for files to delete in its first Step.
-func NewCleaner(config Config) *Cleaner {
-	c := &Cleaner{Config: config, createdAt: time.Now()}
-	// Under the initial decision, puts never wait for a deletion, and fail only if a disk is
-	// full. The decision applies until Start, or forever if Manual is set.
-	const never = math.MaxInt64
-	c.decision.Store(&Decision{NextDecisionOffset: never, PutsWaitOffset: never, RejectPuts: true})
-	return c
-}
-
-// Start begins to track the growth of the log, and decides how far puts may proceed before they
-// must wait for a deletion. Call it after recovery and before the first put.
-func (c *Cleaner) Start(now time.Time) {
-	c.Lock()
-	defer c.Unlock()
-	c.logEndAtLastFree = c.Log.Appended()
+// NewCleaner returns the Cleaner of a recovered store. It decides how far puts may proceed, and
+// looks for files to delete in its first Step.
+//
+// MakeRoom had to keep the records whose queue entries were not durable. If a disk is still full,
+// NewCleaner therefore deletes more expired files before it returns.
+func NewCleaner(cfg Config, queueEnds *QueueEnds) *Cleaner {
+	now := time.Now()
+	c := &Cleaner{cfg: cfg, queueEnds: queueEnds}
+	c.startClock(now)
+	if !cfg.Manual && cfg.Policy.DiskFull(cfg.Disk) {
+		c.makeRoom(now, c.deletableBelow(), c.preserveAndDelete)
+	}
+	c.logEndAtLastFree = cfg.Log.Appended()
 	c.growth = growth{logEnd: c.logEndAtLastFree, seenAt: now}
 	c.updateDecision(now)
+	return c
 }
 
 // Name implements service.Service.
 func (c *Cleaner) Name() string { return "clean" }
 
 // Tick returns how often Step must be called unless the Cleaner is idle.
-func (c *Cleaner) Tick() time.Duration { return min(c.PassInterval, c.Pause) }
+func (c *Cleaner) Tick() time.Duration { return min(c.cfg.PassInterval, c.cfg.Pause) }
 
 // Idle returns for how long the Cleaner will have no work; see service.Options.Idle.
 func (c *Cleaner) Idle() time.Duration {
-	c.Lock()
-	defer c.Unlock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	if c.hasWork() {
 		return 0
 	}
-	return time.Until(c.Schedule.NextPassAt)
+	return time.Until(c.schedule.nextPassAt)
 }
 
 // hasWork reports whether Step has work before the next scheduled pass (round of deletions). The
 // caller holds the lock.
 func (c *Cleaner) hasWork() bool {
-	inPass := c.Schedule.FilesLeft > 0 || len(c.toClean.queues) > 0
-	return inPass || c.decisionMayChange || c.needsNewDecision()
+	inPass := c.schedule.filesLeft > 0 || len(c.toClean.queues) > 0
+	return inPass || c.decisionMayChange || c.cfg.Admission.needsNewDecision(c.cfg.Log.Appended())
 }
 
 // Step applies the policy and deletes at most one commit log file. It returns 1 if it should be
 // called again at once, and otherwise 0.
 //
-// Deletions are grouped into passes, which c.Schedule tracks across calls. A pass starts every
-// c.PassInterval and deletes up to Policy.FilesPerPass files, with a pause after each. If space is
+// Deletions are grouped into passes, which c.schedule tracks across calls. A pass starts every
+// c.cfg.PassInterval and deletes up to Policy.FilesPerPass files, with a pause after each. If space is
 // short, a deletion is urgent and waits for neither a pass nor a pause. Between passes, Step
 // continues to delete obsolete consume queue files.
 func (c *Cleaner) Step(now time.Time) (again int, err error) {
-	c.Lock()
-	defer c.Unlock()
-	c.growth.observe(c.Log.Appended(), now)
-	passDue := !now.Before(c.Schedule.NextPassAt)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.growth.observe(c.cfg.Log.Appended(), now)
+	passDue := !now.Before(c.schedule.nextPassAt)
 	idle := !passDue && !c.hasWork()
-	if idle || c.Manual || c.closing() {
+	if idle || c.cfg.Manual || c.closing() {
 		return 0, nil
 	}
 	state, decision := c.updateDecision(now)
 	// A failed flush does not end the step. Its error is returned with the result.
 	var flushErr error
-	if decision.Urgent && c.Log.Flushed() < state.Files[0].End { // only a flushed file can be deleted
-		flushErr = c.Log.Flush()
+	if decision.Urgent && c.cfg.Log.Flushed() < state.Files[0].End { // only a flushed file can be deleted
+		flushErr = c.cfg.Log.Flush()
 		c.lastDeleteFailed = flushErr != nil
 		state, decision = c.updateDecision(now)
 	}
 	deleteNow := decision.Urgent && decision.FileToDelete != nil
-	if !deleteNow && now.Before(c.Schedule.PausedUntil) {
+	if !deleteNow && now.Before(c.schedule.pausedUntil) {
 		return 0, flushErr
 	}
-	if c.Schedule.FilesLeft == 0 { // between passes
+	if c.schedule.filesLeft == 0 { // between passes
 		if !deleteNow && !passDue {
 			return 0, errors.Join(flushErr, c.cleanQueues(now))
 		}
-		c.Schedule = Schedule{NextPassAt: now.Add(c.PassInterval), FilesLeft: c.Policy.FilesPerPass} // start a pass
+		c.schedule = schedule{nextPassAt: now.Add(c.cfg.PassInterval), filesLeft: c.cfg.Policy.FilesPerPass} // start a pass
 	}
 	deleted, passErr := c.continuePass(state, decision.FileToDelete)
 	if deleted && deleteNow {
-		c.Schedule.PausedUntil = now // no pause: deleting the queue and index files is urgent too
+		c.schedule.pausedUntil = now // no pause: deleting the queue and index files is urgent too
 		again = 1
 	}
 	return again, errors.Join(flushErr, passErr)
+}
+
+// RunPass runs a whole pass that begins at now, whether or not one is due. It advances now instead
+// of pausing. The tests of a whole store call it in place of the background loop.
+func (c *Cleaner) RunPass(now time.Time) error {
+	c.mu.Lock()
+	c.schedule = schedule{}
+	c.mu.Unlock()
+	for more := true; more; now = now.Add(c.cfg.Pause) {
+		if _, err := c.Step(now); err != nil {
+			return err
+		}
+		c.mu.Lock()
+		more = c.schedule.filesLeft > 0
+		c.mu.Unlock()
+	}
+	return nil
 }
 
 // continuePass deletes the given file, if there is one, and schedules a pause. If nothing was
@@ -181,12 +159,12 @@ func (c *Cleaner) Step(now time.Time) (again int, err error) {
 // index and the deleted topics. The caller holds the lock.
 func (c *Cleaner) continuePass(state State, file *Deletion) (deleted bool, err error) {
 	deleted, err = c.deleteOrReport(state, file)
-	c.Schedule.PausedUntil = state.Now.Add(c.Pause)
-	c.Schedule.FilesLeft--
-	if deleted && c.Schedule.FilesLeft > 0 {
+	c.schedule.pausedUntil = state.Now.Add(c.cfg.Pause)
+	c.schedule.filesLeft--
+	if deleted && c.schedule.filesLeft > 0 {
 		return true, err
 	}
-	c.Schedule.FilesLeft = 0 // marks the pass as ended
+	c.schedule.filesLeft = 0 // marks the pass as ended
 	finishErr := c.finishPass(state.Now)
 	if errors.Is(finishErr, commitlog.ErrClosing) { // being interrupted by Close is not a failure
 		return deleted, err
@@ -198,20 +176,20 @@ func (c *Cleaner) continuePass(state State, file *Deletion) (deleted bool, err e
 // obey, and sets the rate at which the reaper frees deleted files. The caller holds the lock.
 func (c *Cleaner) updateDecision(now time.Time) (State, Decision) {
 	// Read the flag first, so that it is never cleared because of an older measurement.
-	noSpace := c.putFoundNoSpace.Load()
+	noSpace := c.cfg.Admission.putFoundNoSpace.Load()
 	state := c.measureState(now)
 	if noSpace {
 		state.PutFoundNoSpace = true
-		c.markFullIfNoFileFits(state.Disks)
+		c.cfg.Admission.markFullIfNoFileFits(state.Disks)
 	}
-	decision := c.Policy.Decide(state)
-	c.Reaper.SetMinFreeRate(decision.MinFreeRate)
-	if !c.Manual { // with Manual, puts must not wait for a deletion that may never be requested
-		c.decision.Store(&decision)
+	decision := c.cfg.Policy.Decide(state)
+	c.cfg.Reaper.SetMinFreeRate(decision.MinFreeRate)
+	if !c.cfg.Manual { // with Manual, puts must not wait for a deletion that may never be requested
+		c.cfg.Admission.decision.Store(&decision)
 		c.decisionMayChange = decision.Urgent || state.DiskFull || decision.FreesSpaceSoon
 	}
 	if noSpace && !decision.FreesSpaceSoon {
-		c.putFoundNoSpace.Store(false)
+		c.cfg.Admission.putFoundNoSpace.Store(false)
 	}
 	return state, decision
 }
@@ -225,32 +203,34 @@ const observedFiles = 8
 func (c *Cleaner) measureState(now time.Time) State {
 	trustedNow, jumped := c.clock.TrustedTime(now, now.Sub(c.createdAt))
 	if jumped {
-		c.Logger.Warn("the system clock jumped forward; for one hour, retention computes file ages as if it had not, "+
+		c.cfg.Logger.Warn("the system clock jumped forward; for one hour, retention computes file ages as if it had not, "+
 			"in case the jump is a mistake", "now", now, "untilThen", trustedNow)
 	}
 	state := State{
-		Now:                  now,
-		UntrustedJump:        now.Sub(trustedNow),
-		LogEnd:               c.Log.Appended(),
-		GrowthRate:           c.growth.bytesPerSecond,
-		UnfreedFiles:         c.Log.FilesAwaitingReaper(),
-		DeletionBlocked:      c.lastDeleteFailed,
-		DeletableBelow:       c.DeletableBelow(),
-		OldestDelayedPlusOne: OldestDelayedPlusOne(c.Delivery, c.Log.MinOffset()),
+		Now:             now,
+		UntrustedJump:   now.Sub(trustedNow),
+		LogEnd:          c.cfg.Log.Appended(),
+		GrowthRate:      c.growth.bytesPerSecond,
+		UnfreedFiles:    c.cfg.Log.FilesAwaitingReaper(),
+		DeletionBlocked: c.lastDeleteFailed,
+		DeletableBelow:  c.deletableBelow(),
+	}
+	if logOffset, ok := c.cfg.Delivery.OldestUndelivered(c.cfg.Log.MinOffset()); ok {
+		state.OldestDelayedPlusOne = logOffset + 1
 	}
 	c.trackFreedFiles(state.UnfreedFiles, state.LogEnd)
 	state.LogEndAtLastFree = c.logEndAtLastFree
 
 	// Set FreeingSpace before measuring the disks. In the opposite order, a file that is freed in
 	// between could make a disk look full, with no space about to be freed.
-	state.FreeingSpace = state.UnfreedFiles > 0 || c.Reaper.Backlog() > 0
-	state.Disks, _ = c.Disk.measure() // the disk watch logs measurement errors
-	state.DiskFull = c.Disk.FullError() != nil
-	state.Files = c.Log.FileStates(observedFiles)
-	if len(state.Files) > 0 && c.Dispatch.BlockedBefore(state.Files[0].End) {
+	state.FreeingSpace = state.UnfreedFiles > 0 || c.cfg.Reaper.Backlog() > 0
+	state.Disks, _ = c.cfg.Disk.measure() // the disk watch logs measurement errors
+	state.DiskFull = c.cfg.Disk.FullError() != nil
+	state.Files = c.cfg.Log.FileStates(observedFiles)
+	if len(state.Files) > 0 && c.cfg.Dispatch.BlockedBefore(state.Files[0].End) {
 		state.DeletionBlocked = true // dispatch of the oldest file waits for a repair or replication
 	}
-	if c.putFoundNoSpace.Load() || c.isFull(Fullest(state.Disks).UsedPercent) {
+	if c.cfg.Admission.putFoundNoSpace.Load() || c.cfg.Policy.isFull(Fullest(state.Disks).UsedPercent) {
 		c.setDeletableBytes(state.Disks)
 	}
 	c.unreclaimed = c.unreclaimed.observe(state)
@@ -262,12 +242,12 @@ func (c *Cleaner) measureState(now time.Time) State {
 // disk of the log.
 func (c *Cleaner) setDeletableBytes(disks []Disk) {
 	var queueBytes int64
-	for _, q := range c.Queues.All() {
+	for _, q := range c.cfg.Queues.All() {
 		queueBytes += q.FullFileBytes()
 	}
-	onLogDisk := max(c.Log.LastFileEnd()-c.Policy.FileBytes-c.Log.MinOffset(), 0)
-	if c.Index != nil {
-		onLogDisk += c.Index.FullFileBytes()
+	onLogDisk := max(c.cfg.Log.LastFileEnd()-c.cfg.Policy.FileBytes-c.cfg.Log.MinOffset(), 0)
+	if c.cfg.Index != nil {
+		onLogDisk += c.cfg.Index.FullFileBytes()
 	}
 	if !slices.ContainsFunc(disks, func(d Disk) bool { return d.QueuesOnly }) {
 		onLogDisk += queueBytes
@@ -283,18 +263,18 @@ func (c *Cleaner) setDeletableBytes(disks []Disk) {
 // trackFreedFiles remembers logEnd if the space of a deleted file has been freed since the last
 // call. The caller holds the lock.
 func (c *Cleaner) trackFreedFiles(unfreedFiles int, logEnd int64) {
-	unfreedBytes := int64(unfreedFiles) * c.Policy.FileBytes
-	freedBelow := c.Log.MinOffset() - unfreedBytes
+	unfreedBytes := int64(unfreedFiles) * c.cfg.Policy.FileBytes
+	freedBelow := c.cfg.Log.MinOffset() - unfreedBytes
 	if freedBelow > c.freedBelow {
 		c.logEndAtLastFree = logEnd
 	}
 	c.freedBelow = freedBelow
 }
 
-// DeletableBelow returns the log offset below which all records are flushed and dispatched. Only
+// deletableBelow returns the log offset below which all records are flushed and dispatched. Only
 // files below it may be deleted.
-func (c *Cleaner) DeletableBelow() int64 {
-	return min(c.Log.Flushed(), c.Dispatch.CompleteBelow())
+func (c *Cleaner) deletableBelow() int64 {
+	return min(c.cfg.Log.Flushed(), c.cfg.Dispatch.CompleteBelow())
 }
 
 // Stats are the counters of a Cleaner.
@@ -322,7 +302,7 @@ func (c *Cleaner) Stats() Stats {
 
 func (c *Cleaner) closing() bool {
 	select {
-	case <-c.Closing:
+	case <-c.cfg.Closing:
 		return true
 	default:
 		return false
@@ -333,12 +313,12 @@ func (c *Cleaner) closing() bool {
 // been blocking the deletion of the oldest log file, End deletes that file now, because the queues
 // and the index no longer point to it.
 func (c *Cleaner) End() error {
-	c.Lock()
-	defer c.Unlock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	if !c.blockedByReaders {
 		return nil
 	}
-	oldestFile := c.Log.FileStates(1)[0]
-	_, err := c.Log.DeleteOldest(oldestFile.Base, time.Now())
+	oldestFile := c.cfg.Log.FileStates(1)[0]
+	_, err := c.cfg.Log.DeleteOldest(oldestFile.Base, time.Now())
 	return err
 }

@@ -33,31 +33,38 @@ func (c *Cleaner) deleteOrReport(state State, file *Deletion) (deleted bool, err
 		c.warnFilling(state)
 		return false, nil
 	}
-	deleted, err = c.tryDelete(state, *file)
+	deleted, err = c.preserveAndDelete(state, *file)
 	c.lastDeleteFailed = !deleted
 	if deleted {
 		c.reportDeleted(*file)
 		if file.Forced {
-			c.unreclaimed = c.unreclaimed.add(state, c.Policy.FileBytes)
+			c.unreclaimed = c.unreclaimed.add(state, c.cfg.Policy.FileBytes)
 		}
 	}
 	c.updateDecision(state.Now) // also after a failure, so that puts stop waiting for this deletion
 	return deleted, err
 }
 
-// tryDelete tries to remove the oldest file from the commit log. The file is kept for now if the
-// next offsets of the queues cannot be saved, if a recent attempt has failed, or if WaitForReaders
-// is set and readers hold the file. The caller holds the lock.
+// preserveAndDelete is like tryDelete, but first makes the next offsets of the queues durable. If
+// that fails, the file is kept for now.
+func (c *Cleaner) preserveAndDelete(state State, file Deletion) (deleted bool, err error) {
+	if !file.DeletePending { // the first attempt
+		if preserved, err := c.preserveOffsets(file, state); !preserved {
+			return false, err
+		}
+	}
+	return c.tryDelete(state, file)
+}
+
+// tryDelete tries to remove the oldest file from the commit log. The file is kept for now if a
+// recent attempt has failed, or if WaitForReaders is set and readers hold the file. The caller holds
+// the lock.
 func (c *Cleaner) tryDelete(state State, file Deletion) (deleted bool, err error) {
 	if file.AgeWarning != "" && c.warnedAgePath != file.Path {
 		c.warnedAgePath = file.Path
-		c.Logger.Warn("the age of a commit log file is uncertain", "file", file.Path, "reason", file.AgeWarning)
+		c.cfg.Logger.Warn("the age of a commit log file is uncertain", "file", file.Path, "reason", file.AgeWarning)
 	}
 	if !file.DeletePending { // the first attempt
-		preserved, err := c.preserveOffsets(file, state)
-		if err != nil || !preserved {
-			return false, err
-		}
 		if err := c.flushDeliveries(); err != nil {
 			return false, fmt.Errorf("keep %s until the delivered delayed messages are on disk: %w", file.Path, err)
 		}
@@ -65,14 +72,14 @@ func (c *Cleaner) tryDelete(state State, file Deletion) (deleted bool, err error
 	} else if state.Now.Sub(c.deleteFailedAt) < retryDeleteInterval {
 		return false, nil
 	}
-	if c.WaitForReaders {
+	if c.cfg.WaitForReaders {
 		// The result says whether earlier readers still hold the file.
-		c.blockedByReaders = c.Log.CloseOldestToReaders(state.Now, c.ReaderGrace)
+		c.blockedByReaders = c.cfg.Log.CloseOldestToReaders(state.Now, c.cfg.ReaderGrace)
 		if c.blockedByReaders {
 			return false, nil
 		}
 	}
-	deleted, err = c.Log.DeleteOldest(file.Base, state.Now)
+	deleted, err = c.cfg.Log.DeleteOldest(file.Base, state.Now)
 	if !deleted {
 		if !fsutil.IsShortage(err) { // a lack of descriptors or memory is retried without delay
 			c.deleteFailedAt = state.Now
@@ -80,7 +87,7 @@ func (c *Cleaner) tryDelete(state State, file Deletion) (deleted bool, err error
 		return false, err
 	}
 	if err != nil {
-		c.Logger.Warn("a deleted commit log file could not be unmapped or closed; "+
+		c.cfg.Logger.Warn("a deleted commit log file could not be unmapped or closed; "+
 			"its space may stay in use until the process ends", "err", err)
 	}
 	c.deleteFailedAt = time.Time{} // no failure delays the next deletion
@@ -90,10 +97,10 @@ func (c *Cleaner) tryDelete(state State, file Deletion) (deleted bool, err error
 // flushDeliveries makes the delivered copies of delayed messages durable, so that their originals
 // can be deleted.
 func (c *Cleaner) flushDeliveries() error {
-	if c.Delivery.DeliveredBelow() <= c.Log.Flushed() {
+	if c.cfg.Delivery.DeliveredBelow() <= c.cfg.Log.Flushed() {
 		return nil
 	}
-	return c.Log.Flush()
+	return c.cfg.Log.Flush()
 }
 
 // preserveOffsets prepares the deletion of a commit log file by making the next offset of every
@@ -101,17 +108,12 @@ func (c *Cleaner) flushDeliveries() error {
 // offsets after a crash. If ok is false, the file must be kept even on a full disk. The caller
 // holds the lock.
 func (c *Cleaner) preserveOffsets(file Deletion, state State) (ok bool, err error) {
-	// The flusher of the queues is missing during recovery, which itself protects the records that
-	// it needs.
-	if c.QueueEnds.Flusher == nil {
-		return true, nil
-	}
 	if state.Request == NoRequest && state.Now.Before(c.retrySyncAt) {
 		return false, nil // only a user's request retries this soon after a failure
 	}
-	if c.OnDestroy != nil { // report the duration of this call as a phase of the deletion
+	if c.cfg.OnDestroy != nil { // report the duration of this call as a phase of the deletion
 		defer func(start time.Time) {
-			c.OnDestroy(segment.DestroyPhase{
+			c.cfg.OnDestroy(segment.DestroyPhase{
 				Path:     file.Path,
 				Name:     PhaseSync,
 				Start:    start,
@@ -120,8 +122,8 @@ func (c *Cleaner) preserveOffsets(file Deletion, state State) (ok bool, err erro
 			})
 		}(time.Now())
 	}
-	if err := c.QueueEnds.preserve(file.End); err != nil {
-		c.retrySyncAt = state.Now.Add(min(c.PassInterval, retrySyncInterval))
+	if err := c.queueEnds.preserve(file.End); err != nil {
+		c.retrySyncAt = state.Now.Add(min(c.cfg.PassInterval, retrySyncInterval))
 		err = fmt.Errorf("keep %s, because the next offset of a consume queue cannot be saved without it: %w",
 			file.Path, err)
 		c.stallReason.Store(new(err.Error()))
@@ -139,13 +141,13 @@ func (c *Cleaner) finishPass(now time.Time) error {
 	if c.closing() {
 		return commitlog.ErrClosing
 	}
-	heldFiles, err := c.Log.ContinueDeletions(now, c.ReaderGrace)
+	heldFiles, err := c.cfg.Log.ContinueDeletions(now, c.cfg.ReaderGrace)
 	errs := []error{err}
 	if c.blockedByReaders {
 		heldFiles++ // the oldest log file, whose deletion waits for its readers
 	}
-	errs = append(errs, c.cleanIndexAndQueues(c.Log.MinOffset(), now))
-	heldQueueFiles, err := c.Queues.Reap(now, c.ReaderGrace)
+	errs = append(errs, c.cleanIndexAndQueues(c.cfg.Log.MinOffset(), now))
+	heldQueueFiles, err := c.cfg.Queues.Reap(now, c.cfg.ReaderGrace)
 	heldFiles += heldQueueFiles
 	errs = append(errs, err)
 	c.heldFiles.Store(int64(heldFiles))

@@ -20,14 +20,14 @@ type pendingQueues struct {
 // the same for the consume queues. The caller holds the lock.
 func (c *Cleaner) cleanIndexAndQueues(logStart int64, now time.Time) error {
 	var indexErr error // does not stop the cleaning of the queues
-	if c.Index != nil {
-		_, indexErr = c.Index.DeleteBefore(logStart, now, c.ReaderGrace)
+	if c.cfg.Index != nil {
+		_, indexErr = c.cfg.Index.DeleteBefore(logStart, now, c.cfg.ReaderGrace)
 	}
 	// Checking all queues may take several calls, and c.toClean holds the remaining ones. A new
 	// round is needed only if the start of the log has moved since the last successful round.
 	previousRoundDone := len(c.toClean.queues) == 0
 	if previousRoundDone && logStart != c.queuesCleanedBelow {
-		c.toClean = pendingQueues{queues: c.Queues.All(), logStart: logStart}
+		c.toClean = pendingQueues{queues: c.cfg.Queues.All(), logStart: logStart}
 	}
 	return errors.Join(indexErr, c.cleanQueues(now))
 }
@@ -48,13 +48,13 @@ func (c *Cleaner) cleanQueues(now time.Time) error {
 	var errs []error
 	began := time.Now()
 	queuesCleaned := 0
-	for len(pending.queues) > 0 && queuesCleaned < c.Policy.FilesPerPass && time.Since(began) < maxCleanTime {
+	for len(pending.queues) > 0 && queuesCleaned < c.cfg.Policy.FilesPerPass && time.Since(began) < maxCleanTime {
 		q := pending.queues[0]
 		pending.queues = pending.queues[1:]
 		if !q.MayShrink(pending.logStart) {
 			continue
 		}
-		if c.Queues.Get(q.Topic, q.ID) != q.Queue {
+		if c.cfg.Queues.Get(q.Topic, q.ID) != q.Queue {
 			continue // its topic was deleted
 		}
 		filesDeleted, err := q.DeleteBefore(pending.logStart, now)
@@ -67,7 +67,7 @@ func (c *Cleaner) cleanQueues(now time.Time) error {
 		}
 	}
 	if len(pending.queues) > 0 {
-		c.Schedule.PausedUntil = now.Add(c.Pause)
+		c.schedule.pausedUntil = now.Add(c.cfg.Pause)
 	} else if !pending.failed { // after a failure, the next pass checks all queues again
 		c.queuesCleanedBelow = pending.logStart
 	}
@@ -82,32 +82,32 @@ func (c *Cleaner) finishTopicDeletions(now time.Time) error {
 		return nil
 	}
 	forgetErr := c.forgetDeletedTopics()
-	retryErr := c.Queues.FinishDeletions(now)
+	retryErr := c.cfg.Queues.FinishDeletions(now)
 	return errors.Join(forgetErr, retryErr)
 }
 
 // forgetDeletedTopics forgets the deleted topics that have no records left in the log. The caller
 // holds the lock.
 func (c *Cleaner) forgetDeletedTopics() error {
-	// First remove the queues of deleted topics from c.QueueEnds. Once a deletion is forgotten,
-	// recovery would recreate any of the topic's queues that c.QueueEnds still lists.
-	if err := c.QueueEnds.Prune(); err != nil {
+	// First remove the queues of deleted topics from c.queueEnds. Once a deletion is forgotten,
+	// recovery would recreate any of the topic's queues that c.queueEnds still lists.
+	if err := c.queueEnds.Prune(); err != nil {
 		return err
 	}
-	return c.Dispatch.PruneDeletions()
+	return c.cfg.Dispatch.PruneDeletions()
 }
 
 // DeleteTopic deletes the queues of a topic. It takes the cleaner's lock so that it never runs
 // during a retention step or after Close.
 func (c *Cleaner) DeleteTopic(topic string) error {
-	c.Lock()
-	defer c.Unlock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	if c.closing() {
 		return commitlog.ErrClosing
 	}
-	if err := c.Dispatch.DeleteTopic(topic); err != nil {
+	if err := c.cfg.Dispatch.DeleteTopic(topic); err != nil {
 		return err
 	}
-	c.QueueEnds.forget(topic)
+	c.queueEnds.forget(topic)
 	return nil
 }

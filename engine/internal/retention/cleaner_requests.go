@@ -15,10 +15,10 @@ const maxManualBatches = 20
 // times Policy.FilesPerPass.
 func (c *Cleaner) DeleteExpired() (filesDeleted int, err error) {
 	const noOffsetLimit = math.MaxInt64
-	for filesDeleted < maxManualBatches*c.Policy.FilesPerPass {
-		c.Lock()
+	for filesDeleted < maxManualBatches*c.cfg.Policy.FilesPerPass {
+		c.mu.Lock()
 		deleted, err := c.deleteOnRequest(RequestExpired, noOffsetLimit)
-		c.Unlock()
+		c.mu.Unlock()
 		if err != nil {
 			return filesDeleted, err
 		}
@@ -34,10 +34,10 @@ func (c *Cleaner) DeleteExpired() (filesDeleted int, err error) {
 // cleanAllQueues repeats finishPass, which cleans one batch of queues, until no queue is left.
 func (c *Cleaner) cleanAllQueues() error {
 	for {
-		c.Lock()
+		c.mu.Lock()
 		err := c.finishPass(time.Now())
 		done := len(c.toClean.queues) == 0
-		c.Unlock()
+		c.mu.Unlock()
 		if err != nil || done {
 			return err
 		}
@@ -48,8 +48,8 @@ func (c *Cleaner) cleanAllQueues() error {
 // sleep waits for one pause, or until the store begins to close.
 func (c *Cleaner) sleep() {
 	select {
-	case <-time.After(c.Pause):
-	case <-c.Closing:
+	case <-time.After(c.cfg.Pause):
+	case <-c.cfg.Closing:
 	}
 }
 
@@ -57,17 +57,17 @@ func (c *Cleaner) sleep() {
 // log offset limit. It returns the offset at which the oldest file on disk then starts.
 // That offset is valid even if there is an error.
 func (c *Cleaner) DeleteOldest(limit int64) (start int64, err error) {
-	c.Lock()
-	defer c.Unlock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	deleted, err := c.deleteOnRequest(RequestOldest, limit)
 	if deleted { // err is nil, so nothing is overwritten
 		err = c.finishPass(time.Now())
 	}
 	if c.blockedByReaders { // readers keep the oldest file on disk, although Log.MinOffset is already past it
-		oldestFile := c.Log.FileStates(1)[0]
+		oldestFile := c.cfg.Log.FileStates(1)[0]
 		return oldestFile.Base, err
 	}
-	return c.Log.MinOffset(), err
+	return c.cfg.Log.MinOffset(), err
 }
 
 // deleteOnRequest deletes at most one file below the log offset limit. The caller holds the lock.
@@ -78,5 +78,5 @@ func (c *Cleaner) deleteOnRequest(request Request, limit int64) (deleted bool, e
 	state := c.measureState(time.Now())
 	state.Request = request
 	state.DeletableBelow = min(state.DeletableBelow, limit)
-	return c.deleteOrReport(state, c.Policy.Decide(state).FileToDelete)
+	return c.deleteOrReport(state, c.cfg.Policy.Decide(state).FileToDelete)
 }

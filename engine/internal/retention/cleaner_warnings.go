@@ -8,11 +8,11 @@ import (
 // reportDeleted counts and logs the deletion of a commit log file.
 func (c *Cleaner) reportDeleted(file Deletion) {
 	if !file.Forced {
-		c.Logger.Info("commit log file deleted", "file", file.Path, "reason", file.Reason)
+		c.cfg.Logger.Info("commit log file deleted", "file", file.Path, "reason", file.Reason)
 		return
 	}
 	c.forcedFiles.Add(1)
-	c.Logger.Warn("commit log file deleted by force, because the disk is full",
+	c.cfg.Logger.Warn("commit log file deleted by force, because the disk is full",
 		"file", file.Path, "reason", file.Reason)
 }
 
@@ -29,12 +29,12 @@ func (c *Cleaner) reportKeptForDelayed(state State) {
 	if c.warnedKept {
 		return
 	}
-	messages, dueMs := waitingDelayed(c.Delivery, keptFiles[0].Base, keptFiles[len(keptFiles)-1].End)
+	messages, dueMs := c.cfg.Delivery.CountWaiting(keptFiles[0].Base, keptFiles[len(keptFiles)-1].End)
 	if messages == 0 {
 		return // they have just been delivered, or their queue entries cannot be read
 	}
 	c.warnedKept = true
-	c.Logger.Warn("commit log files are kept past their retention because they hold undelivered delayed messages",
+	c.cfg.Logger.Warn("commit log files are kept past their retention because they hold undelivered delayed messages",
 		"firstFile", keptFiles[0].Path, "files", len(keptFiles), "messages", messages,
 		"firstDue", time.UnixMilli(dueMs), "reason", keptFiles[0].Reason)
 }
@@ -42,17 +42,17 @@ func (c *Cleaner) reportKeptForDelayed(state State) {
 // keptForDelayed returns the files that would be deleted if no delayed message were waiting. It
 // returns nil while the policy still has files to delete.
 func (c *Cleaner) keptForDelayed(state State) []Deletion {
-	if len(c.Policy.DueFiles(state)) > 0 {
+	if len(c.cfg.Policy.DueFiles(state)) > 0 {
 		return nil
 	}
 	state.OldestDelayedPlusOne = 0
-	unlimited := c.Policy
+	unlimited := c.cfg.Policy
 	unlimited.FilesPerPass = math.MaxInt
 	if len(unlimited.DueFiles(state)) == 0 {
 		return nil
 	}
 	// So far, state has listed only the oldest few files. Repeat with all of them.
-	state.Files = c.Log.FileStates(math.MaxInt)
+	state.Files = c.cfg.Log.FileStates(math.MaxInt)
 	return unlimited.DueFiles(state)
 }
 
@@ -60,12 +60,12 @@ func (c *Cleaner) keptForDelayed(state State) []Deletion {
 // about to be deleted. These messages count as lost from now on, even if the file is removed only
 // later.
 func (c *Cleaner) reportLostDelayed(file Deletion) {
-	lost, dueMs := waitingDelayed(c.Delivery, file.Base, file.End)
+	lost, dueMs := c.cfg.Delivery.CountWaiting(file.Base, file.End)
 	if lost == 0 {
 		return
 	}
 	c.lostDelayed.Add(lost)
-	c.Logger.Warn("deleting a commit log file that holds undelivered delayed messages; the messages are lost",
+	c.cfg.Logger.Warn("deleting a commit log file that holds undelivered delayed messages; the messages are lost",
 		"file", file.Path, "messages", lost, "firstDue", time.UnixMilli(dueMs), "reason", file.Reason)
 }
 
@@ -73,15 +73,15 @@ func (c *Cleaner) reportLostDelayed(file Deletion) {
 // DiskMaxUsedPercent. It does not warn again until usage has dropped. The caller holds the lock.
 func (c *Cleaner) warnFilling(state State) {
 	disk := Fullest(state.Disks)
-	p := &c.Policy
+	p := &c.cfg.Policy
 	filling := disk.UsedPercent > p.DiskMaxUsedPercent
-	if filling && c.Reaper.Backlog() > 0 {
+	if filling && c.cfg.Reaper.Backlog() > 0 {
 		return // deleted files are about to free space
 	}
 	if filling && !c.warnedFilling {
-		c.Logger.Warn("the disk is filling up, but no commit log file is due for deletion; puts are rejected above diskWarningPercent",
+		c.cfg.Logger.Warn("the disk is filling up, but no commit log file is due for deletion; puts are rejected above diskWarningPercent",
 			"disk", disk.Path, "percent", disk.UsedPercent, "diskMaxUsedPercent", p.DiskMaxUsedPercent,
-			"fileReserved", p.FileReserved, "diskWarningPercent", c.Disk.warningPercent, "logBytes", state.logBytes())
+			"fileReserved", p.FileReserved, "diskWarningPercent", c.cfg.Disk.warningPercent, "logBytes", state.logBytes())
 	}
 	c.warnedFilling = filling
 }
@@ -97,9 +97,9 @@ func (c *Cleaner) reportKeptAfterDowntime(state State) {
 	}
 	trustedNow := state.Now.Add(-state.UntrustedJump)
 	state.UntrustedJump = 0 // find the files that would be due if the gap counted
-	if keptFiles := c.Policy.DueFiles(state); len(keptFiles) > 0 {
+	if keptFiles := c.cfg.Policy.DueFiles(state); len(keptFiles) > 0 {
 		c.downtimeUnreported = false // log only once
-		c.Logger.Info("commit log files that expired while the store was closed or idle are kept for the first hour after it was opened, as a precaution against a wrong system time",
+		c.cfg.Logger.Info("commit log files that expired while the store was closed or idle are kept for the first hour after it was opened, as a precaution against a wrong system time",
 			"firstFile", keptFiles[0].Path, "now", state.Now, "untilThen", trustedNow)
 	}
 }

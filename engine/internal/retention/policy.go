@@ -2,7 +2,7 @@
 //
 //	log, DiskWatch ─► State ─► Policy.Decide ─► Decision ─► Cleaner ┬─► deletes the oldest file
 //	                                                                ├─► sets the reaper's pace
-//	                                                                └─► admits, delays or rejects puts
+//	                                                                └─► Admission of puts
 //
 // [Policy.Decide] is a function of plain values: it performs no I/O and reads no clock.
 package retention

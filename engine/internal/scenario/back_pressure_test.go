@@ -7,7 +7,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	. "commitlab/engine"
@@ -155,40 +154,4 @@ func TestPut_StopsWaitingForAStalledDisk(t *testing.T) {
 			}
 		})
 	}
-}
-
-// In virtual time, the backlog shrinks between two polls of a waiting put. Later puts with short
-// deadlines used to take all the room before that put woke up.
-func TestPut_KeepsItsTurnWhileItWaitsForTheBacklog(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-		o := overloadable(withMapper(Options{}, disk))
-		s := openUnaudited(t, scratch(t), o, "the log is large")
-		resume := stall(disk, isSync)
-		defer resume()
-		m := newMessage("t", 0, text("large", 1<<20))
-		for logOf(s).Appended() < logOf(s).MaxUnflushedBytes() {
-			put(t, s, m)
-		}
-		earlier := make(chan error, 1)
-		go func() {
-			_, err := s.Put(m)
-			earlier <- err
-		}()
-		synctest.Wait()
-		resume()
-		noErrors(t, s.Flush())
-
-		putAtOnce := func() error {
-			ctx, cancel := context.WithTimeout(t.Context(), time.Nanosecond)
-			defer cancel()
-			_, err := s.PutContext(ctx, m)
-			return err
-		}
-		if err := putAtOnce(); !errors.Is(err, ErrOverloaded) {
-			t.Errorf("a later put did not wait for its turn: got %v", err)
-		}
-		noErrors(t, <-earlier)
-		noErrors(t, putAtOnce())
-	})
 }

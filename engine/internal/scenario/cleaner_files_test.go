@@ -193,15 +193,12 @@ func TestRetention_ReportsADeletionThatFailsWhileTheStoreCloses(t *testing.T) {
 		if err != nil {
 			disk.SetRule(nil)
 			go func() { closed <- s.Close() }()
-			<-cleaner.Closing
+			eventually(t, "Close has begun", func() bool { return errors.Is(s.Flush(), ErrClosing) })
 		}
 		return err
 	})
-	cleaner.Lock()
-	cleaner.Schedule = retention.Schedule{} // a pass is due
-	cleaner.Unlock()
 	later := time.Now().Add(100 * hour)
-	_, err := cleaner.Step(later)
+	err := cleaner.RunPass(later)
 	if !errors.Is(err, os.ErrPermission) || errors.Is(err, ErrClosing) {
 		t.Fatalf("got %v, want only the error of the deletion", err)
 	}
@@ -231,19 +228,18 @@ func TestRetention_BoundsFilesWaitingToBeUnmapped(t *testing.T) {
 		}
 	}
 	s, _ := storeForRetention(t, o, files)
-	setBatch(s, 1)
 	expire(t)
 	disk.set(99, nil)
-	var deleted int64
 	for range files {
 		v, err := s.At(logOf(s).MinOffset()) // a reader leaves the file to the reaper
 		if err != nil {
 			t.Fatal(err)
 		}
-		deleted += pass(t, s, time.Now())
+		_, err = partsOf(s).Cleaner.Step(time.Now()) // deletes one file, urgently
 		v.Release()
+		noErrors(t, err)
 	}
-	if deleted != retention.MaxUnfreedFiles {
+	if deleted := logOf(s).Snapshot().RetiredFiles; deleted != retention.MaxUnfreedFiles {
 		t.Errorf("%d files were deleted, want %d", deleted, retention.MaxUnfreedFiles)
 	}
 	if d, err := s.DeleteExpired(); d.Files != 0 || err != nil {

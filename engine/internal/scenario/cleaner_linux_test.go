@@ -27,8 +27,8 @@ func percentUsed(t testing.TB, s *Store, dir string) int {
 // out of files to delete.
 func fillTo(t testing.TB, s *Store, dir string, percent int) (path string) {
 	t.Helper()
-	partsOf(s).Cleaner.Lock()
-	defer partsOf(s).Cleaner.Unlock()
+	resume := pauseCleaner(s)
+	defer resume()
 	path = filepath.Join(dir, "filler")
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
 	if err != nil {

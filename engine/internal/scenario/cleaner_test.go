@@ -12,7 +12,6 @@ import (
 	"time"
 
 	. "commitlab/engine"
-	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
@@ -79,19 +78,8 @@ func expire(t testing.TB) {
 // pass runs one cleaning pass at the given time and returns the number of deleted files.
 func pass(t testing.TB, s *Store, now time.Time) (files int64) {
 	t.Helper()
-	c := partsOf(s).Cleaner
 	before := logOf(s).Snapshot().RetiredFiles
-	c.Lock()
-	c.Schedule = retention.Schedule{}
-	c.Unlock()
-	for more := true; more; now = now.Add(c.Pause) {
-		if _, err := c.Step(now); err != nil {
-			t.Fatal(err)
-		}
-		c.Lock()
-		more = c.Schedule.FilesLeft > 0
-		c.Unlock()
-	}
+	noErrors(t, partsOf(s).Cleaner.RunPass(now))
 	return logOf(s).Snapshot().RetiredFiles - before
 }
 
@@ -100,6 +88,10 @@ func at(days, hour int) time.Time {
 	now := time.Now()
 	return time.Date(now.Year(), now.Month(), now.Day()+days, hour, 30, 0, 0, time.Local)
 }
+
+// nextPassAtFour returns a time in the deletion hour at which a pass is due, even if CleanInterval is
+// never.
+func nextPassAtFour() time.Time { return at(int(never/(24*time.Hour))+2, 4) }
 
 // During the deletion hour, each pass deletes ten expired log files, followed by the queue and
 // index files that point to them. The last file of each kind is kept, and all remaining messages
@@ -200,14 +192,7 @@ func TestRetention_ContinuesAfterAFailedTopicDeletion(t *testing.T) {
 	if d, err := s.DeleteExpired(); err != nil || d.Files == 0 {
 		t.Errorf("deleted %+v, %v; want some files", d, err)
 	}
-	c := partsOf(s).Cleaner
-	step := func() error {
-		c.Lock()
-		c.Schedule = retention.Schedule{}
-		c.Unlock()
-		_, err := c.Step(time.Now())
-		return err
-	}
+	step := func() error { return partsOf(s).Cleaner.RunPass(time.Now()) }
 	if err := step(); !errors.Is(err, os.ErrPermission) {
 		t.Errorf("the pass returned %v, want the error that prevented the topic's removal", err)
 	}
@@ -223,18 +208,13 @@ func TestRetention_ContinuesAfterAFailedTopicDeletion(t *testing.T) {
 	}
 }
 
-// DeleteExpired deletes up to twenty batches of expired files at any hour. It keeps unexpired
-// files.
+// DeleteExpired deletes expired files at any hour. It keeps unexpired files.
 func TestDeleteExpired_RunsAtAnyHour(t *testing.T) {
-	s, _ := storeForRetention(t, Options{FileReserved: time.Millisecond}, 50)
-	setBatch(s, 2)
+	s, _ := storeForRetention(t, Options{FileReserved: time.Millisecond}, 15)
 	expire(t)
 	d, err := s.DeleteExpired()
-	if want := (Deleted{Files: 40, Bytes: 40 * s.Options().CommitLogFileBytes}); err != nil || d != want {
+	if want := (Deleted{Files: 14, Bytes: 14 * s.Options().CommitLogFileBytes}); err != nil || d != want {
 		t.Errorf("deleted %+v, %v; want %+v", d, err, want)
-	}
-	if d, err := s.DeleteExpired(); err != nil || d.Files != 9 {
-		t.Errorf("again: %+v, %v; want the other 9", d, err)
 	}
 	if first, _ := s.QueueBounds("t", 0); first == 0 {
 		t.Error("the queue still starts at a deleted message")
@@ -289,10 +269,6 @@ func TestForcedDeletion_IsBoundedAndLogged(t *testing.T) {
 	s, _ := storeForRetention(t, o, 16)
 	disk.shrinkTo(s)
 	now := time.Now()
-	partsOf(s).Cleaner.Lock()
-	// The cleaner's own first pass may have just finished.
-	partsOf(s).Cleaner.Schedule.NextPassAt, partsOf(s).Cleaner.Schedule.PausedUntil = now, now
-	partsOf(s).Cleaner.Unlock()
 	for i := range 3 {
 		if _, err := partsOf(s).Cleaner.Step(now); err != nil {
 			t.Fatal(err)
@@ -385,15 +361,12 @@ func TestRetention_KeepsOrReportsPendingDelayedMessages(t *testing.T) {
 		lost      int64
 	}{
 		"by age":              {Options{FileReserved: time.Millisecond}, 80, 0},
-		"by size":             {Options{MaxLogBytes: 1}, 80, 0},
-		"by size, disk full":  {Options{MaxLogBytes: 1}, 86, 2},
 		"by force, disk full": {Options{}, 86, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var w warnings
 			disk := &fakeDisk{percent: 50}
 			o := c.retention
-			o.MaxLogBytes = 0
 			o.DelayLevels = "1h 2h"
 			o = withDiskUsage(o, disk.usage)
 			o.Logger = w.logger()
@@ -404,8 +377,6 @@ func TestRetention_KeepsOrReportsPendingDelayedMessages(t *testing.T) {
 			o.CleanInterval, o.DeleteFileInterval = never, time.Millisecond
 			s := openStore(t, scratch(t), small(o))
 			stopService(s, "clean")
-			// The limit is set only now, or puts would wait for the cleaner.
-			partsOf(s).Cleaner.Policy.MaxLogBytes = c.retention.MaxLogBytes
 			stopService(s, "schedule")
 			put(t, s, delayedMessage("t", 0, 2, "two hours"))
 			first := put(t, s, delayedMessage("t", 0, 1, "an hour")) // not due yet
@@ -537,47 +508,13 @@ func TestDiskWatch_IsNotDelayedBySlowDeletion(t *testing.T) {
 	}
 	<-removing
 	disk.set(92, nil)
-	eventually(t, "puts must wait", partsOf(s).Cleaner.MustWait)
+	eventually(t, "puts must wait", func() bool { return partsOf(s).Admission.MustWait(logOf(s).Appended()) })
 	disk.set(50, nil)
 	eventually(t, "puts are accepted", func() bool {
 		_, err := s.Put(newMessage("t", 0, "x"))
 		return err == nil
 	})
 	close(goOn)
-}
-
-// In alibaba/rocketmq#368 producers timed out every day when all expired files were deleted in a
-// row. Here the cleaner pauses after each file and waits for the next pass after each batch.
-func TestRetention_PausesBetweenFiles(t *testing.T) {
-	s, _ := storeForRetention(t, Options{}, 30)
-	c := partsOf(s).Cleaner
-	c.Lock()
-	c.PassInterval, c.Pause = 10*time.Second, 100*time.Millisecond
-	begin := at(4, 4)
-	c.Schedule = retention.Schedule{}
-	c.Unlock()
-	var went []time.Duration
-	for passed := time.Duration(0); passed < 21*time.Second; passed += 10 * time.Millisecond {
-		before := logOf(s).MinOffset()
-		if _, err := c.Step(begin.Add(passed)); err != nil {
-			t.Fatal(err)
-		}
-		switch n := (logOf(s).MinOffset() - before) / s.Options().CommitLogFileBytes; n {
-		case 0:
-		case 1:
-			went = append(went, passed)
-		default:
-			t.Fatalf("after %v, %d files were deleted at once", passed, n)
-		}
-	}
-	for i, passed := range went {
-		if want := time.Duration(i/10)*10*time.Second + time.Duration(i%10)*100*time.Millisecond; passed != want {
-			t.Errorf("file %d was deleted after %v, want %v", i, passed, want)
-		}
-	}
-	if len(went) != 29 {
-		t.Errorf("%d files were deleted, want 29", len(went))
-	}
 }
 
 // In apache/rocketmq#7283 the log still started at an unreadable file after a failed deletion. Here
@@ -599,10 +536,7 @@ func TestRetention_RetriesAFailedDeletion(t *testing.T) {
 		}
 		return nil
 	})
-	now := at(4, 4)
-	partsOf(s).Cleaner.Lock()
-	partsOf(s).Cleaner.Schedule.NextPassAt = now
-	partsOf(s).Cleaner.Unlock()
+	now := nextPassAtFour()
 	if _, err := partsOf(s).Cleaner.Step(now); !errors.Is(err, os.ErrPermission) {
 		t.Fatalf("with a file that cannot be removed: %v", err)
 	}

@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 	"testing"
-	"time"
 
 	. "commitlab/engine"
 	"commitlab/engine/internal/segment"
@@ -204,8 +203,7 @@ func TestPut_RollsAFileThatHasNoRoomForABlankRecord(t *testing.T) {
 // The cleaner visits the queues only after a batch of files, and in batches of its own.
 func TestQueueBounds_NeverPointAtADeletedMessage(t *testing.T) {
 	s, all := storeForRetention(t, Options{}, 4)
-	partsOf(s).Cleaner.Schedule.NextPassAt = time.Time{}
-	if _, err := partsOf(s).Cleaner.Step(at(4, 4)); err != nil || logOf(s).MinOffset() == 0 {
+	if _, err := partsOf(s).Cleaner.Step(nextPassAtFour()); err != nil || logOf(s).MinOffset() == 0 {
 		t.Fatalf("no file was deleted: %v", err)
 	}
 	want := int64(-1)
@@ -225,8 +223,7 @@ func TestQueueBounds_NeverPointAtADeletedMessage(t *testing.T) {
 
 func TestGet_OfRecentMessagesDoesNotSearchForTheOldest(t *testing.T) {
 	s, _ := storeForRetention(t, Options{}, 4)
-	partsOf(s).Cleaner.Schedule.NextPassAt = time.Time{}
-	if _, err := partsOf(s).Cleaner.Step(at(4, 4)); err != nil || logOf(s).MinOffset() == 0 {
+	if _, err := partsOf(s).Cleaner.Step(nextPassAtFour()); err != nil || logOf(s).MinOffset() == 0 {
 		t.Fatalf("no file was deleted: %v", err)
 	}
 	q := partsOf(s).Queues.Get("t", 0)

@@ -24,11 +24,11 @@ func dirOf(s *Store) string { return string(layoutOf(s)) }
 // stopService stops one background service of a store. The others keep running.
 func stopService(s *Store, name string) { partsOf(s).Loop(name).Stop() }
 
-// setBatch sets how many files one pass deletes.
-func setBatch(s *Store, files int) {
-	partsOf(s).Cleaner.Lock()
-	defer partsOf(s).Cleaner.Unlock()
-	partsOf(s).Cleaner.Policy.FilesPerPass = files
+// pauseCleaner stops the deletion of files until resume is called.
+func pauseCleaner(s *Store) (resume func()) {
+	loop := partsOf(s).Loop("clean")
+	loop.Stop()
+	return func() { partsOf(s).Restart(loop) }
 }
 
 type readLimits = testhook.ReadLimits

@@ -61,13 +61,20 @@ func TestMaxLogBytes_DoesNotBlockPutsForAFileThatMustBeKept(t *testing.T) {
 
 // In dgraph-io/badger#2249, a write was accepted after a read had found the store closed.
 func TestClose_RejectsEveryCallOnceOneWasRejected(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{}))
+	deleting, resume := make(chan struct{}), make(chan struct{})
+	block := sync.OnceFunc(func() {
+		close(deleting)
+		<-resume
+	})
+	s, _ := storeForRetention(t, Options{OnDestroy: func(DestroyPhase) { block() }}, 2)
 	m := newMessage("t", 0, body(0))
 	first := put(t, s, m)
 	var closing sync.WaitGroup
 	defer closing.Wait()
-	partsOf(s).Cleaner.Lock() // holds Close at its first service
-	defer partsOf(s).Cleaner.Unlock()
+	noErrors(t, s.Flush())
+	closing.Go(func() { _, _ = s.DeleteOldest(first.PhysicalOffset) })
+	<-deleting // holds Close at its first service
+	defer close(resume)
 	closing.Go(func() { _ = s.Close() }) // the audit checks the result
 	eventually(t, "Close has begun", func() bool { return errors.Is(s.Flush(), ErrClosing) })
 	_, putErr := s.Put(m)

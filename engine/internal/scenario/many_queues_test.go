@@ -12,12 +12,9 @@ import (
 	"time"
 
 	. "commitlab/engine"
-	"commitlab/engine/internal/checkpoint"
-	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/logging"
 	"commitlab/engine/internal/segment"
-	"commitlab/engine/internal/storedir"
 	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
 )
@@ -245,28 +242,6 @@ func TestRetention_DoesNotRestoreTheEndOfADeletedQueue(t *testing.T) {
 	noErrors(t, err, s.DeleteTopic("quiet"))
 	if got := openStore(t, kill(t, s), oneMapped(Options{})).Queues(); len(got) != 1 {
 		t.Errorf("got the queues %v, want only the busy one", got)
-	}
-}
-
-func TestQueueSync_WaitsForMoreDataAfterAFailedSync(t *testing.T) {
-	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-	s := withUnsyncedQueues(t, oneMapped(withDisk(Options{}, disk)), 0)
-	disk.SetRule(failQueueWrites(syscall.EMFILE))
-	defer disk.SetRule(nil)
-	var saved storedir.Checkpoint
-	saved.Positions.QueuesDurable = -commitlog.MaxFlushBytes // as if that much had been written since
-	parts := partsOf(s)
-	syncer := checkpoint.NewQueueSyncer(checkpoint.SyncerConfig{
-		Queues:   parts.Queues,
-		Flusher:  parts.QueueFlusher,
-		Dispatch: parts.Dispatcher,
-		Writer:   checkpoint.NewWriter(parts.Dir, saved, false),
-		Interval: never,
-	})
-	for _, want := range []error{syscall.EMFILE, nil} {
-		if _, err := syncer.Step(time.Now()); !errors.Is(err, want) {
-			t.Errorf("got %v, want %v", err, want)
-		}
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"path/filepath"
+	"sync"
 	"testing"
 	"time"
 
@@ -109,9 +110,14 @@ func TestPut_WaitsForRetentionIfAnotherProgramFillsTheVolume(t *testing.T) {
 	for logOf(s).Appended() < 4<<20 {
 		put(t, s, m)
 	}
-	partsOf(s).Cleaner.Lock() // so that an append is the first to notice
+	resume := pauseCleaner(s) // so that an append is the first to notice
 	fill(t, dir, 0)
-	time.AfterFunc(20*time.Millisecond, partsOf(s).Cleaner.Unlock)
+	var resuming sync.WaitGroup
+	defer resuming.Wait()
+	resuming.Go(func() {
+		time.Sleep(20 * time.Millisecond)
+		resume()
+	})
 	for range 20 {
 		put(t, s, m)
 	}

@@ -229,6 +229,16 @@ func (s *Service) Waiting(from, to int64) (all []Waiting) {
 	return all
 }
 
+// CountWaiting is like Waiting, but sums up all levels.
+func (s *Service) CountWaiting(from, to int64) (messages, earliestDueMs int64) {
+	earliestDueMs = neverMs
+	for _, w := range s.Waiting(from, to) {
+		messages += w.Messages
+		earliestDueMs = min(earliestDueMs, w.EarliestDueMs)
+	}
+	return messages, earliestDueMs
+}
+
 // freezeCovered stops the result of Covered, the log offset up to which all deliveries are saved,
 // from following the end of the log. Call it before making new deliveries.
 func (s *Service) freezeCovered() {

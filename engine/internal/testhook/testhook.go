@@ -49,11 +49,14 @@ type Parts struct {
 	Delivery     *schedule.Service
 	Checkpointer *checkpoint.Writer
 	Cleaner      *retention.Cleaner
+	Admission    *retention.Admission
 	DiskWatch    *retention.DiskWatch
 	Reaper       *segment.Reaper
 
 	// Loop returns the loop of a background service. It panics if there is none with that name.
 	Loop func(name string) *service.Loop
+	// Restart replaces a stopped loop. It must not be called during Close.
+	Restart func(stopped *service.Loop)
 	// LogOptions returns the options with which the store opens its commit log.
 	LogOptions func() commitlog.Options
 	// NeededFrom returns the offset from which the log must stay in the page cache.

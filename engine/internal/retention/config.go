@@ -1,0 +1,72 @@
+package retention
+
+import (
+	"log/slog"
+	"time"
+
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/segment"
+)
+
+// Config holds the parts of a store that retention uses, and its settings.
+type Config struct {
+	Log       Log
+	Queues    *consumequeue.Table
+	Index     Index // nil if the index is disabled
+	Dispatch  Dispatcher
+	Delivery  Delivery
+	Disk      *DiskWatch
+	Admission *Admission
+	Reaper    *segment.Reaper
+	Logger    *slog.Logger
+	Closing   <-chan struct{}            // closed when the store begins to close, which ends all deletion
+	OnDestroy func(segment.DestroyPhase) // may be nil
+
+	Policy         Policy
+	PassInterval   time.Duration
+	Pause          time.Duration // time between two files of a pass
+	ReaderGrace    time.Duration // how long readers may hold a deleted file
+	Manual         bool          // delete files only on request
+	WaitForReaders bool          // wait for readers before a file is deleted
+
+	// StoreTimesMs are store times of the log's records. The system time may be wrong after a
+	// reboot, so for the first hour the age of files counts from the newest of them; see [Clock].
+	// Times in the future are ignored.
+	StoreTimesMs []int64
+}
+
+// Log is what retention needs from the commit log.
+type Log interface {
+	MinOffset() int64
+	Flushed() int64
+	Appended() int64
+	LastFileEnd() int64
+	Flush() error
+	FileStates(limit int) []commitlog.FileState
+	CloseOldestToReaders(now time.Time, grace time.Duration) (held bool)
+	DeleteOldest(base int64, now time.Time) (removed bool, err error)
+	ContinueDeletions(now time.Time, grace time.Duration) (heldFiles int, err error)
+	FilesAwaitingReaper() int
+}
+
+// Index is what retention needs from the key index.
+type Index interface {
+	FullFileBytes() int64
+	DeleteBefore(logStart int64, now time.Time, grace time.Duration) (int, error)
+}
+
+// Dispatcher is what retention needs from the dispatcher.
+type Dispatcher interface {
+	CompleteBelow() int64
+	BlockedBefore(offset int64) bool
+	DeleteTopic(topic string) error
+	PruneDeletions() error
+}
+
+// Delivery is what retention needs to know about delayed messages; see schedule.Service.
+type Delivery interface {
+	OldestUndelivered(logStart int64) (logOffset int64, ok bool)
+	CountWaiting(from, to int64) (messages, earliestDueMs int64)
+	DeliveredBelow() int64
+}
