@@ -19,7 +19,7 @@ const (
 
 // backgroundThreads are the threads of RocketMQ, Redis, the JVM and our store that serve no requests.
 // Linux truncates their names to 15 bytes.
-const backgroundThreads = "*Flush* *flush* GroupCommit* AllocateMapped* StoreScheduled* BrokerControlle*" +
+const backgroundThreads = "*Flus* *flush* GroupCommit* AllocateMapped* StoreScheduled* BrokerControlle*" +
 	" ScheduleMessage TransactionMetr bio_* *CompilerThre* G1* GC*Thread " + Destroy + " " + Background
 
 // A Finding is the time that a process lost to one cause.
@@ -81,7 +81,9 @@ func (e *Explanation) newFinding(totals []Total) Finding {
 	}
 	f.Trouble = frequent || f.Longest >= LongStall
 	if f.Trouble {
-		f.severity = weight * max(share/troubleShare, f.Longest.Seconds()/LongStall.Seconds())
+		// A cause that takes most of the time outranks any single stall, which it may have prolonged.
+		longest := min(f.Longest, time.Second)
+		f.severity = weight * max(share/troubleShare, longest.Seconds()/LongStall.Seconds())
 	}
 	return f
 }

@@ -99,6 +99,9 @@ func TestConclusion_BlamesWhatDelaysRequestsMost(t *testing.T) {
 		"busy CPUs prolong a pause": {[]stalls{starved, {explain.Machine, explain.JVMPause, 2, 200}}, explain.NoCPU},
 		"a long pause":              {[]stalls{starved, {explain.Machine, explain.Safepoint, 1, 900}}, explain.Safepoint},
 		"a quota":                   {[]stalls{faults, starved, {explain.Machine, explain.Quota, 100, 60}}, explain.Quota},
+		"a quota prolongs a pause": {
+			[]stalls{{explain.Machine, explain.JVMPause, 1, 3000}, {explain.Machine, explain.Quota, 100, 80}}, explain.Quota,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := &explain.Explanation{Duration: 10 * time.Second, IOLimit: "rbps=1"}

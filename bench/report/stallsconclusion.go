@@ -48,7 +48,7 @@ func (t Traced) Conclusion() (sentence string, blamed []explain.Cause) {
 		if worst.Cause == explain.Quota {
 			cause = fmt.Sprintf("its CPU quota (%.3g CPUs)", e.QuotaCPUs)
 		}
-		return fmt.Sprintf("All of %s stood still for %s of %s because of %s.",
+		return fmt.Sprintf("The whole process (%s) was stopped for %s of %s by %s.",
 			t.name(), formatDuration(worst.Lost), formatDuration(e.Duration), cause), []explain.Cause{worst.Cause}
 	}
 	if e.SlowCalls[explain.Append] > 0 { // a store of the lab, whose calls are timed
