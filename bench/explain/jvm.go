@@ -27,6 +27,7 @@ type jvmPauses struct {
 
 	file      *os.File // nil without counters
 	buffer    bytes.Buffer
+	polledAt  int64
 	latest    jvmReading
 	pending   []jvmReading // each shows the end of a pause, which the spans have not yet reached
 	counted   jvmCounters  // after the last pause that is in the tally
@@ -35,6 +36,7 @@ type jvmPauses struct {
 
 	isJVM    bool
 	activity period      // the latest
+	earlier  []period    // the activities before it
 	faults   []faultSpan // the latest
 }
 
@@ -63,17 +65,18 @@ func (j *jvmPauses) poll() {
 	if j.file == nil {
 		return
 	}
+	began := monotonicNanos()
 	c, ok := readHsperfdata(j.file, &j.buffer)
 	if !ok {
 		j.file.Close()
 		j.file = nil
 		return
 	}
-	r := jvmReading{period{j.latest.to, monotonicNanos()}, c}
+	r := jvmReading{period{j.polledAt, monotonicNanos()}, c}
 	if r.pausedNs != j.latest.pausedNs {
 		j.pending = append(j.pending, r)
 	}
-	j.latest = r
+	j.latest, j.polledAt = r, began
 }
 
 // add takes the next span of any thread.
@@ -96,6 +99,7 @@ func (j *jvmPauses) add(t *thread, s span) {
 		if j.file == nil {
 			j.tally.addMachineStall(span{j.activity, jvmPauseSite})
 		}
+		j.earlier = appendRecent(j.earlier, j.activity)
 		j.activity = s.period
 	}
 }
@@ -105,12 +109,23 @@ func (j *jvmPauses) countUntil(until int64) {
 	for len(j.pending) > 0 && j.pending[0].to <= until {
 		r := j.pending[0]
 		j.pending = j.pending[1:]
-		end := r.to
-		if j.activity.to > r.from {
-			end = min(end, j.activity.to)
-		}
-		j.count(r.jvmCounters, end)
+		j.count(r.jvmCounters, j.endWithin(r.period))
 	}
+}
+
+// endWithin returns the exact end of a pause that ended between two polls. It is that of the longest
+// activity that ended then.
+func (j *jvmPauses) endWithin(polls period) int64 {
+	longest := period{polls.to, polls.to}
+	for _, a := range slices.Backward(append(j.earlier, j.activity)) {
+		if a.to < polls.from {
+			break
+		}
+		if a.to <= polls.to && a.length() > longest.length() {
+			longest = a
+		}
+	}
+	return longest.to
 }
 
 // count adds the pause after which the counters were c. Pauses that end between the same two polls
