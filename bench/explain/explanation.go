@@ -59,11 +59,9 @@ type Explanation struct {
 	LostEvents uint64 `json:"lost_events"`
 	// Exited reports that a watched process ended before the trace did.
 	Exited bool `json:"exited,omitempty"`
-	// QuotaCPUs is the CPU quota that throttled the process. Throttled is the time that cpu.stat
-	// reports for it, which is a sum over all CPUs. Both are 0 if no visible quota did. The wall-clock
-	// time is the total of Machine and Quota.
-	QuotaCPUs float64       `json:"-"`
-	Throttled time.Duration `json:"-"`
+	// QuotaCPUs is the CPU quota that throttled the process. It is 0 if none did, or if the quota is
+	// that of a cgroup which is not visible.
+	QuotaCPUs float64 `json:"-"`
 	// IOLimit describes the I/O limits of the process's cgroup and its parents, such as
 	// "8:0 rbps=1048576". It is empty if there are none. They need not have been reached.
 	IOLimit string `json:"-"`

@@ -18,6 +18,7 @@ import (
 
 	"commitlab/bench/explain"
 	"commitlab/bench/machine/host"
+	"commitlab/bench/report"
 )
 
 func TestKnownCauses_AQuotaIsNamedIfItThrottles(t *testing.T) {
@@ -63,14 +64,14 @@ func TestKnownCauses_AQuotaIsNamedIfItThrottles(t *testing.T) {
 // newFavouredGroup creates a cgroup whose CPU weight is so high that other work on the machine
 // hardly delays it.
 func newFavouredGroup(t *testing.T) (dir, quotaFile string) {
-	root, quotaFile, weightFile := "/sys/fs/cgroup/cpu", "cpu.cfs_quota_us", "cpu.shares"
+	root, quotaFile, weightFile, weight := "/sys/fs/cgroup/cpu", "cpu.cfs_quota_us", "cpu.shares", 100_000
 	if _, err := os.Stat(root); err != nil { // version 2
-		root, quotaFile, weightFile = "/sys/fs/cgroup", "cpu.max", "cpu.weight"
+		root, quotaFile, weightFile, weight = "/sys/fs/cgroup", "cpu.max", "cpu.weight", 10_000
 		setControl(t, root, "cgroup.subtree_control", "+cpu")
 	}
 	dir = filepath.Join(root, fmt.Sprint("commitlab-test-", os.Getpid()))
 	makeCgroup(t, dir)
-	setControl(t, dir, weightFile, 10_000)
+	setControl(t, dir, weightFile, weight)
 	return dir, quotaFile
 }
 
@@ -170,7 +171,8 @@ func checkStop(t *testing.T, e *explain.Explanation, cause explain.Cause, want t
 	if got < want*3/4 || got > want*5/4 {
 		t.Error("the times differ by more than 25%")
 	}
-	if first, _ := firstCause(e, explain.Machine); first.Cause != cause {
-		t.Errorf("the first cause is %q, want %q", first.Cause, cause)
+	sentence, _ := report.Traced{Config: "the program", Explanation: e}.Conclusion()
+	if !strings.Contains(sentence, string(cause)) {
+		t.Errorf("the first sentence is %q, want the cause %q", sentence, cause)
 	}
 }

@@ -119,11 +119,13 @@ func (q *quotas) knownUntil(now int64) int64 {
 	return now
 }
 
-// fill sets e.QuotaCPUs and e.Throttled, from the visible quota that has throttled the most.
-func (q *quotas) fill(e *Explanation) {
+// limitingCPUs returns the visible quota that has throttled the most, or 0 if none has.
+func (q *quotas) limitingCPUs() (cpus float64) {
+	var most time.Duration
 	for _, g := range q.groups {
-		if throttled := g.current - g.initial; g.cpus > 0 && throttled > e.Throttled {
-			e.QuotaCPUs, e.Throttled = g.cpus, throttled
+		if throttled := g.current - g.initial; g.cpus > 0 && throttled > most {
+			cpus, most = g.cpus, throttled
 		}
 	}
+	return cpus
 }

@@ -139,7 +139,7 @@ func (t *tracer) stop() {
 func (t *tracer) explanation() *Explanation {
 	e := &Explanation{Start: t.wallStart, Duration: time.Duration(t.tracedPeriod.length()), LostEvents: t.events.lost}
 	t.tally.fill(e)
-	t.timeline.quotas.fill(e)
+	e.QuotaCPUs = t.timeline.quotas.limitingCPUs()
 	e.IOLimit, e.Unseen = t.ioLimit, t.unseen
 	if t.jvm.isJVM && t.jvm.file == nil {
 		e.Unseen = append(e.Unseen, "The JVM shares no counters, as with -XX:+PerfDisableSharedMem,"+

@@ -45,7 +45,7 @@ func (t Traced) Conclusion() (sentence string, blamed []explain.Cause) {
 	worst := findings[0]
 	if worst.Trouble && worst.WholeProcess {
 		cause := fmt.Sprintf("%q", worst.Cause)
-		if worst.Cause == explain.Quota {
+		if worst.Cause == explain.Quota && e.QuotaCPUs > 0 {
 			cause = fmt.Sprintf("its CPU quota (%.3g CPUs)", e.QuotaCPUs)
 		}
 		return fmt.Sprintf("The whole process (%s) was stopped for %s of %s by %s.",

@@ -22,7 +22,7 @@ public class Pauses {
                 pause = System::gc;
             }
             case "dump" -> {
-                for (int i = 0; i < 100; i++) {
+                for (int i = 0; i < 30; i++) {
                     new Thread(() -> parkAtDepth(1000)).start();
                 }
             }
