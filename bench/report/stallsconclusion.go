@@ -84,27 +84,29 @@ func (t Traced) requestCauses(findings []explain.Finding) (clauses []string, bla
 }
 
 // processRows returns a row for each cause of a watched process. Stops of the whole process come
-// first. The least serious causes share the last row, so that the answer fits one screen.
+// first. The least serious causes share a row, so that the answer fits one screen.
 func (t Traced) processRows() []causeRow {
 	const alwaysShown = 4
 	findings, _ := t.Explanation.Findings()
-	var stops, waits, minor []causeRow
+	var stops, waits []causeRow
+	minor := map[explain.Cause]bool{}
 	for i, f := range findings {
-		row := causeRow{label: string(f.Cause), cause: f.Cause, losses: []loss{t.loss(f.Lost, f.Longest)}}
-		row.threads = threadList(f.Totals)
-		switch {
-		case f.WholeProcess:
-			row.threads = "all"
+		minor[f.Cause] = i >= alwaysShown && !f.Trouble && f.Cause != explain.Quota
+		row := causeRow{string(f.Cause), f.Cause, []loss{t.loss(f.Lost, f.Longest)}, threadList(f.Totals)}
+		if f.WholeProcess {
 			stops = append(stops, row)
-		case i < alwaysShown || f.Trouble:
+		} else {
 			waits = append(waits, row)
-		default:
-			minor = append(minor, row)
 		}
 	}
 	sortRows(stops)
 	sortRows(waits)
-	return slices.Concat(stops, waits, foldRows(minor, "%d minor causes", func(causeRow) bool { return true }))
+	isMinor := func(r causeRow) bool { return minor[r.cause] }
+	stops = foldRows(stops, "%d kinds of short pause", isMinor)
+	for i := range stops {
+		stops[i].threads = "all"
+	}
+	return append(stops, foldRows(waits, "%d smaller causes", isMinor)...)
 }
 
 // threadList returns the first thread of totals and the number of other names, such as "worker +2".
