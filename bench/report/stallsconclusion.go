@@ -60,7 +60,8 @@ func (t Traced) Conclusion() (sentence string, blamed []explain.Cause) {
 		return fmt.Sprintf("No trouble is visible in %s: it had only short stalls, such as %q for up to %s.",
 			t.name(), worst.Cause, lost.longestText()), nil
 	}
-	return fmt.Sprintf("The main cause of stalls in %s is %q: its threads together lost %s per second, up to %s at a time.",
+	return fmt.Sprintf("The main cause of stalls in %s is %q: "+
+		"its threads together lost %s per second, up to %s at a time.",
 		t.name(), causeLabel(worst.Totals[0]), lost.perSecondText(), lost.longestText()), []explain.Cause{worst.Cause}
 }
 
@@ -84,7 +85,8 @@ func (t Traced) requestCauses(findings []explain.Finding) (clauses []string, bla
 }
 
 // processRows returns a row for each cause of a watched process. Stops of the whole process come
-// first. The least serious causes share a row, so that the answer fits one screen.
+// first, and then the most serious waits. Minor causes share a row, so that the answer fits one
+// screen.
 func (t Traced) processRows() []causeRow {
 	const alwaysShown = 4
 	findings, _ := t.Explanation.Findings()
@@ -99,8 +101,6 @@ func (t Traced) processRows() []causeRow {
 			waits = append(waits, row)
 		}
 	}
-	sortRows(stops)
-	sortRows(waits)
 	isMinor := func(r causeRow) bool { return minor[r.cause] }
 	stops = foldRows(stops, "%d kinds of short pause", isMinor)
 	for i := range stops {
