@@ -3,7 +3,12 @@ package fsutil
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"path/filepath"
+	"syscall"
+
+	"golang.org/x/sys/unix"
 )
 
 // A NewFile is a file that has no name until Publish is called (O_TMPFILE). Other processes never
@@ -16,25 +21,18 @@ type NewFile struct {
 	named    bool
 }
 
-// CreateNew creates an empty file that Publish will link at path, which must not exist. The file
-// inherits the owner and mode of its directory. On a system without unnamed files (O_TMPFILE), it
-// appears at path at once.
+// CreateNew creates an empty file that Publish will link at path, which must not exist. On a system
+// without unnamed files (O_TMPFILE), it appears at path at once.
 func CreateNew(path string) (*NewFile, error) {
 	f, err := createUnnamed(path)
 	needsName := errors.Is(err, errors.ErrUnsupported)
 	if needsName {
-		f, err = open(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644)
+		f, err = OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL)
 		if err != nil {
 			return nil, err
 		}
 	} else if err != nil {
 		return nil, &os.PathError{Op: "create", Path: path, Err: err}
-	}
-	if err := inheritFromDir(f, path); err != nil {
-		if needsName {
-			err = errors.Join(err, Unlink(path))
-		}
-		return nil, errors.Join(err, f.Close())
 	}
 	return &NewFile{File: f, named: needsName}, nil
 }
@@ -54,3 +52,54 @@ func (f *NewFile) Publish() error {
 	f.named = true
 	return nil
 }
+
+// CheckWritable returns an error if the mode of path or a read-only file system keeps the process
+// from reading and writing it. Other failures, such as a missing path, are ignored.
+func CheckWritable(path string) error {
+	err := withOSPath(path, func(osPath string) error {
+		return unix.Faccessat(unix.AT_FDCWD, osPath, unix.R_OK|unix.W_OK, unix.AT_EACCESS)
+	})
+	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) {
+		return fmt.Errorf("%s is not writable: %w", path, err)
+	}
+	return nil
+}
+
+// Mkdir creates a directory. If path exists, the error wraps fs.ErrExist. The name is durable after
+// SyncDir.
+func Mkdir(path string) error {
+	return withOSPath(path, func(osPath string) error { return os.Mkdir(osPath, 0o777) })
+}
+
+// MkdirAll creates path and any missing parent directories with Mkdir. It never creates a directory
+// that was passed to [Pin], or the parents of that directory.
+func MkdirAll(path string) error {
+	if pinned, relativePath := findPin(path); pinned != nil && relativePath == "." { // path is itself pinned
+		return pinned.err // nil if the directory could be opened
+	}
+	err := mkdirWithParents(path)
+	// An existing path is an error only if it is not a directory.
+	info, statErr := Stat(path)
+	isDir := statErr == nil && info.IsDir()
+	if isDir && errors.Is(err, fs.ErrExist) {
+		return nil
+	}
+	return err
+}
+
+// mkdirWithParents calls Mkdir. If the parent is missing, it creates the parent and tries again.
+func mkdirWithParents(path string) error {
+	err := Mkdir(path)
+	parent := filepath.Dir(path)
+	parentMissing := errors.Is(err, fs.ErrNotExist) && parent != path
+	if !parentMissing {
+		return err
+	}
+	if err := MkdirAll(parent); err != nil {
+		return err
+	}
+	return Mkdir(path)
+}
+
+// OpenFile is like os.OpenFile. A new file gets the mode 0o666, before the umask.
+func OpenFile(path string, flags int) (*os.File, error) { return open(path, flags, 0o666) }

@@ -1,6 +1,6 @@
 // Package fsutil provides the file system operations that the store needs beyond package os: block
-// allocation, hole punching, crash-safe creation and replacement of files, inheritance of owners
-// and modes, pinned directories, an exclusive directory lock, and disk usage queries.
+// allocation, hole punching, crash-safe creation and replacement of files, pinned directories, an
+// exclusive directory lock, and disk usage queries.
 //
 // To create a file that survives a power failure, make these calls in order:
 //

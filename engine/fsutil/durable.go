@@ -30,14 +30,13 @@ func Remove(path string) error {
 }
 
 // ReplaceFile atomically and durably replaces the contents of the file at path with data. Even
-// after a power failure, the file has either all of its old or all of its new contents. It keeps
-// its owner and mode.
+// after a power failure, the file has either all of its old or all of its new contents.
 //
 // The data is first written to path+".tmp", so calls for the same path must not overlap. A crash
 // may leave that temporary file; the next call overwrites it in place, reusing its blocks.
 func ReplaceFile(path string, data []byte) error {
 	temporary := path + ".tmp"
-	if err := writeSynced(temporary, path, data); err != nil {
+	if err := writeSynced(temporary, data); err != nil {
 		err = fmt.Errorf("fsutil: replace %s: write %d bytes: %w", path, len(data), WithFreeSpace(path, err))
 		return errors.Join(err, unlinkIfExists(temporary))
 	}
@@ -47,15 +46,11 @@ func ReplaceFile(path string, data []byte) error {
 	return SyncDir(filepath.Dir(path))
 }
 
-// writeSynced makes data the contents of the file at tempPath, and syncs that file. The file gets
-// the owner and mode of the one at finalPath, which it will replace.
-func writeSynced(tempPath, finalPath string, data []byte) error {
-	f, err := OpenFile(tempPath, os.O_WRONLY|os.O_CREATE|syscall.O_NOFOLLOW)
+// writeSynced makes data the contents of the file at path, and syncs that file.
+func writeSynced(path string, data []byte) error {
+	f, err := OpenFile(path, os.O_WRONLY|os.O_CREATE|syscall.O_NOFOLLOW)
 	if err != nil {
 		return err
-	}
-	if err := inheritFromReplaced(f, finalPath); err != nil {
-		return errors.Join(err, f.Close())
 	}
 	if _, err := f.Write(data); err != nil {
 		return errors.Join(err, f.Close())
