@@ -74,12 +74,33 @@ func openLocked(lock *storedir.Locked, o Options) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
+	_, repairing, err := lock.Dir().ReadRebuildMarker()
+	if err != nil {
+		return nil, err
+	}
+	var s *Store
+	if repairing {
+		opt.Logger.Warn("finishing an interrupted repair", "marker", lock.Dir().RebuildPath())
+		s, err = rebuildStore(lock, opt, nil)
+	} else {
+		s, err = recoverStore(lock, opt)
+	}
+	if err != nil {
+		return nil, err
+	}
+	s.logSettings()
+	s.log.Start()
+	s.services.start(opt.heldLoops)
+	return s, nil
+}
+
+// recoverStore returns a recovered store whose loops have not started. The options must be resolved.
+func recoverStore(lock *storedir.Locked, opt Options) (*Store, error) {
 	s := newStore(lock, opt)
 	if err := s.loadAndRecover(); err != nil {
 		return nil, errors.Join(err, s.abandon())
 	}
-	s.logSettings()
-	s.start()
+	s.services = newServices(s.jobs(), s.opt.Logger)
 	return s, nil
 }
 
@@ -141,12 +162,8 @@ func (s *Store) loadAndRecover() error {
 	return s.buildServices(opener, recovered)
 }
 
-// load opens the store's files, and creates the parts that read and write them. It changes nothing,
-// unless a repair has asked for the old queues and index to be removed.
+// load opens the store's files, and creates the parts that read and write them. It changes nothing.
 func (s *Store) load() (*recovery.Opener, error) {
-	if err := s.dir.ClearForRebuild(s.opt.disk.SyncDir); err != nil {
-		return nil, err
-	}
 	opener, err := recovery.Load(s.recoveryConfig())
 	if err != nil {
 		return nil, err
@@ -165,9 +182,6 @@ func (s *Store) load() (*recovery.Opener, error) {
 
 // makeRoom deletes expired files that recovery does not need, if the disk is short of space.
 func (s *Store) makeRoom(opener *recovery.Opener, diskFull bool) error {
-	if s.opt.manualMaintenance {
-		return nil
-	}
 	limit, err := opener.DeletionLimit(diskFull)
 	if err != nil {
 		return err
@@ -194,13 +208,6 @@ func (s *Store) buildServices(opener *recovery.Opener, recovered recovery.Result
 	})
 	s.cleaner = retention.NewCleaner(s.retentionConfig(s.delivery, opener.StoreTimesMs()), s.queueEnds)
 	return nil
-}
-
-// start begins the background work of a recovered store.
-func (s *Store) start() {
-	s.log.Start()
-	s.services = newServices(s.jobs(), s.opt.Logger)
-	s.services.start()
 }
 
 // expectMappings estimates how many memory mappings the store needs, and adds them to the total of

@@ -260,9 +260,8 @@ type Options struct {
 	// OnDestroy reports each phase of deleting a file, from the goroutine that ran it.
 	OnDestroy func(DestroyPhase)
 
-	// manualMaintenance is set by [Repair] and by tests. It turns off automatic file deletion and
-	// the delivery of delayed messages. File ages are computed directly from the system clock.
-	manualMaintenance bool
+	// heldLoops names the background loops that Open does not start. Only tests set it.
+	heldLoops []string
 	// disablePreallocate creates each commit log file only when it is needed, not in the background
 	// while the previous one is written. It is set by [Repair] and by tests.
 	disablePreallocate bool

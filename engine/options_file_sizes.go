@@ -104,9 +104,13 @@ func (o Options) checkLogFilesFit(volume retention.Disk) error {
 // adoptFileSizes reads the sizes of the existing files in dir and returns them. It also copies them
 // to the size options that are zero.
 func (o *Options) adoptFileSizes(dir storedir.Layout) (storedir.Sizes, error) {
+	removed, _, err := dir.ReadRebuildMarker() // the files that a killed repair may have removed
+	if err != nil {
+		return storedir.Sizes{}, err
+	}
 	existing, err := dir.Sizes(index.Layout{
-		Slots: cmp.Or(o.IndexSlots, index.DefaultSlots),
-		Items: cmp.Or(o.IndexItems, index.DefaultItems),
+		Slots: cmp.Or(o.IndexSlots, int(removed.IndexSlots), index.DefaultSlots),
+		Items: cmp.Or(o.IndexItems, int(removed.IndexItems), index.DefaultItems),
 	})
 	if err != nil {
 		return existing, err
@@ -115,10 +119,10 @@ func (o *Options) adoptFileSizes(dir storedir.Layout) (storedir.Sizes, error) {
 		existing.ConsumeQueueExt = storedir.Size{}
 	}
 	o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, existing.CommitLog.Value)
-	o.ConsumeQueueFileBytes = cmp.Or(o.ConsumeQueueFileBytes, existing.ConsumeQueue.Value)
-	o.ConsumeQueueExtFileBytes = cmp.Or(o.ConsumeQueueExtFileBytes, existing.ConsumeQueueExt.Value)
-	o.IndexSlots = cmp.Or(o.IndexSlots, int(existing.IndexSlots.Value))
-	o.IndexItems = cmp.Or(o.IndexItems, int(existing.IndexItems.Value))
+	o.ConsumeQueueFileBytes = cmp.Or(o.ConsumeQueueFileBytes, existing.ConsumeQueue.Value, removed.QueueFileBytes)
+	o.ConsumeQueueExtFileBytes = cmp.Or(o.ConsumeQueueExtFileBytes, existing.ConsumeQueueExt.Value, removed.ExtFileBytes)
+	o.IndexSlots = cmp.Or(o.IndexSlots, int(existing.IndexSlots.Value), int(removed.IndexSlots))
+	o.IndexItems = cmp.Or(o.IndexItems, int(existing.IndexItems.Value), int(removed.IndexItems))
 	return existing, nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"commitlab/engine/audit"
@@ -28,8 +29,8 @@ var ErrDelayLevels = errors.New("the store's delay levels must be specified")
 //
 // Repair first verifies the whole log. It leaves the directory unchanged if it rejects it, with an
 // error of [Open], [ErrDelayLevels], audit.ErrNoStore or fs.ErrPermission. The same holds if ctx has
-// ended by then; later, ctx is ignored. If Repair is killed or fails after it has begun to remove
-// the old files, the next Open finishes the work, with its own options.
+// ended by then; later, ctx is ignored. If Repair is killed or fails after its first change,
+// the next Open finishes the work, with its own options.
 func Repair(ctx context.Context, dir string, o Options) (records int64, err error) {
 	if err := audit.CheckStore(dir); err != nil {
 		return 0, err
@@ -54,28 +55,20 @@ func repairLocked(ctx context.Context, lock *storedir.Locked, o Options) (record
 	if err := dir.CheckRepairable(); err != nil {
 		return 0, err
 	}
-	// Resolve the options once, while the old files still show their sizes.
 	opt, err := o.forRepair(dir).resolveForDir(dir)
 	if err != nil {
 		return 0, err
 	}
-
-	// Recover with the old queues first. They distinguish a topic that was created again from a
-	// record with a corrupt queue offset.
-	s := newStore(lock, opt)
-	ends, err := s.recoverForRepair(ctx, o.DelayLevels != "")
-	if err != nil {
-		return 0, errors.Join(err, s.abandon())
-	}
-	s.start()
-	if err := s.shutDown(); err != nil {
-		return 0, err
-	}
-
-	if err := dir.RequestRebuild(ends); err != nil {
-		return 0, err
-	}
-	s, err = openLocked(lock, opt)
+	// Recovery must not delete log files to make room.
+	opt.FileReserved = math.MaxInt64
+	opt.MaxLogBytes = 0
+	opt.DisableCleanFileForcibly = true
+	s, err := rebuildStore(lock, opt, func(opener *recovery.Opener) error {
+		if o.DelayLevels == "" && hasWaitingMessages(opener) {
+			return ErrDelayLevels
+		}
+		return errors.Join(checkRestarts(opener), ctx.Err())
+	})
 	if err != nil {
 		return 0, err
 	}
@@ -93,10 +86,6 @@ func repairLocked(ctx context.Context, lock *storedir.Locked, o Options) (record
 func (o Options) forRepair(dir storedir.Layout) Options {
 	o.RecoverFrom = RecoverFirst
 	o.DisableIndex = false
-	o.Populate = PopulateNone
-	o.Destroy = DestroyBlocking
-	o.manualMaintenance = true
-	o.disablePreallocate = true
 	if topics, _ := fsutil.List(dir.ConsumeQueueExtDir()); len(topics) > 0 {
 		o.ConsumeQueueExt = true
 	}
@@ -106,35 +95,74 @@ func (o Options) forRepair(dir storedir.Layout) Options {
 	return o
 }
 
-// recoverForRepair is like loadAndRecover, but also returns the ends of the queues whose records
-// have all expired. It saves them before recovery, which may truncate a queue at a corrupt entry.
-func (s *Store) recoverForRepair(ctx context.Context, levelsGiven bool) ([]storedir.QueueEnd, error) {
+// rebuildStore is like recoverStore, but removes the queues and the index first. If it is
+// interrupted, the rebuild marker makes the next Open call it again. check, unless it is nil, can
+// reject the directory before anything is changed.
+func rebuildStore(lock *storedir.Locked, opt Options, check func(*recovery.Opener) error) (*Store, error) {
+	wholeLog := opt
+	wholeLog.RecoverFrom = RecoverFirst
+	old := newStore(lock, wholeLog)
+	if err := errors.Join(old.beginRebuild(check), old.abandon()); err != nil {
+		return nil, err
+	}
+	if err := lock.Dir().RemoveQueuesAndIndex(opt.disk.SyncDir); err != nil {
+		return nil, err
+	}
+	s, err := recoverStore(lock, opt)
+	if err != nil {
+		return nil, err
+	}
+	if err := fsutil.Remove(lock.Dir().RebuildPath()); err != nil {
+		return nil, errors.Join(err, s.abandon())
+	}
+	return s, nil
+}
+
+// beginRebuild verifies the log and sets the rebuild marker. It then saves the ends of the queues
+// that cannot be rebuilt from the log.
+func (s *Store) beginRebuild(check func(*recovery.Opener) error) error {
 	opener, err := s.load()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if err := opener.Inspect(); err != nil {
-		return nil, err
-	}
-	if !levelsGiven && hasWaitingMessages(opener) {
-		return nil, ErrDelayLevels
+		return err
 	}
 	ends, err := s.expiredQueueEnds(opener)
-	if err := errors.Join(err, ctx.Err()); err != nil {
-		return nil, err
-	}
-	if err := opener.Claim(); err != nil {
-		return nil, err
-	}
-	if err := opener.ReplaceQueueEnds(ends); err != nil {
-		return nil, err
-	}
-	recovered, err := opener.Recover()
 	if err != nil {
-		return nil, err
+		return err
 	}
-	s.recovery.Clean = recovered.Clean
-	return ends, s.buildServices(opener, recovered)
+	if check != nil {
+		if err := check(opener); err != nil {
+			return err
+		}
+	}
+	if err := s.lock.Claim(); err != nil {
+		return err
+	}
+	err = s.dir.SetRebuildMarker(storedir.RebuildSizes{
+		QueueFileBytes: s.opt.ConsumeQueueFileBytes,
+		ExtFileBytes:   s.opt.ConsumeQueueExtFileBytes,
+		IndexSlots:     int64(s.opt.IndexSlots),
+		IndexItems:     int64(s.opt.IndexItems),
+	})
+	if err != nil {
+		return err
+	}
+	return s.dir.SaveQueueEnds(ends)
+}
+
+// checkRestarts rejects a record that has queue offset 0 in the middle of its queue. Without the old
+// queue, recovery would conclude that the topic was created again, and drop the earlier messages.
+func checkRestarts(opener *recovery.Opener) error {
+	for _, q := range opener.Queues.All() {
+		span := opener.End.QueueSpans[commitlog.QueueKey{Topic: q.Topic, ID: q.ID}]
+		if span.EndBeforeRestart > 0 && q.FirstPhysical() < span.From && span.From < q.MaxPhysical() {
+			return fmt.Errorf("the record at commit log offset %d is corrupt: it has queue offset 0, but is not the first of queue %s/%d",
+				span.From, q.Topic, q.ID)
+		}
+	}
+	return nil
 }
 
 // hasWaitingMessages reports whether the log has delayed messages past the saved delivery progress.

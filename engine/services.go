@@ -121,7 +121,6 @@ func (s *Store) jobs() []job {
 		},
 		{ // delivers delayed messages
 			service:    s.delivery,
-			disabled:   s.opt.manualMaintenance,
 			interval:   deliveryInterval,
 			idle:       s.idleUntilDelivery,
 			waker:      s.wakers.delivery,
@@ -182,9 +181,12 @@ func newServices(jobs []job, logger *slog.Logger) (enabled services) {
 	return enabled
 }
 
-func (jobs services) start() {
+// start starts all loops except those named in held.
+func (jobs services) start(held []string) {
 	for _, j := range jobs {
-		j.loop.Start()
+		if !slices.Contains(held, j.loop.Name()) {
+			j.loop.Start()
+		}
 	}
 }
 

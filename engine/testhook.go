@@ -18,7 +18,7 @@ func init() {
 			Disk:               &o.disk,
 			DiskUsage:          &o.diskUsage,
 			MapCountLimit:      &o.mapCountLimit,
-			Manual:             &o.manualMaintenance,
+			HeldLoops:          &o.heldLoops,
 			DisablePreallocate: &o.disablePreallocate,
 			RecoveryWorkers:    &o.recoveryWorkers,
 		}

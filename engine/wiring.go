@@ -218,7 +218,6 @@ func (s *Store) newAdmission() *retention.Admission {
 		Policy:          s.opt.retentionPolicy(),
 		Disk:            s.diskWatch,
 		WakeCleaner:     s.wakers.cleaner.Wake,
-		Manual:          s.opt.manualMaintenance,
 		PreallocatedDir: preallocatedDir,
 	})
 }
@@ -239,7 +238,6 @@ func (s *Store) retentionConfig(delivery *schedule.Service, storeTimesMs []int64
 		PassInterval:   s.opt.CleanInterval,
 		Pause:          s.opt.DeleteFileInterval,
 		ReaderGrace:    s.opt.DestroyForceAfter,
-		Manual:         s.opt.manualMaintenance,
 		WaitForReaders: s.opt.Destroy == DestroyBlocking,
 		StoreTimesMs:   storeTimesMs,
 	}

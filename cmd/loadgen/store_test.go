@@ -25,7 +25,7 @@ import (
 func sampleStore(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	s := openStore(t, dir, enginetest.Manual(engine.Options{}))
+	s := openStore(t, dir, enginetest.HoldLoops(engine.Options{}, "schedule"))
 	for i := range 300 {
 		topic := []string{"orders", "audits"}[i%2]
 		m := message.Message{Topic: topic, QueueID: int32(i % 4), Body: fmt.Appendf(nil, "body %d", i)}
@@ -166,7 +166,7 @@ func TestStoreStatAndQuery_AreReadOnly(t *testing.T) {
 // yet.
 func TestStoreStat_ReportsDispatchLag(t *testing.T) {
 	dir := sampleStore(t)
-	s := openStore(t, dir, enginetest.Manual(engine.Options{Replicated: true})) // nothing is confirmed
+	s := openStore(t, dir, enginetest.HoldLoops(engine.Options{Replicated: true}, "schedule")) // nothing is confirmed
 	put(t, s, message.Message{Topic: "orders", Body: []byte("a")}, message.PropertyKeys, "new")
 	put(t, s, message.Message{Topic: "new", Body: []byte("a")}, message.PropertyKeys, "new")
 	if runStore(t, exitOK, "stat", dir); statOf(t, dir).State.LockedBy == nil {
@@ -238,7 +238,7 @@ func TestStoreRepair_RebuildsQueuesAndIndexAndKeepsTheLog(t *testing.T) {
 
 func TestStoreCommands_RejectAnOpenStore(t *testing.T) {
 	dir := sampleStore(t)
-	s := openStore(t, dir, enginetest.Manual(engine.Options{}))
+	s := openStore(t, dir, enginetest.HoldLoops(engine.Options{}, "schedule"))
 	defer s.Close()
 	commands := [][]string{{"repair", dir}, {"verify", dir}}
 	for _, args := range commands {
@@ -276,7 +276,7 @@ func TestStoreRepair_DoesNotExposeUnconfirmedMessages(t *testing.T) {
 		}
 		check(engine.Options{Replicated: true}, confirmed)
 		check(engine.Options{}, 5) // no longer replicated
-		check(enginetest.Manual(engine.Options{}), 5)
+		check(enginetest.HoldLoops(engine.Options{}, "schedule"), 5)
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}

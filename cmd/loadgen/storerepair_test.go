@@ -54,7 +54,7 @@ func TestStoreRepair_FailsWithoutAChange(t *testing.T) {
 		"checkpoint newer than the log": {remove: "checkpoint", fault: func(t *testing.T, dir string) {
 			log, older := filepath.Join(dir, "commitlog"), filepath.Join(t.TempDir(), "commitlog")
 			must(t, os.CopyFS(older, os.DirFS(log)))
-			s := openStore(t, dir, enginetest.Manual(engine.Options{}))
+			s := openStore(t, dir, enginetest.HoldLoops(engine.Options{}, "schedule"))
 			for range 5 {
 				put(t, s, message.Message{Topic: "orders", Body: []byte("late")}, message.PropertyKeys, "late")
 			}

@@ -27,10 +27,10 @@ func WithSystem(o engine.Options, mapper mmap.Mapper, disk Disk) engine.Options 
 	return o
 }
 
-// Manual returns options for a store that deletes files only on request and never delivers delayed
-// messages, so that its contents change only when the test changes them.
-func Manual(o engine.Options) engine.Options {
-	*testhook.Hidden(&o).Manual = true
+// HoldLoops returns options for a store that does not start the named background loops, such as
+// "schedule" and "clean".
+func HoldLoops(o engine.Options, names ...string) engine.Options {
+	*testhook.Hidden(&o).HeldLoops = names
 	return o
 }
 

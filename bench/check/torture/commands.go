@@ -3,6 +3,7 @@ package torture
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -38,7 +39,7 @@ func (c commandSpec) execute(ctx context.Context) (int64, error) {
 	var calls atomic.Int64
 	faults := mmaptest.NewFaults(enginetest.OSDisk{}, mmap.OS)
 	faults.SetRule(func(mmaptest.Op, string) error {
-		if c.KillInRemoval && !exists(enginetest.Layout(c.StoreDir).RebuildPath()) {
+		if c.KillInRemoval && !inRemoval(enginetest.Layout(c.StoreDir)) {
 			return nil
 		}
 		if calls.Add(1) == c.KillAtCall {
@@ -71,7 +72,7 @@ func (d directory) prepareForCommands(seed uint64, round int) (int, *ledger, err
 const killedInRemoval = "killed while removing the old files"
 
 // runCommandRound writes a new store, kills a repair running on it, and checks the
-// store. If the repair had begun to remove files, Open must finish it. Otherwise it is run again.
+// store. Either the repair has changed nothing, or Open must finish it.
 func (r *run) runCommandRound(ctx context.Context, v *violations, round Round) error {
 	rng := rand.New(rand.NewPCG(r.Seed, uint64(round.Number)))
 	layout := enginetest.Layout(r.dir.storePath())
@@ -85,48 +86,52 @@ func (r *run) runCommandRound(ctx context.Context, v *violations, round Round) e
 		return err
 	}
 
+	before, err := readTree(store.dir)
+	if err != nil {
+		return err
+	}
 	h := &history{childSpec: childSpec{Command: &command}}
 	if err := runChild(ctx, v, h, r.content, r.ChildCommand); err != nil || v.failed() {
 		return err
 	}
-	killed := !h.finishedCleanly
-	removing := exists(layout.RebuildPath())
-	phase := "killed before or after its changes"
-	switch {
-	case !killed:
-		phase = "finished before the kill"
-	case removing:
-		phase = killedInRemoval
-	case exists(layout.AbortPath()):
-		phase = "killed while the store was open"
+	after, err := readTree(store.dir)
+	if err != nil {
+		return err
 	}
-	r.summary.Kills[phase]++
-	if r.Fault == faultAbandonRepair && removing {
+	switch {
+	case h.finishedCleanly:
+		r.summary.Kills["finished before the kill"]++
+	case maps.Equal(before, after):
+		r.summary.Kills["killed before its first change"]++
+		return nil
+	case inRemoval(layout):
+		r.summary.Kills[killedInRemoval]++
+	default:
+		r.summary.Kills["killed after removing the old files"]++
+	}
+	if r.Fault == faultAbandonRepair && inRemoval(layout) {
 		if err := os.Remove(layout.RebuildPath()); err != nil {
 			return err
 		}
 	}
-
-	tookEffect, err := store.check(ctx, v, &r.summary.Checks)
-	if err == nil && killed && !removing && !tookEffect && !v.failed() {
-		command.rerunWithoutKill(ctx, v)
-		tookEffect, err = store.check(ctx, v, &r.summary.Checks)
-	}
-	if err != nil {
-		return err
-	}
-	if !tookEffect {
-		v.failf("the repair did not produce the expected final state (%s)", phase)
-	}
-	return nil
+	return store.check(ctx, v, &r.summary.Checks)
 }
 
-// rerunWithoutKill runs the command again in this process, and adds any failure to v.
-func (c commandSpec) rerunWithoutKill(ctx context.Context, v *violations) {
-	retry := commandSpec{StoreDir: c.StoreDir}
-	if _, err := retry.execute(ctx); err != nil && ctx.Err() == nil {
-		v.failf("the repair failed when run again after the kill: %v", err)
-	}
+// inRemoval reports whether a repair has set its marker, and has not begun to rebuild.
+func inRemoval(l enginetest.Layout) bool { return exists(l.RebuildPath()) && !exists(l.AbortPath()) }
+
+// readTree returns the contents of all files under dir, by path.
+func readTree(dir string) (map[string]string, error) {
+	files := make(map[string]string)
+	err := filepath.WalkDir(dir, func(path string, entry os.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		data, err := os.ReadFile(path)
+		files[path] = string(data)
+		return err
+	})
+	return files, err
 }
 
 // The ways to choose the moment at which a repair is killed. The rounds use them in turn.

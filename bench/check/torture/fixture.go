@@ -25,6 +25,7 @@ const (
 // messages of one topic.
 type fixture struct {
 	dir      string
+	options  engine.Options // with which it was written
 	messages []fixtureMessage
 	logMin   int64 // log offset of the first record that has not expired
 }
@@ -39,8 +40,7 @@ type fixtureMessage struct {
 // operatorOptions returns the options with which a fixture is repaired. They deliberately omit the
 // fixture's file sizes, which an operator may not know.
 func operatorOptions() engine.Options {
-	o := enginetest.Manual(engine.Options{Logger: slog.New(slog.DiscardHandler)})
-	o = enginetest.WithoutPreallocation(o)
+	o := engine.Options{Logger: slog.New(slog.DiscardHandler)}
 	o.DelayLevels = "1h 2h"
 	// Disk usage must not cause any deletion.
 	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
@@ -58,6 +58,7 @@ func writeFixture(dir string, rng *rand.Rand) (*fixture, error) {
 	options.IndexSlots = 50
 	options.IndexItems = 150
 	options.ConsumeQueueExt = rng.IntN(2) == 1
+	f.options = options
 	if err := errors.Join(os.RemoveAll(dir), f.openAndPut(options, rng, "old", "kept", "other")); err != nil {
 		return nil, err
 	}
@@ -155,9 +156,8 @@ func overwrite(path string, at int64, b []byte) error {
 	return errors.Join(err, f.Close())
 }
 
-// check opens the store after a repair was killed, and reports whether the repair took full effect.
-// Every message must be readable from its queue in any case.
-func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (tookEffect bool, err error) {
+// check opens the store after a repair was killed, and checks that the repair took full effect.
+func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) error {
 	o := operatorOptions()
 	if exists(enginetest.Layout(f.dir).ConsumeQueueExtDir()) {
 		o.ConsumeQueueExt = true
@@ -165,7 +165,11 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (too
 	s, err := engine.Open(f.dir, o)
 	if err != nil {
 		v.failf("cannot open the store: %v", err)
-		return false, nil
+		return nil
+	}
+	if got, want := s.Options(), f.options; got.ConsumeQueueFileBytes != want.ConsumeQueueFileBytes || got.IndexItems != want.IndexItems {
+		v.failf("queue files have %d bytes and index files %d items, want %d and %d",
+			got.ConsumeQueueFileBytes, got.IndexItems, want.ConsumeQueueFileBytes, want.IndexItems)
 	}
 	logMin := s.Snapshot().CommitLog.MinOffset
 	if logMin != f.logMin {
@@ -177,19 +181,14 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (too
 	}
 	report, err := audit.Verify(ctx, f.dir, audit.Options{})
 	if err != nil {
-		return false, err
+		return err
 	}
 	counts.Audits++
-	// writeFixture corrupted one queue entry and the index item of one message. If the repair was
-	// killed before it removed any file, they may remain. The corrupt item can also hide other keys.
-	if !report.Clean() && report.Severity != audit.Fatal {
-		return false, nil
-	}
 	if !report.Clean() || unindexed > 0 {
 		v.failf("the killed command left the store partly changed: %d messages are not found by key; problems found by the file audit: %v",
 			unindexed, report.Faults)
 	}
-	return true, nil
+	return nil
 }
 
 // checkMessages checks that every message at or after the given log offset can be read from its

@@ -1,10 +1,7 @@
 package recovery
 
 import (
-	"slices"
-
 	"commitlab/engine/fsutil"
-	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 )
 
@@ -29,15 +26,6 @@ func (o *Opener) Claim() error {
 		_ = fsutil.MkdirAll(dir.IndexDir()) // not fatal; the index retries later
 	}
 	return o.Checkpoint.Open()
-}
-
-// ReplaceQueueEnds saves the queue ends that Recover is to restore. Call it after Claim.
-func (o *Opener) ReplaceQueueEnds(ends []storedir.QueueEnd) error {
-	if slices.Equal(ends, o.QueueEnds) {
-		return nil
-	}
-	o.QueueEnds = ends
-	return o.cfg.Dir.SaveQueueEnds(ends)
 }
 
 // StoreTimesMs returns the latest store time that Inspect has seen, and the first one of each log

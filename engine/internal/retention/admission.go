@@ -13,7 +13,6 @@ type AdmissionConfig struct {
 	Policy      Policy
 	Disk        *DiskWatch
 	WakeCleaner func()
-	Manual      bool // as in Config
 	// PreallocatedDir is the log directory if a new file takes all its blocks at once, or else
 	// empty.
 	PreallocatedDir string
@@ -80,7 +79,7 @@ func (a *Admission) ReportNoSpace() {
 	a.markFullIfNoFileFits(disks)
 	deletionIsUrgent := Fullest(disks).UsedPercent > a.cfg.Policy.urgentPercent()
 	mayFreeSpace := deletionIsUrgent || a.decision.Load().FreesSpaceSoon
-	if mayFreeSpace && !a.cfg.Manual {
+	if mayFreeSpace {
 		a.putFoundNoSpace.Store(true)
 	}
 }

@@ -63,7 +63,7 @@ func NewCleaner(cfg Config, queueEnds *QueueEnds) *Cleaner {
 	now := time.Now()
 	c := &Cleaner{cfg: cfg, queueEnds: queueEnds}
 	c.startClock(now)
-	if !cfg.Manual && cfg.Policy.DiskFull(cfg.Disk) {
+	if cfg.Policy.DiskFull(cfg.Disk) {
 		c.makeRoom(now, c.deletableBelow(), c.preserveAndDelete)
 	}
 	c.logEndAtLastFree = cfg.Log.Appended()
@@ -108,7 +108,7 @@ func (c *Cleaner) Step(now time.Time) (again int, err error) {
 	c.growth.observe(c.cfg.Log.Appended(), now)
 	passDue := !now.Before(c.schedule.nextPassAt)
 	idle := !passDue && !c.hasWork()
-	if idle || c.cfg.Manual || c.closing() {
+	if idle || c.closing() {
 		return 0, nil
 	}
 	state, decision := c.updateDecision(now)
@@ -184,10 +184,8 @@ func (c *Cleaner) updateDecision(now time.Time) (State, Decision) {
 	}
 	decision := c.cfg.Policy.Decide(state)
 	c.cfg.Reaper.SetMinFreeRate(decision.MinFreeRate)
-	if !c.cfg.Manual { // with Manual, puts must not wait for a deletion that may never be requested
-		c.cfg.Admission.decision.Store(&decision)
-		c.decisionMayChange = decision.Urgent || state.DiskFull || decision.FreesSpaceSoon
-	}
+	c.cfg.Admission.decision.Store(&decision)
+	c.decisionMayChange = decision.Urgent || state.DiskFull || decision.FreesSpaceSoon
 	if noSpace && !decision.FreesSpaceSoon {
 		c.cfg.Admission.putFoundNoSpace.Store(false)
 	}

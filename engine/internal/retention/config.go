@@ -27,7 +27,6 @@ type Config struct {
 	PassInterval   time.Duration
 	Pause          time.Duration // time between two files of a pass
 	ReaderGrace    time.Duration // how long readers may hold a deleted file
-	Manual         bool          // delete files only on request
 	WaitForReaders bool          // wait for readers before a file is deleted
 
 	// StoreTimesMs are store times of the log's records. The system time may be wrong after a

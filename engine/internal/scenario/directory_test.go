@@ -77,12 +77,12 @@ func TestOpen_RejectsACommitLogThatAnotherStoreHasOpen(t *testing.T) {
 
 // twinOptions make a store open its files by name as often as possible.
 func twinOptions() Options {
-	return small(enginetest.Manual(Options{
+	return small(enginetest.HoldLoops(Options{
 		MaxMappedQueues:    1,
 		ColdAfterBytes:     16 << 10,
 		FileReserved:       time.Millisecond,
 		DeleteFileInterval: time.Millisecond,
-	}))
+	}, "clean"))
 }
 
 // putTwin puts messages whose positions do not depend on the owner, so that a store could mistake

@@ -8,10 +8,11 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	. "commitlab/engine"
 	"commitlab/engine/audit"
-	"commitlab/engine/enginetest"
+	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
@@ -47,7 +48,7 @@ func (f closedStore) expire(t *testing.T) {
 
 // toRepair returns a store with 250 messages in topic "old", followed by 250 in topic "new".
 func toRepair(t *testing.T) closedStore {
-	f := closedStore{Dir: scratch(t), Options: small(enginetest.Manual(Options{}))}
+	f := closedStore{Dir: scratch(t), Options: small(Options{})}
 	s := openUnaudited(t, f.Dir, f.Options, "the test corrupts the store")
 	for i := range 500 {
 		m := newMessage([]string{"old", "new"}[i/250], 0, "body")
@@ -94,6 +95,26 @@ func TestRepair_KeepsTheNextOffsetOfAnExpiredQueue(t *testing.T) {
 	}
 	noErrors(t, f.repair(t))
 	wantRepaired(t, f)
+}
+
+func TestRepair_RejectsAQueueOffsetThatWouldHideEarlierMessages(t *testing.T) {
+	o := small(Options{})
+	dir, records := written(t, o, false, fiveFiles()...)
+	const queueOffsetAt = 20
+	patch(t, dir, o.CommitLogFileBytes, records[6].offset+queueOffsetAt, func(b []byte) { clear(b[:8]) })
+	dirtest.Unchanged(t, dir, func() {
+		if _, err := Repair(t.Context(), dir, o); err == nil {
+			t.Error("the repair succeeded")
+		}
+	})
+}
+
+func TestRepair_DeletesNoLogFileOnAFullDisk(t *testing.T) {
+	f := toRepair(t)
+	f.Options = thresholds(f.Options, &fakeDisk{percent: 99})
+	f.Options.FileReserved = time.Millisecond
+	expire(t)
+	dirtest.Unchanged(t, filepath.Join(f.Dir, "commitlog"), func() { noErrors(t, f.repair(t)) })
 }
 
 // The disk fails from each call on in turn, until the repair is done before that call.

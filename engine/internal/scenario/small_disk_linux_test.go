@@ -125,7 +125,7 @@ func TestDeletion_NeedsNoFreeBlocksOrInodes(t *testing.T) {
 	}
 	disk := mountMemory(t, "8m,nr_inodes=200")
 	dir := filepath.Join(disk, "store")
-	o := small(enginetest.Manual(Options{CommitLogFileBytes: 64 << 10, FileReserved: time.Millisecond}))
+	o := small(enginetest.HoldLoops(Options{CommitLogFileBytes: 64 << 10, FileReserved: time.Millisecond}, "clean"))
 	s := openStore(t, dir, o)
 	for i := range 50 {
 		put(t, s, keyedMessage(fmt.Sprint("t", i%5), "", "key", text(body(i), 10_000)))

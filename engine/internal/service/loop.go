@@ -76,13 +76,13 @@ type Loop struct {
 
 	stopOnce sync.Once
 	stop     chan struct{}
-	done     chan struct{}
+	running  sync.WaitGroup
 }
 
 // New returns a Loop for svc. If Wake is called before Start, the first Step runs as soon as the
 // loop starts.
 func New(svc Service, opt Options) *Loop {
-	l := &Loop{svc: svc, opt: opt, waker: opt.Waker, stop: make(chan struct{}), done: make(chan struct{})}
+	l := &Loop{svc: svc, opt: opt, waker: opt.Waker, stop: make(chan struct{})}
 	if l.waker == nil {
 		l.waker = NewWaker()
 	}
@@ -98,6 +98,7 @@ func (l *Loop) Name() string { return l.svc.Name() }
 
 // Start runs the service on a new goroutine. It must be called only once.
 func (l *Loop) Start() {
+	l.running.Add(1)
 	go pprof.Do(context.Background(), pprof.Labels("svc", l.svc.Name()), func(context.Context) { l.run() })
 }
 
@@ -105,10 +106,10 @@ func (l *Loop) Start() {
 func (l *Loop) Wake() { l.waker.Wake() }
 
 // Stop calls Step until the service has no more work or fails, and waits for the loop to exit.
-// The loop must have been started. Stop may be called more than once.
+// It does nothing if the loop was not started. Stop may be called more than once.
 func (l *Loop) Stop() {
 	l.stopOnce.Do(func() { close(l.stop) })
-	<-l.done
+	l.running.Wait()
 }
 
 // run alternates between waiting and working until the loop is stopped.
@@ -118,7 +119,7 @@ func (l *Loop) Stop() {
 // saves wake-ups. After a failure, or after Wake has woken a periodic loop, the next wait is one
 // whole interval instead.
 func (l *Loop) run() {
-	defer close(l.done)
+	defer l.running.Done()
 	if l.opt.Nice > 0 {
 		// The thread is never unlocked and exits with this goroutine, so no other goroutine
 		// inherits its lower priority.

@@ -7,7 +7,7 @@
 //	├── consumequeue/     <topic>/<queue id>/00000000000000000000, …
 //	├── index/            yyyyMMddHHmmssSSS, …
 //	├── config/           JSON metadata
-//	├── commitlab-rebuild exists while a repair removes the old queues and index
+//	├── commitlab-rebuild exists while a repair rebuilds the queues and index
 //	├── abort             exists while the store is open, or after a crash
 //	├── checkpoint        records how much of the log, queues and index is durable
 //	└── lock              byte 0 is locked while the store is open

@@ -1,6 +1,7 @@
 package storedir
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,8 +13,8 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// RebuildPath returns the path of the rebuild marker. This empty file tells Open to remove the files
-// of the queues and the index, so that recovery rebuilds them.
+// RebuildPath returns the path of the rebuild marker. This file exists until a repair has rebuilt
+// the queues and the index. It holds their RebuildSizes, in big-endian order.
 func (l Layout) RebuildPath() string { return l.join("commitlab-rebuild") }
 
 // CheckRepairable returns an error unless the process owns the store's directory, and may write the
@@ -34,25 +35,37 @@ func (l Layout) CheckRepairable() error {
 	return l.eachDerivedDir(func(dir string, _ []fs.DirEntry) error { return fsutil.CheckWritable(dir) })
 }
 
-// RequestRebuild saves the ends of the queues that cannot be rebuilt from the log, and then durably
-// creates the rebuild marker.
-func (l Layout) RequestRebuild(ends []QueueEnd) error {
-	if err := l.SaveQueueEnds(ends); err != nil {
-		return err
-	}
+// RebuildSizes preserves the sizes of the files that a repair removes.
+type RebuildSizes struct {
+	QueueFileBytes, ExtFileBytes, IndexSlots, IndexItems int64
+}
+
+// SetRebuildMarker durably creates the rebuild marker. On a full disk the marker stays empty.
+func (l Layout) SetRebuildMarker(sizes RebuildSizes) error {
 	f, err := fsutil.OpenFile(l.RebuildPath(), os.O_WRONLY|os.O_CREATE)
 	if err != nil {
 		return err
 	}
-	return errors.Join(f.Sync(), f.Close(), fsutil.SyncDir(string(l)))
+	err = binary.Write(f, binary.BigEndian, sizes)
+	if fsutil.IsDiskFull(err) {
+		err = nil
+	}
+	return errors.Join(err, f.Sync(), f.Close(), fsutil.SyncDir(string(l)))
 }
 
-// ClearForRebuild removes the files of the queues and the index if the rebuild marker exists, and
-// then removes the marker. It keeps the directories, which may be links or mount points.
-func (l Layout) ClearForRebuild(syncDir func(dir string) error) error {
-	if _, err := fsutil.Stat(l.RebuildPath()); err != nil {
-		return ignoreMissing(err)
+// ReadRebuildMarker reports whether the rebuild marker exists, and returns its sizes or zeros.
+func (l Layout) ReadRebuildMarker() (sizes RebuildSizes, found bool, err error) {
+	data, err := fsutil.ReadFile(l.RebuildPath())
+	if err != nil {
+		return sizes, false, ignoreMissing(err)
 	}
+	_, _ = binary.Decode(data, binary.BigEndian, &sizes) // a crash may leave the marker empty
+	return sizes, true, nil
+}
+
+// RemoveQueuesAndIndex removes the files of the queues and the index. It keeps the directories,
+// which may be links or mount points.
+func (l Layout) RemoveQueuesAndIndex(syncDir func(dir string) error) error {
 	err := l.eachDerivedDir(func(dir string, entries []fs.DirEntry) error {
 		for _, e := range entries {
 			numbered := strings.Trim(e.Name(), "0123456789") == "" // other files are not the store's
@@ -68,7 +81,7 @@ func (l Layout) ClearForRebuild(syncDir func(dir string) error) error {
 	if err != nil {
 		return fmt.Errorf("remove the old queues and index for a repair: %w", err)
 	}
-	return fsutil.Remove(l.RebuildPath())
+	return nil
 }
 
 // eachDerivedDir calls visit for each existing directory that holds the files of a queue or of the

@@ -62,6 +62,7 @@ var rules = []rule{
 	{pattern: "abort"},
 	{pattern: "checkpoint"},
 	{pattern: "lock"},
+	{pattern: "commitlab-rebuild"},
 	{pattern: "commitlab-repair"}, // unused; a killed repair of release 0.3 may have left it
 	{pattern: "index"},
 	{pattern: "consumequeue_ext"},

@@ -29,7 +29,7 @@ type Fields struct {
 	DiskUsage     *func(path string) (fsutil.DiskUsage, error)
 	MapCountLimit *func() (int, error)
 
-	Manual             *bool
+	HeldLoops          *[]string
 	DisablePreallocate *bool
 	RecoveryWorkers    *int
 }
