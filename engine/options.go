@@ -262,9 +262,6 @@ type Options struct {
 
 	// heldLoops names the background loops that Open does not start. Only tests set it.
 	heldLoops []string
-	// disablePreallocate creates each commit log file only when it is needed, not in the background
-	// while the previous one is written. It is set by [Repair] and by tests.
-	disablePreallocate bool
 	// recoveryWorkers is the number of commit log files that Open verifies in parallel. It is
 	// GOMAXPROCS except in tests.
 	recoveryWorkers int

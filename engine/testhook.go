@@ -14,13 +14,12 @@ func init() {
 	testhook.Hidden = func(options any) testhook.Fields {
 		o := options.(*Options)
 		return testhook.Fields{
-			Mapper:             &o.mapper,
-			Disk:               &o.disk,
-			DiskUsage:          &o.diskUsage,
-			MapCountLimit:      &o.mapCountLimit,
-			HeldLoops:          &o.heldLoops,
-			DisablePreallocate: &o.disablePreallocate,
-			RecoveryWorkers:    &o.recoveryWorkers,
+			Mapper:          &o.mapper,
+			Disk:            &o.disk,
+			DiskUsage:       &o.diskUsage,
+			MapCountLimit:   &o.mapCountLimit,
+			HeldLoops:       &o.heldLoops,
+			RecoveryWorkers: &o.recoveryWorkers,
 		}
 	}
 	testhook.PartsOf = func(store any) testhook.Parts {

@@ -75,7 +75,6 @@ func (o Options) logOptions(optionalCalls *segment.OptionalCalls, reaper *segmen
 	}
 	return commitlog.Options{
 		Files:              files,
-		Preallocate:        !o.disablePreallocate,
 		AppendCRC:          o.AppendCRC,
 		AppendStallTimeout: o.AppendStallTimeout,
 

@@ -33,10 +33,3 @@ func HoldLoops(o engine.Options, names ...string) engine.Options {
 	*testhook.Hidden(&o).HeldLoops = names
 	return o
 }
-
-// WithoutPreallocation returns options for a store that creates each commit log file only when it
-// is needed.
-func WithoutPreallocation(o engine.Options) engine.Options {
-	*testhook.Hidden(&o).DisablePreallocate = true
-	return o
-}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"commitlab/engine"
-	"commitlab/engine/enginetest"
 )
 
 // An optionSet is a named combination of engine options.
@@ -35,12 +34,12 @@ var optionSets = []optionSet{
 		MemoryLock: true, Advise: engine.AdviseRandom,
 		ColdRead: engine.ColdFault, Destroy: engine.DestroyBlocking,
 	}},
-	{"sync-msync-blocking", enginetest.WithoutPreallocation(engine.Options{
+	{"sync-msync-blocking", engine.Options{
 		Flush: engine.FlushSync, SyncPath: engine.SyncMsync,
 		Populate:        engine.PopulateNone,
 		Destroy:         engine.DestroyBlocking,
 		ConsumeQueueExt: true,
-	})},
+	}},
 	{"async-transient-sparse", engine.Options{
 		Flush: engine.FlushAsync, SyncPath: engine.SyncPwrite, AppendCRC: true,
 		Allocate: engine.AllocateSparse,

@@ -129,8 +129,7 @@ func Open(dir string, o Options) (*Log, error) {
 	if o.ColdRead == segment.ColdDirect {
 		l.blockCache = blockcache.New(o.ColdCacheBytes, files.Find, l.putsWaitForDisk)
 	}
-	createOnDemand := !o.Preallocate
-	l.prealloc = segment.NewPrealloc(dir, &l.opt.Files, createOnDemand, l.services.Prealloc.Waker.Wake)
+	l.prealloc = segment.NewPrealloc(dir, &l.opt.Files, l.services.Prealloc.Waker.Wake)
 	l.services.Prealloc.Service = l.prealloc
 	if o.Files.Populate == segment.PopulateWindow || o.Files.WriteAdvice != "" {
 		l.prefaulter = segment.NewWindow(files, l.prealloc, o.FlushInterval)

@@ -20,10 +20,9 @@ type Checkpoint interface {
 // Options configure a Log. They have no defaults; only Checkpoint, GrowthWakers and Skipped may be
 // nil.
 type Options struct {
-	Files       segment.Options
-	Preallocate bool // create the next file in the background
-	AppendCRC   bool // records end with a checksum of the whole record
-	SyncFlush   bool // WaitDurable is served by group syncs
+	Files     segment.Options
+	AppendCRC bool // records end with a checksum of the whole record
+	SyncFlush bool // WaitDurable is served by group syncs
 
 	// The following flush, buffering and read settings are documented under the same names in
 	// engine.Options.

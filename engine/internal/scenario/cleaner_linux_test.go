@@ -210,7 +210,7 @@ func TestForcedDeletion_FreesSpaceImmediately(t *testing.T) {
 	for _, way := range []DestroyMode{DestroyBlocking, DestroyBackground} {
 		dir := mountMemory(t, "64m")
 		const size = 8 << 20
-		s := openStore(t, filepath.Join(dir, "store"), small(withPreallocation(Options{
+		s := openStore(t, filepath.Join(dir, "store"), small(Options{
 			CommitLogFileBytes: size,
 			FileReserved:       time.Millisecond,
 			DiskMaxUsedPercent: 1,
@@ -218,7 +218,7 @@ func TestForcedDeletion_FreesSpaceImmediately(t *testing.T) {
 			DestroyForceAfter:  30 * time.Millisecond,
 			CleanInterval:      5 * time.Millisecond,
 			DeleteFileInterval: time.Millisecond,
-		}, false)))
+		}))
 		view, err := s.At(put(t, s, newMessage("t", 0, "held")).PhysicalOffset)
 		if err != nil {
 			t.Fatal(err)
@@ -231,7 +231,7 @@ func TestForcedDeletion_FreesSpaceImmediately(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			return view.Revoked() && int64(usage.Total-usage.Free) < 2*size
+			return view.Revoked() && int64(usage.Total-usage.Free)-logOf(s).ReservedBytes() < size
 		})
 		view.Release()
 	}

@@ -23,7 +23,7 @@ import (
 func afterPowerCut(t testing.TB, m *seam, s *Store, rng *rand.Rand) *Store {
 	t.Helper()
 	if rng != nil { // nothing may write to a mapping during the copy
-		dispatcherIdle(t, s)
+		settled(t, s)
 	}
 	clone := filepath.Join(scratch(t), "clone")
 	durableMs, durable := logOf(s).DurableMs(), logOf(s).Flushed()
@@ -74,14 +74,14 @@ func TestPowerCut_KeepsAcknowledgedMessages(t *testing.T) {
 					rng := rand.New(rand.NewPCG(seed, 5))
 					m := newSeam()
 					m.LoseNames = true
-					s := openStore(t, scratch(t), m.options(withPreallocation(Options{
+					s := openStore(t, scratch(t), m.options(Options{
 						Flush:              FlushSync,
 						SyncPath:           path,
 						AppendCRC:          crc,
 						FlushInterval:      never,
 						CommitLogFileBytes: 8192,
 						Populate:           "none",
-					}, false)))
+					}))
 					var all []stored
 					durable := 0
 					for i := range 5 + rng.IntN(40) {
@@ -196,14 +196,14 @@ func TestPowerCut_LosesOnlyUnsyncedMessages(t *testing.T) {
 				rng := rand.New(rand.NewPCG(seed, 6))
 				m := newSeam()
 				m.LoseNames = true
-				s := openStore(t, scratch(t), m.options(withPreallocation(Options{
+				s := openStore(t, scratch(t), m.options(Options{
 					SyncPath:           path,
 					FlushInterval:      never,
 					CommitInterval:     never,
 					CommitLogFileBytes: 4096 + 1000*int64(rng.IntN(5)),
 					TransientBuffers:   64,
 					Populate:           "none",
-				}, false)))
+				}))
 				var all []stored
 				durable := 0
 				for i := range 10 + rng.IntN(40) {
@@ -254,14 +254,14 @@ func powerCutAt(t *testing.T, path SyncPath, cut int) bool {
 	m := newSeam()
 	m.LoseNames = true
 	off := m.powerOffAt(cut)
-	o := m.options(withPreallocation(Options{
+	o := m.options(Options{
 		Flush:              FlushSync,
 		SyncPath:           path,
 		CommitLogFileBytes: 4096,
 		FlushInterval:      never,
 		TransientBuffers:   16,
 		Populate:           "none",
-	}, false))
+	})
 	dir := scratch(t)
 	var all []stored
 	durable := 0

@@ -265,7 +265,6 @@ func TestPowerCut_KeepsDelayedMessages(t *testing.T) {
 				CommitLogFileBytes: 8 << 10,
 				Populate:           PopulateNone,
 			})
-			o = withPreallocation(o, false)
 			s := openByHand(t, scratch(t), o)
 			var want []string
 			for i := range 10 {

@@ -51,7 +51,7 @@ func TestOpen_KeepsTheLockWhateverHappensToTheLockFile(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := scratch(t)
-			s := openStore(t, dir, small(withPreallocation(Options{CommitLogFileBytes: fileBytes}, false)))
+			s := openStore(t, dir, small(Options{CommitLogFileBytes: fileBytes}))
 			put(t, s, newMessage("t", 0, "acknowledged"))
 			disturb(t, dir, filepath.Join(dir, "lock"))
 			wantLockedElsewhere(t, dir)

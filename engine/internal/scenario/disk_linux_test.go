@@ -108,14 +108,13 @@ func TestFullDisk_FailsPutsUntilSpaceIsFreed(t *testing.T) {
 	}
 	for _, allocate := range []Allocation{AllocateFallocate, AllocateSparse} {
 		for name, o := range map[string]Options{
-			"async":           {},
-			"sync":            {Flush: FlushSync, SyncPath: SyncMsync},
-			"async pwrite":    {SyncPath: SyncPwrite},
-			"sync pwrite":     {Flush: FlushSync},
-			"preallocate=off": withPreallocation(Options{}, false),
-			"warmUp":          {WarmUp: true, Populate: PopulateNone},
-			"memoryLock":      {MemoryLock: true},
-			"populate=none":   {Populate: PopulateNone},
+			"async":         {},
+			"sync":          {Flush: FlushSync, SyncPath: SyncMsync},
+			"async pwrite":  {SyncPath: SyncPwrite},
+			"sync pwrite":   {Flush: FlushSync},
+			"warmUp":        {WarmUp: true, Populate: PopulateNone},
+			"memoryLock":    {MemoryLock: true},
+			"populate=none": {Populate: PopulateNone},
 		} {
 			t.Run(string(allocate)+" "+name, func(t *testing.T) {
 				dir := mountMemory(t, "8m")
@@ -129,7 +128,7 @@ func TestFullDisk_FailsPutsUntilSpaceIsFreed(t *testing.T) {
 				all := []stored{asStored(first, p)}
 				// fill briefly takes all space, so no log file may be created at that moment.
 				eventually(t, "the next file is prepared", func() bool {
-					return !preallocates(o) || s.Snapshot().CommitLog.Prepared
+					return s.Snapshot().CommitLog.Prepared
 				})
 				fillerPath := fill(t, dir, 5<<19)
 
@@ -594,12 +593,10 @@ func TestMemoryLock_LocksOnlyTheActiveAndNextFile(t *testing.T) {
 	const size = 64 << 10
 	for _, o := range []Options{
 		{Flush: FlushAsync},
-		withPreallocation(Options{Flush: FlushAsync}, false),
 		{Flush: FlushSync},
-		withPreallocation(Options{Flush: FlushSync}, false),
 	} {
 		for _, path := range []SyncPath{SyncMsync, SyncPwrite} {
-			name := fmt.Sprintf("preallocate=%v flush=%s syncPath=%s", preallocates(o), o.Flush, path)
+			name := fmt.Sprintf("flush=%s syncPath=%s", o.Flush, path)
 			t.Run(name, func(t *testing.T) {
 				before := lockedBytes(t)
 				o.CommitLogFileBytes, o.MemoryLock, o.WarmUp, o.SyncPath = size, true, true, path

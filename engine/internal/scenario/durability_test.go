@@ -2,7 +2,6 @@ package scenario
 
 import (
 	"errors"
-	"fmt"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -27,60 +26,57 @@ func isSync(op mmaptest.Op) bool { return op == mmaptest.OpSync || op == mmaptes
 // the file's first message is acknowledged.
 func TestPut_SyncsANewFileBeforeAcknowledging(t *testing.T) {
 	for _, path := range syncPaths {
-		for _, preallocate := range []bool{true, false} {
-			t.Run(fmt.Sprintf("%s preallocate=%v", path, preallocate), func(t *testing.T) {
-				m := newSeam()
-				dir := filepath.Join(scratch(t), "store")
-				o := m.options(Options{
-					Flush:    FlushSync,
-					SyncPath: path,
-					Allocate: AllocateFallocate,
-				})
-				o = withPreallocation(o, preallocate)
-				s := openStore(t, dir, o)
-				const acknowledged = mmaptest.Op("acknowledged")
-				for i := range 40 {
-					p := put(t, s, newMessage("t", 0, text(body(i), 1000)))
-					size := s.Options().CommitLogFileBytes
-					name := segment.FileName(p.PhysicalOffset / size * size)
-					m.Record(mmaptest.Event{Op: acknowledged, Path: filepath.Join(layoutOf(s).CommitLogDir(), name)})
-				}
-				trace := m.Trace()
-				first := func(op mmaptest.Op, path string, from int) int {
-					i := slices.IndexFunc(trace[from:], func(e mmaptest.Event) bool {
-						return e.Op == op && e.Path == path
-					})
-					if i < 0 {
-						t.Fatalf("%s of %s is missing in the trace", op, path)
-					}
-					return from + i
-				}
-				files := s.Snapshot().CommitLog.Rolls
-				for i := range files {
-					fileName := segment.FileName(i * s.Options().CommitLogFileBytes)
-					file := filepath.Join(layoutOf(s).CommitLogDir(), fileName)
-					at := 0
-					for _, step := range []struct {
-						op   mmaptest.Op
-						path string
-					}{
-						{mmaptest.OpAllocate, file},
-						{mmaptest.OpSyncFile, file},
-						{mmaptest.OpSyncDir, layoutOf(s).CommitLogDir()},
-						{mmaptest.OpMap, file}, {acknowledged, file},
-					} {
-						at = first(step.op, step.path, at) + 1
-					}
-					if ack := first(acknowledged, file, 0) + 1; ack != at {
-						t.Errorf("%s: acknowledged at %d, before the steps that end at %d", file, ack, at)
-					}
-				}
-				at := first(mmaptest.OpSyncDir, dir, 0)
-				if at > first(acknowledged, filepath.Join(layoutOf(s).CommitLogDir(), segment.FileName(0)), 0) {
-					t.Errorf("the name of the log directory was made durable after the first acknowledgement")
-				}
+		t.Run(string(path), func(t *testing.T) {
+			m := newSeam()
+			dir := filepath.Join(scratch(t), "store")
+			o := m.options(Options{
+				Flush:    FlushSync,
+				SyncPath: path,
+				Allocate: AllocateFallocate,
 			})
-		}
+			s := openStore(t, dir, o)
+			const acknowledged = mmaptest.Op("acknowledged")
+			for i := range 40 {
+				p := put(t, s, newMessage("t", 0, text(body(i), 1000)))
+				size := s.Options().CommitLogFileBytes
+				name := segment.FileName(p.PhysicalOffset / size * size)
+				m.Record(mmaptest.Event{Op: acknowledged, Path: filepath.Join(layoutOf(s).CommitLogDir(), name)})
+			}
+			trace := m.Trace()
+			first := func(op mmaptest.Op, path string, from int) int {
+				i := slices.IndexFunc(trace[from:], func(e mmaptest.Event) bool {
+					return e.Op == op && e.Path == path
+				})
+				if i < 0 {
+					t.Fatalf("%s of %s is missing in the trace", op, path)
+				}
+				return from + i
+			}
+			files := s.Snapshot().CommitLog.Rolls
+			for i := range files {
+				fileName := segment.FileName(i * s.Options().CommitLogFileBytes)
+				file := filepath.Join(layoutOf(s).CommitLogDir(), fileName)
+				at := 0
+				for _, step := range []struct {
+					op   mmaptest.Op
+					path string
+				}{
+					{mmaptest.OpAllocate, file},
+					{mmaptest.OpSyncFile, file},
+					{mmaptest.OpSyncDir, layoutOf(s).CommitLogDir()},
+					{mmaptest.OpMap, file}, {acknowledged, file},
+				} {
+					at = first(step.op, step.path, at) + 1
+				}
+				if ack := first(acknowledged, file, 0) + 1; ack != at {
+					t.Errorf("%s: acknowledged at %d, before the steps that end at %d", file, ack, at)
+				}
+			}
+			at := first(mmaptest.OpSyncDir, dir, 0)
+			if at > first(acknowledged, filepath.Join(layoutOf(s).CommitLogDir(), segment.FileName(0)), 0) {
+				t.Errorf("the name of the log directory was made durable after the first acknowledgement")
+			}
+		})
 	}
 }
 
@@ -388,22 +384,20 @@ func TestAbortMarker_ExistsWhileTheStoreIsOpen(t *testing.T) {
 // In apache/rocketmq#7539 each retry after a failed mmap left another large file, until the disk
 // was full. Here puts fail without leaving files, and succeed again once mmap works.
 func TestPut_LeavesNoFilesWhenMappingFails(t *testing.T) {
-	for _, preallocate := range []bool{true, false} {
-		m := newSeam()
-		m.Fail(syscall.ENOMEM, 1<<30, mmaptest.OpMap)
-		s := openStore(t, scratch(t), m.options(withPreallocation(Options{}, preallocate)))
-		for i := range 20 {
-			if _, err := s.Put(newMessage("t", 0, body(i))); !errors.Is(err, syscall.ENOMEM) {
-				t.Fatalf("preallocate %v: put %d: got %v, want ENOMEM", preallocate, i, err)
-			}
-			if left := names(t, layoutOf(s).CommitLogDir()); len(left) > 1 {
-				t.Fatalf("preallocate %v: put %d left %v", preallocate, i, left)
-			}
+	m := newSeam()
+	m.Fail(syscall.ENOMEM, 1<<30, mmaptest.OpMap)
+	s := openStore(t, scratch(t), m.options(Options{}))
+	for i := range 20 {
+		if _, err := s.Put(newMessage("t", 0, body(i))); !errors.Is(err, syscall.ENOMEM) {
+			t.Fatalf("put %d: got %v, want ENOMEM", i, err)
 		}
-		m.SetRule(nil)
-		eventually(t, fmt.Sprint("a put succeeds with preallocate ", preallocate), func() bool {
-			_, err := s.Put(newMessage("t", 0, "healed"))
-			return err == nil
-		})
+		if left := names(t, layoutOf(s).CommitLogDir()); len(left) > 1 {
+			t.Fatalf("put %d left %v", i, left)
+		}
 	}
+	m.SetRule(nil)
+	eventually(t, "a put succeeds", func() bool {
+		_, err := s.Put(newMessage("t", 0, "healed"))
+		return err == nil
+	})
 }

@@ -231,7 +231,7 @@ type fuzzStore struct {
 // of all kinds. All of it is durable, and the checkpoint records that.
 func newFuzzStore(t testing.TB) *fuzzStore {
 	t.Helper()
-	w := &fuzzStore{opt: small(withPreallocation(Options{
+	w := &fuzzStore{opt: small(Options{
 		DelayLevels:           "1h",
 		CommitLogFileBytes:    fileBytes,
 		AppendCRC:             true,
@@ -239,7 +239,7 @@ func newFuzzStore(t testing.TB) *fuzzStore {
 		IndexSlots:            4,
 		IndexItems:            20,
 		Populate:              PopulateNone,
-	}, false))}
+	})}
 	s := openStore(t, scratch(t), w.opt)
 	putAllKinds(t, s, 36, 30, 200, 700)
 	dispatched(t, s)
@@ -253,6 +253,7 @@ func newFuzzStore(t testing.TB) *fuzzStore {
 		w.times = append(w.times, v.StoreTimestamp)
 		w.raw = append(w.raw, bytes.Clone(v.Bytes()))
 	})
+	settled(t, s)
 	w.killed = readFiles(t, dirOf(s))
 	if err := s.Close(); err != nil {
 		t.Fatal(err)

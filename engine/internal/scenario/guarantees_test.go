@@ -27,7 +27,6 @@ func TestPut_KeepsItsGuaranteesInEveryMode(t *testing.T) {
 				o.SyncPath, o.Flush = path, FlushSync
 				o.FlushInterval = never
 				o.CommitInterval = never
-				o = withPreallocation(o, false)
 				m := keyedMessage("t", "", "key", text("body", 8000))
 				want := guarantees{readable: path != SyncPwrite, survivesKill: path != SyncPwrite}
 				switch mode {
@@ -51,7 +50,7 @@ func TestPut_KeepsItsGuaranteesInEveryMode(t *testing.T) {
 					return err == nil
 				}
 				observe := func() guarantees {
-					dispatcherIdle(t, killed)
+					settled(t, killed)
 					got := guarantees{has(s), has(openStore(t, kill(t, killed), small(Options{}))), true}
 					for seed := range uint64(3) {
 						random := rand.New(rand.NewPCG(seed, 1))

@@ -187,14 +187,16 @@ func dispatched(t testing.TB, s *Store) {
 	eventually(t, "dispatch of all records", func() bool { return s.Dispatched() >= logOf(s).Appended() })
 }
 
-// dispatcherIdle waits for the dispatch of those records that need no further commit or flush.
-func dispatcherIdle(t testing.TB, s *Store) {
+// settled waits for the next log file, and for the dispatch of those records that need no further
+// commit or flush.
+func settled(t testing.TB, s *Store) {
 	t.Helper()
 	ready := logOf(s).Committed
 	if s.Options().Flush == FlushSync {
 		ready = logOf(s).Flushed
 	}
 	eventually(t, "an idle dispatcher", func() bool { return s.Dispatched() >= ready() })
+	eventually(t, "the next log file", func() bool { return s.Snapshot().CommitLog.Prepared })
 }
 
 // eventually waits until a condition holds, and fails the test after a timeout that is generous

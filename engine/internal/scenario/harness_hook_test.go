@@ -76,11 +76,4 @@ func withRecoveryWorkers(o Options, workers int) Options {
 	return o
 }
 
-func withPreallocation(o Options, on bool) Options {
-	*testhook.Hidden(&o).DisablePreallocate = !on
-	return o
-}
-
-func preallocates(o Options) bool { return !*testhook.Hidden(&o).DisablePreallocate }
-
 func diskOf(o Options) segment.Disk { return *testhook.Hidden(&o).Disk }

@@ -68,7 +68,6 @@ func TestOpen_AcceptsAnEmptyLogFileOnlyAtTheEnd(t *testing.T) {
 		log := &warnings{}
 		o := o
 		o.Logger = log.logger()
-		o = withPreallocation(o, false)
 		s := openStore(t, dir, o)
 		if got := scan(t, s); !slices.Equal(got, want) {
 			t.Errorf("%d records, want %d", len(got), len(want))
@@ -355,13 +354,14 @@ func TestOpen_RejectsALockedDirectory(t *testing.T) {
 		openInChild(t, dir)
 		return
 	}
-	o := small(withPreallocation(Options{CommitLogFileBytes: fileBytes, FlushInterval: never}, false))
+	o := small(Options{CommitLogFileBytes: fileBytes, FlushInterval: never})
 	dir := scratch(t)
 	s := openStore(t, dir, o)
 	stopService(s, "checkpoint") // the first store must not change the directory either
 	for _, m := range fiveFiles() {
 		put(t, s, m)
 	}
+	settled(t, s)
 	link := filepath.Join(t.TempDir(), "link")
 	if err := os.Symlink(dir, link); err != nil {
 		t.Fatal(err)
@@ -410,8 +410,8 @@ func TestOpen_IgnoresAStaleLockFile(t *testing.T) {
 // one succeeds with an intact file and the other gets an error.
 func TestLogFile_IsCreatedOnlyOnce(t *testing.T) {
 	dir := scratch(t)
-	s := openStore(t, dir, small(withPreallocation(Options{}, false)))
-	path := filepath.Join(layoutOf(s).CommitLogDir(), segment.FileName(0))
+	s := openStore(t, dir, small(Options{}))
+	path := filepath.Join(scratch(t), segment.FileName(0))
 	o := partsOf(s).LogOptions().Files
 	results := make(chan error, 2)
 	files := make(chan *segment.File, 2)

@@ -20,7 +20,7 @@ import (
 func TestRecovery_AfterAKillIsBoundedByBytes(t *testing.T) {
 	skipIfShort(t)
 	const fileBytes = commitlog.MaxFlushBytes + 4<<20
-	o := small(withPreallocation(Options{CommitLogFileBytes: fileBytes, Populate: PopulateNone}, false))
+	o := small(Options{CommitLogFileBytes: fileBytes, Populate: PopulateNone})
 	o.FlushInterval, o.FlushIntervalConsumeQueue, o.FlushConsumeQueueThoroughInterval = never, never, never
 	o.MemoryBytes = 1 << 30
 	s := openUnaudited(t, scratch(t), o, "the log is large")

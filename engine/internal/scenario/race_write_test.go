@@ -18,7 +18,7 @@ func TestStore_IsSafeForConcurrentPutFlushAndClose(t *testing.T) {
 	for _, path := range syncPaths {
 		for _, o := range []Options{
 			{SyncPath: path}, {SyncPath: path, Flush: FlushSync},
-			withPreallocation(Options{SyncPath: path, Flush: FlushSync, WarmUp: true}, false),
+			{SyncPath: path, Flush: FlushSync, WarmUp: true},
 		} {
 			t.Run(fmt.Sprintf("%s %s warmUp=%v", o.Flush, path, o.WarmUp), func(t *testing.T) {
 				s := openStore(t, scratch(t), newSeam().options(o))

@@ -599,7 +599,7 @@ func TestPowerCut_LeavesQueuesAndIndexConsistent(t *testing.T) {
 		rng := rand.New(rand.NewPCG(seed, 3))
 		m := newSeam()
 		m.LoseNames = true
-		s := openUnaudited(t, scratch(t), m.options(withPreallocation(Options{
+		s := openUnaudited(t, scratch(t), m.options(Options{
 			DelayLevels:               "1h",
 			CommitLogFileBytes:        8 << 10,
 			FlushInterval:             never,
@@ -608,7 +608,7 @@ func TestPowerCut_LeavesQueuesAndIndexConsistent(t *testing.T) {
 			IndexSlots:                5,
 			IndexItems:                40,
 			Populate:                  PopulateNone,
-		}, false)), "its disk fails before it closes")
+		}), "its disk fails before it closes")
 		last := rng.IntN(4)
 		for round := range last + 1 {
 			putAllKinds(t, s, 1+rng.IntN(60), 20, 300)

@@ -27,7 +27,7 @@ func TestOpen_SecondAttemptKeepsThePreallocatedFile(t *testing.T) {
 	s := openStore(t, dir, o)
 	stopService(s, "checkpoint") // the first store must not change the directory either
 	put(t, s, newMessage("t", 0, body(0)))
-	dispatcherIdle(t, s)
+	settled(t, s)
 	eventually(t, "the next file", func() bool { return len(names(t, layoutOf(s).CommitLogDir())) == 2 })
 	for range 3 {
 		var locked *LockedError
@@ -149,7 +149,7 @@ func TestOpen_DispatchesTheMissingEntriesOfEveryQueue(t *testing.T) {
 // RocketMQ forgets a file that recovery could not remove, and the file reappears at the next start,
 // possibly after a gap. Here Open fails until the file is removed, and nothing is lost.
 func TestOpen_FailsUntilTruncatedFilesAreRemoved(t *testing.T) {
-	o := small(withPreallocation(Options{CommitLogFileBytes: fileBytes}, false))
+	o := small(Options{CommitLogFileBytes: fileBytes})
 	dir, records := written(t, o, true, fiveFiles()...)
 	cut := records[4] // in the second file
 	patch(t, dir, fileBytes, cut.offset+300, func(b []byte) { b[0] ^= 1 })
@@ -159,6 +159,7 @@ func TestOpen_FailsUntilTruncatedFilesAreRemoved(t *testing.T) {
 	forgetDurable(t, dir)
 	m := newSeam()
 	log := storedir.Layout(dir).CommitLogDir()
+	noErrors(t, os.RemoveAll(filepath.Join(log, segment.FileName(5*fileBytes)))) // preallocated
 	refused := errors.New("injected failure to remove a file")
 	for left := int64(5); left > 2; left-- { // each attempt but the first removes one file
 		removed := int64(0)

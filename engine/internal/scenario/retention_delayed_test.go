@@ -67,7 +67,7 @@ func TestOpen_KeepsDelayedMessagesOnAFullDisk(t *testing.T) {
 
 func TestPowerCut_KeepsDeliveredMessagesWhoseOriginalsWereDeleted(t *testing.T) {
 	m := newSeam()
-	o := withPreallocation(m.options(Options{FlushInterval: never, Populate: PopulateNone}), false)
+	o := m.options(Options{FlushInterval: never, Populate: PopulateNone})
 	s, want := withDelayedInOldestFile(t, o)
 	saveCheckpoint(t, s)
 

@@ -33,9 +33,8 @@ func variants() map[string]Options {
 	for _, how := range coldReads {
 		all["coldRead="+string(how)] = Options{ColdRead: how, ColdAfterBytes: 1}
 	}
-	all["preallocate=off"] = withPreallocation(Options{}, false)
 	lockedSync := Options{Flush: FlushSync, MemoryLock: true}
-	all["preallocate=off memoryLock=on flush=sync"] = withPreallocation(lockedSync, false)
+	all["memoryLock=on flush=sync"] = lockedSync
 	all["appendCRC=on"] = Options{AppendCRC: true}
 	all["rocketmq"] = Options{Allocate: "sparse", Populate: "none"}
 	all["rocketmq-warm"] = Options{

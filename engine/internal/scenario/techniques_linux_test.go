@@ -22,8 +22,9 @@ func techniquesOf(s *Store) map[string]Technique {
 // madvise succeeds on any file system, so the answer is compared with what the kernel has mapped.
 func TestTechniques_AgreeWithTheKernelAboutHugePages(t *testing.T) {
 	dir := t.TempDir()
-	s := openStore(t, dir, small(withPreallocation(Options{CommitLogFileBytes: 16 << 20, WarmUp: true}, false)))
+	s := openStore(t, dir, small(Options{CommitLogFileBytes: 16 << 20, WarmUp: true}))
 	put(t, s, newMessage("t", 0, "body"))
+	settled(t, s)
 	maps, err := os.ReadFile("/proc/self/smaps")
 	if err != nil {
 		t.Fatal(err)

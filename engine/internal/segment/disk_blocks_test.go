@@ -79,7 +79,7 @@ func TestPrealloc_GrowsANewLogGradually(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Shutdown()
-	p := NewPrealloc(dir, o, false, func() {})
+	p := NewPrealloc(dir, o, func() {})
 	defer p.Stop()
 	p.RequestAfter(f)
 	const mib = 1 << 20

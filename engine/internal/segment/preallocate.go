@@ -23,12 +23,10 @@ const noFile = -1
 
 // Prealloc is the background service that creates the next file of a queue while the current one is
 // being written, so that the appender gets a file that is already allocated, mapped and locked.
-// In on-demand mode there is no background work and Take creates the file.
 type Prealloc struct {
-	dir      string
-	opt      *Options
-	onDemand bool
-	wake     func()
+	dir  string
+	opt  *Options
+	wake func()
 
 	mu                  sync.Mutex
 	wantedBase          int64         // guarded by mu; log offset of the file to create, or noFile
@@ -43,13 +41,11 @@ type Prealloc struct {
 }
 
 // NewPrealloc returns a Prealloc that creates log files in dir. It calls the wake function when
-// there is background work for Step. If onDemand is true, Take creates the files instead and
-// wake is never called.
-func NewPrealloc(dir string, o *Options, onDemand bool, wake func()) *Prealloc {
+// there is background work for Step.
+func NewPrealloc(dir string, o *Options, wake func()) *Prealloc {
 	return &Prealloc{
 		dir:         dir,
 		opt:         o,
-		onDemand:    onDemand,
 		wake:        wake,
 		wantedBase:  noFile,
 		attemptDone: make(chan struct{}),
@@ -154,9 +150,6 @@ func (p *Prealloc) wakeWaiters() {
 // is nil. The creation is postponed if tail has only a part of its disk blocks, or if the writer
 // has only just entered it. Step ends the postponement, so it must be called as tail grows.
 func (p *Prealloc) RequestAfter(tail *File) {
-	if p.onDemand {
-		return
-	}
 	p.mu.Lock()
 	p.wantedBase = 0 // the first file
 	p.postponedBy = nil
@@ -191,13 +184,8 @@ func (p *Prealloc) ReservedBytes(tail *File) int64 {
 }
 
 // Take returns the file that starts at the log offset base. It waits for the background service to
-// create the file or, in on-demand mode, creates it itself. If the creation fails, Take returns
-// the error, and a later call tries again.
+// create the file. If the creation fails, Take returns the error, and a later call tries again.
 func (p *Prealloc) Take(base int64, d *putwait.Deadline) (*File, error) {
-	if p.onDemand {
-		defer d.RecordWait(putwait.NextFile, time.Now())
-		return Create(filepath.Join(p.dir, FileName(base)), base, p.opt)
-	}
 	alreadyRequested := false
 	for {
 		file, attemptDone, err := p.takeOrRequest(base, alreadyRequested)
@@ -257,14 +245,9 @@ func (p *Prealloc) takeOrRequest(
 	return nil, p.attemptDone, nil
 }
 
-// UnlockFullFile releases the memory lock of a file that the writer has left, normally in the
-// background.
+// UnlockFullFile makes the next Step release the memory lock of a file that the writer has left.
 func (p *Prealloc) UnlockFullFile(f *File) {
 	if !p.opt.MemoryLock {
-		return
-	}
-	if p.onDemand {
-		f.unlockPages(p.opt)
 		return
 	}
 	p.mu.Lock()

@@ -13,7 +13,7 @@ import (
 func TestPrealloc_CreatesTheFileInAdvance(t *testing.T) {
 	o, _ := newOptions()
 	woken := 0
-	p := NewPrealloc(t.TempDir(), o, false, func() { woken++ })
+	p := NewPrealloc(t.TempDir(), o, func() { woken++ })
 	if n, err := p.Step(start); n != 0 || err != nil {
 		t.Errorf("nothing asked for: %d, %v", n, err)
 	}
@@ -45,7 +45,7 @@ func TestPrealloc_ReportsFailureAndRetries(t *testing.T) {
 	o, heap := newOptions()
 	var p *Prealloc
 	steps := make(chan struct{}, 16)
-	p = NewPrealloc(t.TempDir(), o, false, func() { steps <- struct{}{} })
+	p = NewPrealloc(t.TempDir(), o, func() { steps <- struct{}{} })
 	var running sync.WaitGroup
 	running.Go(func() {
 		for range steps {
@@ -77,7 +77,7 @@ func TestPrealloc_ReportsFailureAndRetries(t *testing.T) {
 func TestPrealloc_ReportsAFailureToACallerThatWakesLate(t *testing.T) {
 	o, heap := newOptions()
 	var p *Prealloc
-	p = NewPrealloc(t.TempDir(), o, false, func() { p.Step(time.Now().Add(-time.Hour)) })
+	p = NewPrealloc(t.TempDir(), o, func() { p.Step(time.Now().Add(-time.Hour)) })
 	defer p.Stop()
 	heap.Fail(errInjected, 1, mmaptest.OpAllocate)
 	if _, err := p.Take(0, nil); !errors.Is(err, errInjected) {
@@ -89,7 +89,7 @@ func TestPrealloc_StopEndsWaitsAndDeletesTheFile(t *testing.T) {
 	o, _ := newOptions()
 	dir := t.TempDir()
 	waiting := make(chan struct{}, 1)
-	p := NewPrealloc(dir, o, false, func() { waiting <- struct{}{} })
+	p := NewPrealloc(dir, o, func() { waiting <- struct{}{} })
 	result := make(chan error)
 	go func() {
 		_, err := p.Take(0, nil)
@@ -103,7 +103,7 @@ func TestPrealloc_StopEndsWaitsAndDeletesTheFile(t *testing.T) {
 		t.Errorf("take: got %v, want ErrPreallocStopped", err)
 	}
 
-	p = NewPrealloc(dir, o, false, func() {})
+	p = NewPrealloc(dir, o, func() {})
 	p.RequestAfter(nil)
 	if _, err := p.Step(start); err != nil {
 		t.Fatal(err)
@@ -132,7 +132,7 @@ func TestPrealloc_DeletesAFileCreatedDuringStop(t *testing.T) {
 		}
 		return nil
 	})
-	p = NewPrealloc(dir, o, false, func() {})
+	p = NewPrealloc(dir, o, func() {})
 	p.RequestAfter(nil)
 	if _, err := p.Step(start); err != nil {
 		t.Fatal(err)
@@ -144,47 +144,24 @@ func TestPrealloc_DeletesAFileCreatedDuringStop(t *testing.T) {
 
 // The next Step unlocks the pages of a full file (see apache/rocketmq#6209).
 func TestPrealloc_UnlocksFullFiles(t *testing.T) {
-	for _, inline := range []bool{false, true} {
-		o, heap := newOptions()
-		o.MemoryLock = true
-		p := NewPrealloc(t.TempDir(), o, inline, func() {})
-		f := newFileAt(t, o, 0)
-		p.UnlockFullFile(f)
-		if !inline {
-			if n, err := p.Step(start); n != 1 || err != nil {
-				t.Errorf("step: %d, %v", n, err)
-			}
-		}
-		got := ops(heap, mmaptest.OpLock, mmaptest.OpUnlock)
-		if !slices.Equal(got, []mmaptest.Op{mmaptest.OpLock, mmaptest.OpUnlock}) {
-			t.Errorf("inline %v: %v", inline, got)
-		}
-	}
-}
-
-func TestPrealloc_InlineCreatesTheFileInTake(t *testing.T) {
 	o, heap := newOptions()
-	dir := t.TempDir()
-	p := NewPrealloc(dir, o, true, func() { t.Error("wake was called in inline mode") })
-	p.RequestAfter(nil)
-	if len(entries(t, dir)) != 0 {
-		t.Error("a file was created in advance")
+	o.MemoryLock = true
+	p := NewPrealloc(t.TempDir(), o, func() {})
+	f := newFileAt(t, o, 0)
+	p.UnlockFullFile(f)
+	if n, err := p.Step(start); n != 1 || err != nil {
+		t.Errorf("step: %d, %v", n, err)
 	}
-	heap.Fail(errInjected, 1, mmaptest.OpMap)
-	if _, err := p.Take(0, nil); !errors.Is(err, errInjected) || len(entries(t, dir)) != 0 {
-		t.Errorf("got %v, left %v", err, entries(t, dir))
+	got := ops(heap, mmaptest.OpLock, mmaptest.OpUnlock)
+	if !slices.Equal(got, []mmaptest.Op{mmaptest.OpLock, mmaptest.OpUnlock}) {
+		t.Errorf("got %v, want a lock and an unlock", got)
 	}
-	f, err := p.Take(0, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	f.Shutdown()
 }
 
 func TestPrealloc_WaitsUntilTheWriterIsPastTheFirstStride(t *testing.T) {
 	o, _ := newOptions()
 	o.FileBytes = 8 * StrideBytes
-	tail, p := newFileAt(t, o, o.FileBytes), NewPrealloc(t.TempDir(), o, false, func() {})
+	tail, p := newFileAt(t, o, o.FileBytes), NewPrealloc(t.TempDir(), o, func() {})
 	p.RequestAfter(tail)
 	for _, want := range []int{0, 1} {
 		appendBytes(t, tail, StrideBytes/2, 1)

@@ -22,7 +22,7 @@ func newWindow(t *testing.T) (*Window, *File, *mmaptest.Heap) {
 func windowOf(t *testing.T, o *Options, flushEvery time.Duration) *Window {
 	t.Helper()
 	q := newQueue(t, o, 0, 1)
-	w := NewWindow(q, NewPrealloc(q.Dir(), o, false, func() {}), flushEvery)
+	w := NewWindow(q, NewPrealloc(q.Dir(), o, func() {}), flushEvery)
 	if n := w.drain(t, start); n != 0 {
 		t.Errorf("%d bytes populated before the first append", n)
 	}

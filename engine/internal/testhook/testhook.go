@@ -29,9 +29,8 @@ type Fields struct {
 	DiskUsage     *func(path string) (fsutil.DiskUsage, error)
 	MapCountLimit *func() (int, error)
 
-	HeldLoops          *[]string
-	DisablePreallocate *bool
-	RecoveryWorkers    *int
+	HeldLoops       *[]string
+	RecoveryWorkers *int
 }
 
 // PartsOf returns the parts of store, which must be an *engine.Store.
