@@ -38,11 +38,11 @@ func TestKnownCauses_AQuotaIsNamedIfItThrottles(t *testing.T) {
 			// On one CPU, the time in cpu.stat is wall-clock time. Another program takes what is left.
 			cpu := strconv.Itoa(firstCPU(t))
 			program := startChild(t, "", exec.Command("taskset", "-c", cpu, must(os.Executable()), "suffer", "cpu"))
-			startProcess(t, exec.Command("taskset", "-c", cpu, "sh", "-c", "while :; do :; done"))
 			setControl(t, member, "cgroup.procs", program.pid)
 
 			var throttled time.Duration
 			e := trace(t, program.pid, func() {
+				startProcess(t, exec.Command("taskset", "-c", cpu, "sh", "-c", "while :; do :; done"))
 				before := throttledTime(group)
 				program.run(t)
 				throttled = throttledTime(group) - before

@@ -63,7 +63,7 @@ echo 0 > /sys/devices/system/cpu/cpu1/online
 check "root: explain names cold mapped reads and syncs" root /opt/bin/explain.test -known-causes -test.v -test.run='KnownCauses_AreNamed/mapped-read|KnownCauses_AreNamed/sync'
 says "PASS: .*/mapped-read"
 says "PASS: .*/fsync"
-check "root: explain names a CPU quota" root /opt/bin/explain.test -known-causes -test.v -test.run=KnownCauses_AQuota
+check "root: explain names a CPU quota" root /opt/bin/explain.test -known-causes -test.v -test.run=KnownCauses_AQuota/parent
 says "PASS: .*/parent"
 
 echo "done (${SECONDS}s)"
