@@ -60,8 +60,8 @@ func (s *Store) DeleteOldest(limit int64) (start int64, err error) {
 // and never returns a message that was put before the call. Results that readers still hold remain
 // valid. Deleting an unknown topic is not an error.
 //
-// Removing thousands of queues takes seconds, during which other topics continue. Messages that are
-// put to the topic meanwhile become readable afterwards.
+// Removing thousands of queues takes seconds. If a message is put to the topic meanwhile, that
+// message and all later ones, of any topic, become readable only afterwards.
 //
 // Delayed messages that wait for the topic are never delivered.
 //
@@ -75,8 +75,7 @@ func (s *Store) DeleteOldest(limit int64) (start int64, err error) {
 //
 // The error is [ErrIllegalMessage] for a system topic, or [ErrClosing]. If files
 // cannot be removed, DeleteTopic returns that error and may be called again; the store also retries
-// after each retention pass. Until a retry succeeds, new messages of the topic do not appear in its
-// queues.
+// after each retention pass. Until a retry succeeds, a new message of the topic holds up dispatch.
 func (s *Store) DeleteTopic(topic string) error {
 	if isSystemTopic(topic) {
 		return fmt.Errorf("delete topic %s: %w: a system topic cannot be deleted", topic, ErrIllegalMessage)

@@ -67,19 +67,19 @@ var (
 // ErrInvalidArgument means that an argument is out of range. The store is unchanged.
 var ErrInvalidArgument = errors.New("invalid argument")
 
-// ErrDispatchBehind means that the consume queues are missing messages of the commit log. Close
-// returns it if they could not be completed, in which case the next Open adds the missing entries.
-// Query, Get and OffsetByTime return it if a fault of the index or the queue makes their answer
-// incomplete.
+// ErrDispatchBehind means that a fault, such as a full disk, keeps messages of the commit log out of
+// the consume queues or the index. Query, Get and OffsetByTime return it if their answer may be
+// incomplete. If Close returns it, the next Open adds the missing entries.
 var ErrDispatchBehind = dispatch.ErrBehind
 
-// ErrDispatchStopped means that a record is corrupt or unreadable before it was dispatched, so no
-// later message can reach its queue or the index. Puts then fail and store nothing. Wait, Follow,
-// Flush and Close return it too, and so do Get, Query and OffsetByTime if their answer may be
-// incomplete. Earlier messages remain readable. The error also matches [ErrDispatchBehind].
+// ErrDispatchStopped means that no further message can reach its queue or the index. Puts then fail
+// and store nothing. Wait, Follow, Flush and Close return it too, and so do Get, Query and
+// OffsetByTime if their answer may be incomplete. Intact earlier messages remain readable. The
+// error also matches [ErrDispatchBehind]. Its text gives the cause and the way out:
 //
-// The state ends by itself only if the record becomes readable. Otherwise close the store and open
-// it with [CorruptionSkip].
+//   - If a queue or the index is corrupt, close the store and open it again.
+//   - If a record is corrupt, close the store and open it with [CorruptionSkip].
+//   - Any other error, such as a missing permission, ends when its cause ends.
 var ErrDispatchStopped = dispatch.ErrStopped
 
 // A LockedError is returned by [Open], as a pointer, if this or another process already has the

@@ -90,8 +90,8 @@ var defaultReadLimits = readLimits{
 //
 //   - After a [*CorruptionError], r.Next is past the corrupt message. Continue there to skip it.
 //   - After [ErrUnreadable], r.Next points to the message, and a retry may succeed. The error is
-//     also [ErrDispatchBehind] if the queue ends early, because it is quarantined or Open could not
-//     complete it on a full disk.
+//     also [ErrDispatchBehind] if the queue ends early, because dispatch waits for a shortage to
+//     end. It is also [ErrDispatchStopped] if the queue has lost the entry.
 //
 // The other errors are [ErrInvalidArgument] for a limit below 1, [ErrDispatchStopped] and
 // [ErrClosing]. After an error r has no messages.
@@ -164,8 +164,9 @@ func (s *Store) readQueue(r *GetResult, req *getRequest) error {
 		return nil
 	}
 	if err != nil {
-		s.dispatch.QuarantineIfTruncated(q.Queue, q.Topic, q.ID, req.startOffset)
-		return fmt.Errorf("get from queue %s: %w", q.Dir(), s.reader.OrClosing(unreadable(err)))
+		s.dispatch.ReportUnreadable(*q, req.startOffset)
+		err = errors.Join(unreadable(err), s.dispatch.Failure())
+		return fmt.Errorf("get from queue %s: %w", q.Dir(), s.reader.OrClosing(err))
 	}
 	defer entries.Release()
 
@@ -275,14 +276,14 @@ func wasDeleted(entry consumequeue.Entry, err error) bool {
 	return queueFileDeleted || errors.Is(err, ErrNotFound)
 }
 
-// endAtMissingEntry ends a Get because the queue entry at r.Next is lost, and asks the dispatcher
-// to rebuild the queue. It returns an error only if r has no messages yet.
+// endAtMissingEntry ends a Get because the queue entry at r.Next is lost, and stops dispatch.
+// It returns an error only if r has no messages yet.
 func (s *Store) endAtMissingEntry(r *GetResult, q consumequeue.NamedQueue) error {
-	lostErr := requestRebuild(s.dispatch, q.Topic, q.ID, r.Next) // never nil
+	s.dispatch.ReportCorruption(q, fmt.Errorf("offset %d: %w", r.Next, consumequeue.ErrLost))
 	if r.Status == Found {
 		return nil // deliver the earlier messages; the next Get reports the error
 	}
-	return fmt.Errorf("get from queue %s: %w", q.Dir(), lostErr)
+	return readError(q.Queue, r.Next, errors.Join(unreadable(consumequeue.ErrLost), s.dispatch.Failure()))
 }
 
 // endAtFailedRead ends a Get because reading the message at r.Next failed with err. It returns the

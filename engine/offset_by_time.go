@@ -75,7 +75,7 @@ func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bo
 }
 
 // searchByTime returns the queue offset for a store time, considering only intact messages. It
-// quarantines the queue if entries are lost. The error is ErrClosing or ErrUnreadable.
+// stops dispatch if entries are lost. The error is ErrClosing or ErrUnreadable.
 func (s *Store) searchByTime(times *storeTimes, timeMs int64, bound Bound) (int64, error) {
 	q := times.queue
 	offset, err := q.SearchByTime(consumequeue.TimeSearch{
@@ -84,7 +84,8 @@ func (s *Store) searchByTime(times *storeTimes, timeMs int64, bound Bound) (int6
 		StoreTime: times.readStoreTime,
 	})
 	if errors.Is(err, consumequeue.ErrLost) {
-		s.dispatch.QuarantineQueue(q.Topic, q.ID, err)
+		s.dispatch.ReportCorruption(q, err)
+		err = errors.Join(err, s.dispatch.Failure())
 	}
 	if s.reader.IsClosing() { // the search may have skipped records whose files were being closed
 		return 0, ErrClosing

@@ -38,7 +38,7 @@ import (
 //	*UnsupportedError  the directory uses a RocketMQ feature that this package does not support
 //	*CorruptionError   the commit log is corrupt or incomplete
 //	ErrOption          an option is invalid, or does not suit the existing files or the volume
-//	any other error    the checkpoint, a consume queue or a file in config/ cannot be read
+//	any other error    the checkpoint, a queue, the index or a file in config/ cannot be read
 //
 // The errors are wrapped, so test them with [errors.As] or [errors.Is].
 func Open(dir string, o Options) (*Store, error) {

@@ -34,7 +34,7 @@ type Options struct {
 	// Puts wait if they are faster than deletion. With such sizes, the log's files therefore exceed
 	// the limit by at most three files, including the preallocated one, plus the puts in progress.
 	// The exception is a file that must be kept: for undelivered delayed messages, unconfirmed
-	// messages, a quarantined queue, or readers with DestroyBlocking.
+	// messages, stalled dispatch, or readers with DestroyBlocking.
 	//
 	// The consume queues and the index are not counted. They take 20 bytes per message and 21 per
 	// key, plus up to two files for each queue and two for the index. Their files are deleted

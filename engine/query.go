@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"commitlab/engine/internal/commitlog"
-	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/index"
 	"commitlab/engine/message"
 )
@@ -52,13 +51,11 @@ const queryGroupSize = 16
 //
 // If a possible match or a part of the index is corrupt, the error is a [*CorruptionError] for the
 // first such place, and r holds all intact matches that were found. Use them to skip the
-// corruption. If the index was rebuilt past a record so corrupt that its keys are unknown, that
-// record counts as a possible match of every query that finds nothing.
+// corruption.
 //
-// If the index may be missing keys of dispatched messages, the error is [ErrDispatchBehind], and r
-// holds the matches that were found. That happens while the index is quarantined, and after Open on
-// a full disk. The store completes the index by itself, so a retry may succeed, unless the error
-// is also [ErrDispatchStopped].
+// If a fault such as a full disk keeps messages out of the index, the error is [ErrDispatchBehind],
+// and r holds the matches that were found. The store completes the index by itself, so a retry may
+// succeed, unless the error is also [ErrDispatchStopped].
 //
 // The error is [ErrInvalidArgument] for a limit below 1, [ErrUnreadable] if a possible match cannot
 // be read from the disk, [ErrNoIndex] if the index is disabled, and [ErrClosing] once Close has
@@ -66,11 +63,11 @@ const queryGroupSize = 16
 func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 	r.IndexLastUpdateMs, r.IndexLastUpdateOffset = 0, -1 // as for an empty index
 
-	var indexVersion int64 // changes with each repair of the index
+	var behindErr error
 
 	// Note the end of the index before searching, so that the search covers all that r reports.
 	if s.index != nil {
-		indexVersion = s.dispatch.IndexVersion()
+		behindErr = s.dispatch.CheckComplete()
 		r.IndexLastUpdateMs, r.IndexLastUpdateOffset = s.index.EndMs(), s.index.EndPhysical()
 	}
 	// A lookup mostly waits for CPU cache misses. Start loading a single query's hash slot now, so
@@ -97,21 +94,12 @@ func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 	} else {
 		err = s.queryInGroups(&r.Result, queries, &firstCorruption)
 	}
-	// A query that found nothing may have missed a corrupt record whose keys are unknown. Search
-	// for such records, unless an earlier call found none in this version of the index.
-	mayHaveLostKeys := err == nil && indexVersion != s.versionWithoutLostKeys.Load()
-	if mayHaveLostKeys && countAnsweredQueries(r.Messages) < len(queries) {
-		err = s.checkLostKeys(&r.Result, indexVersion, &firstCorruption)
-	}
-
-	// Check that the index was complete throughout the search. If not, its files may have been
-	// deleted meanwhile and err may be only a symptom, so report behindErr instead.
-	if behindErr := s.dispatch.CheckIndex(indexVersion); behindErr != nil && !errors.Is(err, ErrClosing) {
-		return fmt.Errorf("query by key: %w", behindErr)
-	}
 	if err != nil {
 		r.reset()
 		return err
+	}
+	if behindErr != nil {
+		return fmt.Errorf("query by key: %w", behindErr)
 	}
 	return firstCorruption
 }
@@ -123,32 +111,6 @@ func checkQueryLimits(queries []Query) error {
 		}
 	}
 	return nil
-}
-
-// checkLostKeys checks whether the log has a record so corrupt that its keys are unknown. Such
-// records are indexed under the special key dispatch.LostKey. Reading such a record fails, and the
-// error is stored in *firstCorruption if that is still nil.
-func (s *Store) checkLostKeys(r *Result, indexVersion int64, firstCorruption *error) error {
-	query := Query{Key: dispatch.LostKey, Limit: 1}
-	cursor := s.indexCursor(&query)
-	const queryIndex = 0
-	err := s.addMatches(r, &cursor, &query, queryIndex, firstCorruption)
-	cursor.Release()
-	if err == nil && *firstCorruption == nil {
-		s.versionWithoutLostKeys.Store(indexVersion) // later queries of this version skip the check
-	}
-	return err
-}
-
-// countAnsweredQueries returns the number of queries that have found a message. The messages must
-// be grouped by query.
-func countAnsweredQueries(messages []StoredMessage) (n int) {
-	for i := range messages {
-		if i == 0 || messages[i].QueryIndex != messages[i-1].QueryIndex {
-			n++
-		}
-	}
-	return n
 }
 
 // queryInGroups runs any number of queries, queryGroupSize at a time, and adds their matches to r.

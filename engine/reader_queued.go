@@ -6,7 +6,6 @@ import (
 
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
-	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 )
@@ -88,14 +87,4 @@ func (r *recordReader) SkipPlaceholders(q consumequeue.NamedQueue, offset int64)
 // isMessageAt reports whether rec is the message at the given offset of a queue.
 func isMessageAt(rec *message.Record, topic string, queueID int32, offset int64) bool {
 	return rec.QueueOffset == offset && rec.QueueID == queueID && rec.Topic.Is(topic)
-}
-
-// requestRebuild asks the dispatcher to rebuild a queue whose entry at offset is missing, and
-// returns the error to report in the meantime. If the record is missing from the log too, the entry
-// becomes a placeholder; see recordReader.SkipPlaceholders.
-func requestRebuild(d *dispatch.Dispatcher, topic string, queueID int32, offset int64) error {
-	err := fmt.Errorf("%w: queue entry %d is missing and is being rebuilt from the commit log",
-		commitlog.ErrUnreadable, offset)
-	d.QuarantineQueue(topic, queueID, err)
-	return err
 }

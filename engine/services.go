@@ -271,15 +271,13 @@ func (s *Store) waitWhileOverloaded() {
 	_ = s.writer.Gate.Wait(nil)
 }
 
-// dispatchPending reports whether the dispatcher has yet to reach the end of the log. It ignores
-// the missing entries of quarantined queues, because a quarantine may last indefinitely.
+// dispatchPending reports whether the dispatcher has yet to reach the end of the log.
 func (s *Store) dispatchPending() bool {
 	return s.dispatch.NextOffset() < s.log.Appended()
 }
 
 // keepCachedFrom returns the log offset from which records should stay in the page cache, because
-// the dispatcher has yet to read them. The repair of a queue may read older records, but it loads
-// and drops them by itself.
+// the dispatcher has yet to read them.
 func (s *Store) keepCachedFrom() int64 {
 	return s.dispatch.NextOffset()
 }

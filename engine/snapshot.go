@@ -16,17 +16,14 @@ type Snapshot struct {
 	CommitLog CommitLogSnapshot `json:"commitLog"`
 	// DispatchedOffset is the value of [Store.Dispatched]. Dispatched is the number of records that
 	// were dispatched since Open began.
-	DispatchedOffset int64 `json:"dispatchedOffset"`
-	Dispatched       int64 `json:"dispatched"`
-	Lag              Lag   `json:"lag"`
-	// Quarantined lists up to 10 queues that cannot be written at the moment, as "topic/id", each
-	// with the reason. The index appears as "index". The store retries them every second.
-	Quarantined map[string]string `json:"quarantined,omitempty"`
-	Index       *IndexSnapshot    `json:"index,omitempty"` // nil if the index is disabled
-	Retention   RetentionSnapshot `json:"retention"`
+	DispatchedOffset int64             `json:"dispatchedOffset"`
+	Dispatched       int64             `json:"dispatched"`
+	Lag              Lag               `json:"lag"`
+	Index            *IndexSnapshot    `json:"index,omitempty"` // nil if the index is disabled
+	Retention        RetentionSnapshot `json:"retention"`
 	// Failures lists the parts of the store whose sync to disk has failed, as "commitlog",
 	// "consumequeue" and "index", each with the reason. Only reopening the store ends this state.
-	// It also lists "dispatch" while calls fail with [ErrDispatchStopped].
+	// It also lists "dispatch" while dispatch waits for a shortage to end, or has stopped.
 	Failures map[string]string `json:"failures,omitempty"`
 	// PutWaits says how often and how long puts have waited, by cause.
 	PutWaits PutWaits `json:"putWaits"`
@@ -44,15 +41,10 @@ type Snapshot struct {
 	SystemCallFailures map[string]int64 `json:"systemCallFailures,omitempty"`
 }
 
-// maxListedQuarantined limits the size of Snapshot.Quarantined.
-const maxListedQuarantined = 10
-
 // Dispatched returns the commit log offset below which all messages can be read by queue and by
 // key. It takes no lock and is cheap enough to poll.
-//
-// It also advances while the index is quarantined. [Store.Query] then returns [ErrDispatchBehind].
 func (s *Store) Dispatched() int64 {
-	return s.dispatch.CompleteBelow()
+	return s.dispatch.NextOffset()
 }
 
 // Snapshot returns the current counters and state of the store. The caller owns the result.
@@ -63,10 +55,9 @@ func (s *Store) Snapshot() Snapshot {
 		SystemCallFailures: s.optionalCalls.Failures(),
 	}
 	// Read dispatch first, so that its offset is never past the log's.
-	snap.DispatchedOffset = s.dispatch.CompleteBelow()
+	snap.DispatchedOffset = s.dispatch.NextOffset()
 	snap.Dispatched = s.dispatch.Records()
 	snap.Lag = Lag(s.dispatch.Lag(time.Now()))
-	snap.Quarantined = s.dispatch.Quarantined(maxListedQuarantined)
 	if s.index != nil {
 		snap.Index = new(IndexSnapshot(s.index.Snapshot()))
 	}
@@ -87,7 +78,7 @@ func (s *Store) failures(index *IndexSnapshot) map[string]string {
 	if err := s.log.SyncFailure(); err != nil {
 		failures["commitlog"] = err.Error()
 	}
-	if err := s.dispatch.Failure(); err != nil {
+	if err := s.dispatch.Err(); err != nil {
 		failures["dispatch"] = err.Error()
 	}
 	if err := s.queues.Failure(); err != nil {
@@ -140,18 +131,17 @@ func (s CommitLogSnapshot) CheckWatermarks() error {
 // An IndexSnapshot holds the state and counters of the key index. Offsets are commit log offsets,
 // and times are Unix times in milliseconds.
 type IndexSnapshot struct {
-	Files         int    `json:"files"`                 // index files
-	Items         int64  `json:"items"`                 // keys in all files
-	UnsyncedFiles int    `json:"unsyncedFiles"`         // full files that are not yet durable
-	HeldFiles     int    `json:"heldFiles"`             // deleted files that queries still hold
-	BeginPhysical int64  `json:"beginPhysical"`         // offset of the first record, or -1
-	EndPhysical   int64  `json:"endPhysical"`           // offset of the last record, or -1
-	EndMs         int64  `json:"endMs"`                 // store time of the last record
-	DurableMs     int64  `json:"durableMs"`             // store time up to which keys are durable
-	Rolls         int64  `json:"rolls"`                 // files created since Open
-	CorruptFiles  int64  `json:"corruptFiles"`          // files known to be corrupt
-	Unavailable   string `json:"unavailable,omitempty"` // why no file can be created, if so
-	SyncFailed    string `json:"syncFailed,omitempty"`  // why a sync has failed, if one has
+	Files         int    `json:"files"`                // index files
+	Items         int64  `json:"items"`                // keys in all files
+	UnsyncedFiles int    `json:"unsyncedFiles"`        // full files that are not yet durable
+	HeldFiles     int    `json:"heldFiles"`            // deleted files that queries still hold
+	BeginPhysical int64  `json:"beginPhysical"`        // offset of the first record, or -1
+	EndPhysical   int64  `json:"endPhysical"`          // offset of the last record, or -1
+	EndMs         int64  `json:"endMs"`                // store time of the last record
+	DurableMs     int64  `json:"durableMs"`            // store time up to which keys are durable
+	Rolls         int64  `json:"rolls"`                // files created since Open
+	CorruptFiles  int64  `json:"corruptFiles"`         // files known to be corrupt
+	SyncFailed    string `json:"syncFailed,omitempty"` // why a sync has failed, if one has
 }
 
 // A Lag describes the messages that are in the commit log but not yet in their consume queues.

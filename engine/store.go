@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
-	"sync/atomic"
 
 	"commitlab/engine/internal/budget"
 	"commitlab/engine/internal/checkpoint"
@@ -58,9 +57,6 @@ type Store struct {
 
 	// indexIncomplete is set if the index is missing keys at Close. The next Open adds them.
 	indexIncomplete bool
-	// versionWithoutLostKeys is the last version of the index in which Query found no
-	// dispatch.LostKey.
-	versionWithoutLostKeys atomic.Int64
 
 	closing   chan struct{} // closed when Close begins
 	closeOnce sync.Once
@@ -78,8 +74,8 @@ func (s *Store) Options() Options {
 
 // Flush blocks until every message that was put before the call is on disk. It fails with
 // [ErrSyncFailed] or [ErrDiskFull] if the messages cannot be written, and with [ErrClosing] once
-// Close has begun. If it returns [ErrDispatchStopped], the messages are on disk, but the log has an
-// unreadable record.
+// Close has begun. If it returns [ErrDispatchStopped], the messages are on disk, but some may not
+// be readable.
 func (s *Store) Flush() error {
 	if s.reader.IsClosing() {
 		return fmt.Errorf("flush: %w", ErrClosing)
@@ -97,8 +93,8 @@ func (s *Store) Flush() error {
 // fail with [ErrClosing]. A [Result] or [View] that is still held remains valid until it is
 // released.
 //
-// If some data cannot be flushed, Close returns an error, and the next Open recovers as it would
-// after a crash. If only the index is affected, Close logs a warning instead of returning an error.
+// If some data cannot be flushed or dispatched, Close returns an error, and the next Open recovers
+// as it would after a crash. If only the flush of the index fails, Close logs a warning instead.
 // Later calls return the same result as the first.
 func (s *Store) Close() error {
 	s.closeOnce.Do(func() { s.closeErr = s.close() })
@@ -146,7 +142,7 @@ func (s *Store) finishQueues() error {
 // finishIndex flushes the index during Close. A failure is only logged, because the next Open can
 // complete the index from the log.
 func (s *Store) finishIndex() error {
-	s.markIndexIncomplete(errors.Join(s.dispatch.IndexErr(), s.index.Sync()))
+	s.markIndexIncomplete(s.index.Sync())
 	return nil
 }
 

@@ -303,7 +303,7 @@ func (s *Store) newQueueFlusher() *consumequeue.Flusher {
 		Appended:     s.log.Appended,
 		Dispatched:   s.dispatch.Progress,
 		OnSynced:     s.wakers.queuesSynced,
-		OnTruncated:  s.dispatch.QuarantineAfterSync,
+		OnTruncated:  s.dispatch.ReportCorruption,
 	})
 }
 

@@ -143,8 +143,8 @@ func (c *child) filledDiskRule() mmaptest.Rule {
 	}
 }
 
-// checkResumed returns an error unless the planned puts are acknowledged, a flush succeeds, nothing
-// is quarantined, and dispatch and retention have caught up.
+// checkResumed returns an error unless the planned puts are acknowledged, a flush succeeds, and
+// dispatch and retention have caught up.
 func (c *child) checkResumed(s *engine.Store) error {
 	if acks := c.ackCount.Load(); acks < int64(c.Session.AcksBeforeCrash) {
 		return fmt.Errorf("only %d of %d puts are acknowledged", acks, c.Session.AcksBeforeCrash)
@@ -155,8 +155,8 @@ func (c *child) checkResumed(s *engine.Store) error {
 	snap := s.Snapshot()
 	log := snap.CommitLog
 	switch {
-	case len(snap.Quarantined) > 0:
-		return fmt.Errorf("still quarantined: %v", snap.Quarantined)
+	case snap.Failures["dispatch"] != "":
+		return errors.New(snap.Failures["dispatch"])
 	case snap.DispatchedOffset < log.AppendedOffset:
 		return fmt.Errorf("dispatch is at log offset %d, but the log ends at %d",
 			snap.DispatchedOffset, log.AppendedOffset)

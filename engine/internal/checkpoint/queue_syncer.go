@@ -75,7 +75,6 @@ func (q *QueueSyncer) syncAllIfGrown() error {
 		q.syncedOffset = max(q.syncedOffset, durable.Offset)
 	}
 	dispatched := q.cfg.Dispatched()
-	q.syncedOffset = min(q.syncedOffset, dispatched) // dispatched can fall during a queue repair
 	unsyncedBytes := dispatched - q.syncedOffset
 	if unsyncedBytes < q.bytesPerSync {
 		return nil

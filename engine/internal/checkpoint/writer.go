@@ -15,6 +15,7 @@ type Sources struct {
 	}
 	Dispatch interface {
 		Confirmed() int64
+		FoundCorruption() bool
 		Indexed() (completeBelow, lastIndexed int64)
 	}
 	Queues Flusher
@@ -79,6 +80,9 @@ func (w *Writer) Current() storedir.Checkpoint {
 		if durable.StoreMs > 0 {
 			next.ConsumeQueueMs = durable.StoreMs
 		}
+	}
+	if w.src.Dispatch.FoundCorruption() { // the next Open must check every queue entry
+		positions.QueuesDurable, positions.QueuesSum = 0, 0
 	}
 	if w.src.Index != nil {
 		// Overwrite IndexMs even with 0. Rebuilt index files cover the same times as the files that

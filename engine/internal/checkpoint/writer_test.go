@@ -23,6 +23,7 @@ type fakeStore struct {
 func (s *fakeStore) Flushed() int64                        { return s.logEnd }
 func (s *fakeStore) DurableMs() int64                      { return s.durableMs }
 func (s *fakeStore) Confirmed() int64                      { return s.logEnd }
+func (s *fakeStore) FoundCorruption() bool                 { return false }
 func (s *fakeStore) Indexed() (int64, int64)               { return s.logEnd, s.lastKeyed }
 func (s *fakeStore) FilesSum(int64) uint32                 { return 0 }
 func (s *fakeStore) Durable() *consumequeue.DurableEntries { return s.queues }

@@ -93,31 +93,3 @@ func isPadding(b []byte, bytesToFileEnd int64) bool {
 	size, magic := message.PeekHeader(b)
 	return magic == message.MagicBlank && size == bytesToFileEnd
 }
-
-// NextValid returns the log offset of the first record after the corrupt bytes at the given offset.
-// It searches up to limit or the end of the file, whichever comes first, and returns that bound if
-// it finds no record. It does not verify checksums.
-func (l *Log) NextValid(offset, limit int64) (next int64, err error) {
-	f := l.files.Find(offset)
-	if f == nil {
-		return 0, l.outOfRangeError(offset)
-	}
-	view, err := f.View(0, f.ReadPosition())
-	if err != nil {
-		return 0, err
-	}
-	defer view.Release()
-	defer mmap.Recover(&err, mmap.GuardFaults())
-	// Reuse recovery's scanner. It stops at History.DurableOffset, so that field carries the limit.
-	options := &ScanOptions{History: History{DurableOffset: limit}}
-	s := scanner{log: l, opt: options, checksum: message.ChecksumNone, file: f, data: view.Bytes()}
-	pos, found, err := s.nextValidRecord(offset - f.Base())
-	searchEnd := min(f.End(), limit)
-	if err != nil {
-		return searchEnd, err
-	}
-	if !found {
-		return searchEnd, nil
-	}
-	return f.Base() + pos, nil
-}

@@ -41,7 +41,7 @@ func TestPageCache_DropsOnlyWhatFreeMemoryRequires(t *testing.T) {
 	}
 }
 
-// A lagging dispatcher, or a quarantined queue, must not make the log fill memory. What the
+// A lagging dispatcher must not make the log fill memory. What the
 // dispatcher reads next stays cached, and what it has loaded again is dropped again.
 func TestPageCache_DropsABacklogWhenMemoryIsShort(t *testing.T) {
 	const mib = 1 << 20

@@ -115,7 +115,7 @@ func (l *Log) Scan(o ScanOptions) ([]FileScan, error) {
 			if i >= len(files) {
 				return
 			}
-			s := scanner{log: l, checksum: l.opt.checksum(), opt: &o, file: files[i]}
+			s := scanner{log: l, opt: &o, file: files[i]}
 			scans[i], errs[i] = s.scanFile()
 			if errs[i] != nil {
 				errs[i] = fmt.Errorf("recover %s: %w", files[i].Path(), errs[i])
@@ -138,11 +138,10 @@ var errMissing = errors.New("the file is missing")
 
 // A scanner validates the records of one commit log file.
 type scanner struct {
-	log      *Log
-	opt      *ScanOptions
-	checksum message.Checksum
-	file     *segment.File
-	data     []byte
+	log  *Log
+	opt  *ScanOptions
+	file *segment.File
+	data []byte
 
 	readAhead   segment.ReadAhead
 	reportedPos int64          // position up to which progress has been reported
@@ -385,7 +384,7 @@ func (s *scanner) isValidRecord(pos int64) bool {
 // checkOptions returns the options for validating the record at pos.
 func (s *scanner) checkOptions(pos int64) message.CheckOptions {
 	return message.CheckOptions{
-		Checksum:       s.checksum,
+		Checksum:       s.log.opt.checksum(),
 		Position:       true,
 		PhysicalOffset: s.file.Base() + pos,
 		BlankSize:      int64(len(s.data)) - pos,

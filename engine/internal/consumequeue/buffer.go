@@ -179,8 +179,8 @@ func appendCopies(f *segment.File, e Entry, n int64) error {
 	return f.Append(bytes.Repeat(b[:], int(n)))
 }
 
-// missingAsTruncated wraps a "file does not exist" error in segment.ErrTruncated, so that the queue
-// is repaired. It returns other errors unchanged.
+// missingAsTruncated wraps a "file does not exist" error in segment.ErrTruncated, so that it counts
+// as corruption. It returns other errors unchanged.
 //
 // Full files and the files of buffered queues are not kept open, so their entries are lost if
 // another process removes them.

@@ -14,7 +14,9 @@ var (
 	// because the kernel may have dropped the dirty pages, and a later sync could succeed without
 	// writing them.
 	errSyncFailed = errors.New("a sync of the consume queue failed; the queue is treated as not durable until the store is reopened")
-	// errInvalid means that an entry, a queue offset or a queue name is invalid.
+	// ErrName means that no queue can have the given topic and queue id.
+	ErrName = errors.New("invalid name of a consume queue")
+	// errInvalid means that an entry or a queue offset is invalid.
 	errInvalid = errors.New("invalid consume queue entry")
 )
 

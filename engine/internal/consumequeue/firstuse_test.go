@@ -186,31 +186,6 @@ func TestOpen_DropsATruncatedEntry(t *testing.T) {
 	})
 }
 
-func TestRepair_RebuildsATruncatedEntry(t *testing.T) {
-	for left := range int64(EntryBytes) {
-		q := create(t, openTable(t, t.TempDir(), onDisk(4)), "A", 0)
-		put(t, q, 0, 3)
-		if err := os.Truncate(q.files.Last().Path(), 2*EntryBytes+left); err != nil {
-			t.Fatal(err)
-		}
-		inspection := q.Inspect()
-		for done := false; !done; {
-			var err error
-			done, err = inspection.Step()
-			if err != nil {
-				t.Fatal(err)
-			}
-		}
-		if from := inspection.ReplayFrom(); from != entryAt(1).End() {
-			t.Errorf("%d bytes of the entry are left: rebuilding from log offset %d, want %d",
-				left, from, entryAt(1).End())
-		}
-		if err := q.Replace(2, entryAt(2)); err != nil {
-			t.Fatal(err)
-		}
-	}
-}
-
 // The first and last entries are cached, so reading them opens no file.
 func TestCachedEnds_NeedNoOpenFile(t *testing.T) {
 	bothWays(t, func(t *testing.T, clean bool) {

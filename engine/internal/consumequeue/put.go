@@ -20,7 +20,7 @@ func (q *Queue) Put(offset int64, e Entry) error { return q.put(offset, e, nil) 
 // put appends the entry for a queue offset. If the queue is already past that offset, it only
 // compares the entry with the existing one. ext is the data for the extension files, or nil.
 func (q *Queue) put(offset int64, e Entry, ext *ExtEntry) error {
-	if !e.IsMessage() || offset < 0 || offset > maxQueueOffset {
+	if !e.IsMessage() || offset < 0 || offset > MaxQueueOffset {
 		return fmt.Errorf("%w: cannot put the entry %+v at queue offset %d in %s", errInvalid, e, offset, q.dir)
 	}
 	q.putMu.Lock()
@@ -74,8 +74,8 @@ func (q *Queue) putMapped(offset int64, e Entry, ext *ExtEntry) error {
 	return q.store(f, e, copies)
 }
 
-// maxQueueOffset keeps byte positions in a queue from overflowing an int64.
-const maxQueueOffset = 1<<63/EntryBytes - 1<<32
+// MaxQueueOffset keeps byte positions in a queue from overflowing an int64.
+const MaxQueueOffset = 1<<63/EntryBytes - 1<<32
 
 // checkExisting checks that the existing entry at a queue offset equals e, and returns a
 // [ConflictError] if not. If ext is not nil, it also compares the entry's data in the extension
@@ -178,7 +178,7 @@ func (q *Queue) SkipTo(offset int64) error {
 	}
 	next := q.max.Load()
 	entriesPerFile := q.opt.Files.FileBytes / EntryBytes
-	if offset < next || offset-next > entriesPerFile || offset > maxQueueOffset {
+	if offset < next || offset-next > entriesPerFile || offset > MaxQueueOffset {
 		return fmt.Errorf("%w: cannot skip to queue offset %d in %s: the queue ends at offset %d and can skip forward by at most %d entries",
 			errInvalid, offset, q.dir, next, entriesPerFile)
 	}
@@ -210,7 +210,7 @@ func (q *Queue) Reset(offset int64) error {
 	if q.closed {
 		return ErrClosed
 	}
-	if offset < 0 || offset > maxQueueOffset {
+	if offset < 0 || offset > MaxQueueOffset {
 		return fmt.Errorf("%w: cannot reset %s to queue offset %d, which is out of range", errInvalid, q.dir, offset)
 	}
 	if err := q.reset(offset); err != nil {

@@ -192,7 +192,8 @@ func (q *Queue) TruncateToLogEnd(logEnd int64) error {
 }
 
 // TruncateAt durably removes the entries at and after a queue offset, so that they can be put
-// again. Recovery calls it after a [ConflictError].
+// again. It also removes lost entries directly before that offset. Recovery calls it after a
+// [ConflictError].
 func (q *Queue) TruncateAt(offset int64) error {
 	q.lockFiles()
 	defer q.unlockFiles()
@@ -204,6 +205,11 @@ func (q *Queue) TruncateAt(offset int64) error {
 	}
 	if err := q.files.EnsureOpen(); err != nil {
 		return fmt.Errorf("truncate consume queue %s: %w", q.dir, err)
+	}
+	for ; offset > q.min.Load(); offset-- {
+		if e, err := q.readEntry(offset - 1); err != nil || e.Valid() {
+			break
+		}
 	}
 	return q.truncate(offset)
 }
@@ -226,5 +232,32 @@ func (q *Queue) truncate(offset int64) error {
 		return fmt.Errorf("truncate consume queue %s at offset %d: %w", q.dir, offset, err)
 	}
 	q.needsErase = false
+	return nil
+}
+
+// Replace overwrites the entry at an offset below Max after a [ConflictError]. Only recovery
+// calls it.
+func (q *Queue) Replace(offset int64, e Entry) error {
+	q.syncMu.Lock()
+	defer q.syncMu.Unlock()
+	q.lockFiles()
+	defer q.unlockFiles()
+	if err := q.beginRewrite(); err != nil {
+		return err
+	}
+	f := q.files.Find(offset * EntryBytes)
+	if f == nil {
+		return ErrClosed
+	}
+	var encoded [EntryBytes]byte
+	EncodeEntry(encoded[:], e)
+	write := f.Write
+	if q.buffered.Load() && !f.Short() && !f.Missing() {
+		write = f.Overwrite // needs no mapping, but cannot restore a truncated or missing file
+	}
+	if err := write(encoded[:], offset*EntryBytes-f.Base()); err != nil {
+		return fmt.Errorf("replace entry %d of consume queue %s: %w", offset, q.dir, err)
+	}
+	q.files.MarkUnsynced(offset * EntryBytes)
 	return nil
 }

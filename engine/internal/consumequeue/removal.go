@@ -16,7 +16,7 @@ var ErrDeleting = errors.New("the topic is being deleted")
 
 // A removal holds the queues of a topic that has left the table, until their files are removed.
 type removal struct {
-	failed atomic.Bool // an attempt to remove the files has failed
+	err atomic.Pointer[error] // of the last attempt to remove the files
 
 	mu     sync.Mutex       // held while files are removed; acquired before Table.changeMu
 	queues map[int32]*Queue // guarded by mu; nil once they are removed or closed
@@ -24,8 +24,8 @@ type removal struct {
 
 // rejection returns the reason why the topic cannot have new queues yet.
 func (r *removal) rejection() error {
-	if r.failed.Load() {
-		return fmt.Errorf("%w: the files of its deleted topic cannot be removed", ErrClosed)
+	if err := r.err.Load(); err != nil {
+		return fmt.Errorf("%w: the files of its deleted topic cannot be removed: %w", ErrClosed, *err)
 	}
 	return ErrDeleting
 }
@@ -92,7 +92,7 @@ func (t *Table) Remove(topic string, now time.Time) error {
 		errs = append(errs, q.Destroy(now))
 	}
 	if err := errors.Join(errs...); err != nil {
-		r.failed.Store(true)
+		r.err.Store(&err)
 		return err
 	}
 	// The queues are deleted, so the removal is completed even if the directory remains.
@@ -115,7 +115,7 @@ func (t *Table) Remove(topic string, now time.Time) error {
 func (t *Table) FinishDeletions(now time.Time) error {
 	var errs []error
 	for topic, r := range t.pendingRemovals() {
-		if r.failed.Load() {
+		if r.err.Load() != nil {
 			errs = append(errs, t.Remove(topic, now))
 		}
 	}

@@ -133,7 +133,7 @@ func (s *scanState) scanFile(f *segment.File, skipBelow int64) error {
 
 // skipDurable advances the scan over the entries of f that point below logOffset, without reading
 // them all. It does a binary search whose lower bound is the scan position s.endByte, and stops
-// when at most a page remains. Corruption in the skipped entries is found and repaired when they
+// when at most a page remains. Corruption in the skipped entries is found when they
 // are read.
 func (s *scanState) skipDurable(f *segment.File, logOffset int64) error {
 	for upperByte := f.End(); upperByte-s.endByte > searchPieceBytes; {

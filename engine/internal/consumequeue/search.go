@@ -46,6 +46,9 @@ func (q *Queue) SearchByTime(s TimeSearch) (int64, error) {
 	c := q.cursor()
 	defer c.close()
 	isBefore := func(offset int64, e Entry) (bool, error) {
+		if !e.Valid() && offset < q.min.Load() {
+			return false, ErrNotFound // it has expired during the search
+		}
 		if !e.Valid() {
 			return false, ErrLost
 		}

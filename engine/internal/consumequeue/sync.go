@@ -81,11 +81,11 @@ func (q *Queue) sync(leastPages int) (syncedBytes int64, err error) {
 }
 
 // checkIntact opens a file that is about to be synced, and checks it for lost entries. If any are
-// lost, the error wraps segment.ErrTruncated, so that the queue is repaired.
+// lost, the error wraps segment.ErrTruncated.
 func (q *Queue) checkIntact(f *segment.File) error {
 	lengthErr := missingAsTruncated(f.CheckLength()) // first, because opening may extend the file
 	openErr := f.EnsureOpen()
-	if lengthErr != nil { // takes priority, because it triggers the repair
+	if lengthErr != nil { // takes priority, because it reports corruption
 		return lengthErr
 	}
 	if openErr != nil {

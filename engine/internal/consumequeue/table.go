@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -97,9 +98,9 @@ func (t *Table) GetOrCreate(topic string, id int32) (*Queue, error) {
 	if r := t.removals[topic]; r != nil {
 		return nil, r.rejection()
 	}
-	isDirName := filepath.IsLocal(topic) && filepath.Base(topic) == topic && topic != "."
+	isDirName := filepath.IsLocal(topic) && filepath.Base(topic) == topic && topic != "." && !strings.Contains(topic, "\x00")
 	if !isDirName || id < 0 {
-		return nil, fmt.Errorf("%w: cannot create a queue for topic %q and queue id %d", errInvalid, topic, id)
+		return nil, fmt.Errorf("%w: cannot create a queue for topic %q and queue id %d", ErrName, topic, id)
 	}
 	q := t.newQueue(topic, id)
 	if !q.buffered.Load() {

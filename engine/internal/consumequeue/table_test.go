@@ -105,7 +105,7 @@ func TestTable_RejectsInvalidTopicNames(t *testing.T) {
 			t.Errorf("topic %q was accepted", topic)
 		}
 	}
-	if _, err := table.GetOrCreate("A", -1); !errors.Is(err, errInvalid) {
+	if _, err := table.GetOrCreate("A", -1); !errors.Is(err, ErrName) {
 		t.Errorf("queue id -1: %v", err)
 	}
 	if got := names(t, root); len(got) != 0 {

@@ -25,8 +25,8 @@ func (f *fence) blocks(rec *message.Record) bool {
 }
 
 // DeleteTopic records on disk that a topic is deleted, and hides its consume queues. If it
-// succeeds, the caller must call RemoveQueues. Dispatch continues during both calls. The queues of
-// the topic that get new records meanwhile wait in quarantine.
+// succeeds, the caller must call RemoveQueues. Until that call ends, dispatch waits at the first
+// new record of the topic.
 func (d *Dispatcher) DeleteTopic(topic string) error {
 	d.deletedMu.Lock()
 	defer d.deletedMu.Unlock()
@@ -46,7 +46,6 @@ func (d *Dispatcher) DeleteTopic(topic string) error {
 		return err
 	}
 	d.queueCache.DropTopic(topic)
-	d.quarantine.forgetTopic(topic, logEnd, d.nextOffset.Load())
 	d.queues.Detach(topic)
 	for id, offset := range nextOffsets {
 		d.waiters.markDeleted(topic, id, offset)
@@ -77,10 +76,7 @@ func (d *Dispatcher) recordDeletion(topic string, deletion storedir.DeletedTopic
 // queues, so the caller should hold no lock. It may run during or after Finish.
 func (d *Dispatcher) RemoveQueues(topic string) error {
 	err := d.queues.Remove(topic, time.Now())
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.deletionCount.Add(1)  // failed removals count too
-	d.quarantine.retryNow() // new records of the topic may be waiting for the removal
+	d.deletionCount.Add(1) // failed removals count too
 	return err
 }
 

@@ -3,15 +3,9 @@
 // A [Dispatcher] follows the end of the log. It adds each new record to the index, appends an entry
 // to the record's consume queue and wakes the readers that wait for that queue.
 //
-// If a queue or the index cannot be written, because the disk is full or a file is corrupt, the
-// dispatcher quarantines it and continues with all the others. Once a second, a repair pass
-// repairs everything in quarantine and replays the records that it missed:
-//
-//	dispatch ─ error ─► quarantined ─► repair, replay the log ─┬─► released from quarantine
-//	                         ▲                                 │
-//	                         └─── error: retry in one second ──┘
-//
-// Each Step does only a bounded part of a pass, so a long queue does not hold up the others.
+// The dispatcher never passes a record that it could not write. It retries that record until the
+// cause has ended. A corrupt queue stops it for good, and the next Open rebuilds the queue by
+// dispatching from an earlier log offset.
 //
 // The dispatcher also keeps the list of deleted topics in the store directory. Their records must
 // not return to their queues.
@@ -84,9 +78,8 @@ type Config struct {
 // A Dispatcher follows the commit log and writes each record to the index and to its consume queue.
 // After recovery it is the only writer of both. It implements service.Service.
 //
-// The dispatch offset advances past a record once the record has been written, or once the queue or
-// index that failed has been quarantined. Writing a record twice is harmless, because queues and
-// the index recognize records that they already have.
+// Writing a record twice is harmless, because queues and the index recognize records that they
+// already have.
 type Dispatcher struct {
 	batchReader // guarded by mu
 	waiters     *Waiters
@@ -95,21 +88,15 @@ type Dispatcher struct {
 	logger      *slog.Logger
 	onArrived   func(topic message.Topic, id int32, offset int64) // may be nil
 	durableOnly bool                                              // dispatch only flushed records
-	// failure is the result of Failure. Every put reads it, so it lies among fields that rarely
-	// change.
-	failure atomic.Pointer[error]
-	// recovering is true while the queues are being rebuilt after a restart. In this mode, a queue
-	// entry that disagrees with the log is replaced instead of causing an error. The mode lasts
-	// until dispatch reaches recoveryEnd, which may be after Open has returned.
-	recovering  bool
-	recoveryEnd int64 // log offset; constant after Open
+	// Every put reads these errors, so they lie among fields that rarely change.
+	lastErr    atomic.Pointer[error] // of the last attempt to dispatch; nil if it succeeded
+	corruption atomic.Pointer[error] // never cleared
+	// recoveryEnd is the end of the log at Open. A queue entry that disagrees with an earlier record
+	// is replaced, even if dispatch reaches that record only after Open has returned.
+	recoveryEnd int64
 	// queuedEndAtOpen is the log offset after the last record that any queue had before recovery.
 	queuedEndAtOpen int64
-	// replaying is true while the log is being replayed into quarantined queues. In this mode, a
-	// queue entry that disagrees with the log is overwritten, and the entries after it are kept.
-	replaying      bool
-	entriesPerFile int64 // capacity of a consume queue file
-	quarantine     *quarantine
+	entriesPerFile  int64 // capacity of a consume queue file
 
 	// deletedMu keeps deletedTopics unchanged without stopping dispatch. After recovery, changing
 	// that list needs deletedMu and then mu, and reading it needs either.
@@ -128,12 +115,12 @@ type Dispatcher struct {
 	recordsAtOpen, backlogAtOpen int64
 
 	confirmedOffset atomic.Int64 // see Confirm
+	deletionCount   atomic.Int64 // number of topic deletions, including failed ones
 
 	// These fields are written with mu held and may be read without it.
-	nextOffset    atomic.Int64 // log offset of the next record to dispatch
-	lastStoreMs   atomic.Int64 // store time of the last dispatched record
-	recordCount   atomic.Int64 // number of dispatched records
-	deletionCount atomic.Int64 // number of topic deletions, including failed ones
+	nextOffset  atomic.Int64 // log offset of the next record to dispatch
+	lastStoreMs atomic.Int64 // store time of the last dispatched record
+	recordCount atomic.Int64 // number of dispatched records
 }
 
 // New returns a dispatcher and loads its saved state, without changing any file.
@@ -156,7 +143,6 @@ func New(c Config) (d *Dispatcher, err error) {
 		durableOnly:     c.DurableOnly,
 		queuedEndAtOpen: c.Queues.MaxPhysical(),
 		entriesPerFile:  c.EntriesPerFile,
-		quarantine:      newQuarantine(c.Logger, c.Waker),
 		batch:           newBatch(prefetchGroupSize),
 	}
 	if d.deletedTopics, err = c.Dir.LoadDeletedTopics(); err != nil {
@@ -195,40 +181,43 @@ func (d *Dispatcher) dispatchableEnd() int64 {
 	return min(d.log.Committed(), d.confirmedOffset.Load())
 }
 
-// Step dispatches new records, up to about stepBytes of them. It then continues the repair of any
-// quarantined queues. It returns the number of records processed, counting end-of-file padding or a
-// skipped corrupt range as one record.
-func (d *Dispatcher) Step(now time.Time) (records int, err error) {
-	from, limit := d.nextOffset.Load(), d.dispatchableEnd()
-	if from >= limit && d.quarantine.memberCount.Load() == 0 && !d.recovering {
+// Step dispatches new records, up to about stepBytes of them. It returns their number, counting
+// end-of-file padding or a skipped corrupt range as one record. After an error, the next call
+// retries the same record.
+func (d *Dispatcher) Step(time.Time) (records int, err error) {
+	if !d.hasWork() {
 		return 0, nil
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	records, err = d.dispatchRange(from, limit)
-	records += d.repairStep(now)
+	records, err = d.dispatchUpTo(d.dispatchableEnd())
+	if logStart := d.log.MinOffset(); d.nextOffset.Load() < logStart {
+		// Retention has deleted records that only the index was missing; see CompleteBelow.
+		d.nextOffset.Store(logStart)
+		records, err = records+1, nil
+	}
+	if errors.Is(err, consumequeue.ErrDeleting) { // a delay, not a fault
+		err = nil
+	}
+	d.setErr(err)
 	return records, err
 }
 
-// dispatchRange dispatches about stepBytes from the start of the log range [from, limit), and
-// returns the number of records. After each batch, it updates the error that [Dispatcher.Failure]
-// reports. The caller holds mu.
-func (d *Dispatcher) dispatchRange(from, limit int64) (records int, err error) {
-	d.endRecoveryIfDone()
-	// Recovery mode replaces queue entries that disagree with the log. It is only meant for the
-	// records that existed at Open, so newer records wait until the mode has ended.
-	if d.recovering {
-		limit = min(limit, d.recoveryEnd)
-	}
+func (d *Dispatcher) hasWork() bool {
+	return d.nextOffset.Load() < d.dispatchableEnd() && !d.FoundCorruption()
+}
+
+// dispatchUpTo dispatches about stepBytes of the records that end at or before the log offset
+// limit, and returns their number. The caller holds mu.
+func (d *Dispatcher) dispatchUpTo(limit int64) (records int, err error) {
+	from := d.nextOffset.Load()
 	stepEnd := min(limit, from+stepBytes)
 	for at := from; at < stepEnd; at = d.nextOffset.Load() {
 		d.read(d.batch, at, limit)
-		if d.batch.incomplete() {
-			d.updateFailure(nil) // not a failure: the next record only extends past limit
+		if d.batch.incomplete() { // the next record extends past limit
 			break
 		}
 		batchRecords, err := d.dispatchBatch(d.batch)
-		d.updateFailure(err)
 		records += batchRecords
 		if err != nil {
 			return records, err
@@ -237,17 +226,10 @@ func (d *Dispatcher) dispatchRange(from, limit int64) (records int, err error) {
 	return records, nil
 }
 
-// Idle returns how long the dispatcher may sleep: not at all while it has records to dispatch or is
-// recovering, until the next repair attempt if anything is quarantined, and otherwise until it is
-// woken. It implements service.Options.Idle.
+// Idle returns how long the dispatcher may sleep. It implements service.Options.Idle.
 func (d *Dispatcher) Idle() time.Duration {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	switch {
-	case d.nextOffset.Load() < d.dispatchableEnd() || d.recovering:
+	if d.hasWork() {
 		return 0
-	case len(d.quarantine.members) > 0:
-		return d.quarantine.untilNextPass(time.Now())
 	}
 	return service.Forever
 }
@@ -294,12 +276,13 @@ func (d *Dispatcher) dispatchGroup(jobs []job) (dispatched int, err error) {
 	for ; dispatched < len(jobs); dispatched++ {
 		job := &jobs[dispatched]
 		if err = d.dispatch(job); err != nil {
-			err = fmt.Errorf("dispatch the record at commit log offset %d: %w", offset, err)
+			err = fmt.Errorf("%w for the record at commit log offset %d: %w", errWrite, offset, err)
 			break
 		}
 		offset += int64(job.record.Size)
 	}
 	if dispatched > 0 { // once per group, because each atomic store waits for all earlier memory writes
+		d.setErr(nil) // whoever sees the new offset must not see the old error
 		d.recordCount.Add(int64(dispatched))
 		d.lastStoreMs.Store(jobs[dispatched-1].record.StoreTimestamp)
 		d.nextOffset.Store(offset)
@@ -319,84 +302,50 @@ func (d *Dispatcher) Progress() consumequeue.Dispatched {
 	}
 }
 
-// CompleteBelow returns the log offset below which every record is in its consume queue.
+// CompleteBelow returns the log offset below which every record is in its consume queue. Retention
+// may delete those records.
+//
+// It is ahead of NextOffset while only the index is being rebuilt. Otherwise that rebuild and
+// retention would wait for each other on a full disk. After corruption it is 0, because the next
+// Open needs the whole log.
 func (d *Dispatcher) CompleteBelow() int64 {
-	// The dispatcher quarantines a queue before it advances nextOffset. Reading in the opposite
-	// order ensures that a quarantine below next is seen.
-	next := d.nextOffset.Load()
-	return min(next, d.quarantine.completeBelow.Load())
+	if d.FoundCorruption() {
+		return 0
+	}
+	return max(d.nextOffset.Load(), d.queuedBelow)
 }
 
-// NextOffset returns the log offset of the next record to dispatch. It can be beyond CompleteBelow
-// while a queue is quarantined.
+// NextOffset returns the log offset of the next record to dispatch. It never decreases.
 func (d *Dispatcher) NextOffset() int64 { return d.nextOffset.Load() }
 
 // BacklogBytes returns the number of bytes that only wait for the dispatcher. That excludes
-// unconfirmed records, and those that a quarantined queue or index is missing.
+// unconfirmed records.
 func (d *Dispatcher) BacklogBytes() int64 { return d.dispatchableEnd() - d.nextOffset.Load() }
 
-// BlockedBefore reports whether the records below a log offset cannot all be dispatched until a
-// queue is repaired or replication confirms them.
+// BlockedBefore reports whether the records below a log offset cannot all reach their queues until
+// an error ends or replication confirms them.
 func (d *Dispatcher) BlockedBefore(offset int64) bool {
-	return min(d.quarantine.completeBelow.Load(), d.confirmedOffset.Load()) < offset
+	return d.confirmedOffset.Load() < offset || d.Err() != nil && d.CompleteBelow() < offset
 }
 
 // Indexed reports how much of the log is indexed. Every record below the log offset completeBelow
 // is in the index. lastIndexed is the log offset of the last indexed record, or -1 if the index is
 // empty.
 func (d *Dispatcher) Indexed() (completeBelow, lastIndexed int64) {
-	// The lock keeps a repair from deleting index files between the reads of the two results.
-	d.quarantine.mu.Lock()
-	defer d.quarantine.mu.Unlock()
 	completeBelow = d.nextOffset.Load() // read before EndPhysical, because the index may grow
-	if m := d.quarantine.members[indexMemberKey]; m != nil {
-		completeBelow = m.missingFrom // the index is quarantined
-	}
 	return completeBelow, d.index.EndPhysical()
 }
 
-// Finish is called at shutdown and makes a last attempt to repair the quarantined queues and index.
-// It returns an error wrapping ErrBehind if a record that should be readable is still not in its
-// queue. An incomplete index is not an error, because the next Open adds the missing keys.
+// Finish is called at shutdown and makes a last attempt to dispatch the remaining records. It
+// returns the result of Err.
 func (d *Dispatcher) Finish() error {
-	// Finish deleting topics. New records of a deleted topic cannot be dispatched until its old
-	// queue files are removed.
+	// New records of a deleted topic cannot be dispatched until its old queue files are removed.
 	for _, topic := range d.queues.Detached() {
 		_ = d.RemoveQueues(topic) // after a failure, the next Open removes the files
 	}
-	// This sync only serves to quarantine queues with truncated files, so its result is ignored.
-	_, _ = d.queues.Sync(consumequeue.Everything, d.QuarantineAfterSync)
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.quarantine.retryNow()
-	for d.repairStep(time.Now()) > 0 { // run one repair attempt to its end
-	}
-	if err := d.Failure(); err != nil {
-		return err
-	}
-	return d.checkQueuesComplete()
-}
-
-// checkQueuesComplete returns an error wrapping ErrBehind if a record of the log is not in its
-// queue. It ignores records that replication has not confirmed. The caller holds mu.
-func (d *Dispatcher) checkQueuesComplete() error {
-	completeBelow := d.CompleteBelow()
-	confirmedEnd := min(d.log.Committed(), d.confirmedOffset.Load())
-	if completeBelow >= confirmedEnd {
-		return nil
-	}
-	// confirmedEnd may lie inside the next record. A partly confirmed record needs no entry yet.
-	d.read(d.batch, completeBelow, confirmedEnd)
-	defer d.batch.view.Release()
-	if d.batch.incomplete() {
-		return nil
-	}
-	err := fmt.Errorf("%w: the consume queues are complete up to commit log offset %d, but should reach offset %d",
-		ErrBehind, completeBelow, confirmedEnd)
-	for key, m := range d.quarantine.members { // add the error of any one quarantined queue
-		if key != indexMemberKey {
-			return errors.Join(err, m.reason)
+	for {
+		if records, err := d.Step(time.Now()); records == 0 || err != nil {
+			return d.Err()
 		}
 	}
-	return err
 }

@@ -118,7 +118,7 @@ func TestStep_StopsAtACorruptRecordUntilItIsReadable(t *testing.T) {
 			f.wantNumber("CompleteBelow", f.CompleteBelow(), corrupt)
 			f.wantErr(f.CheckQueue("a", 0, 0), nil)
 			f.wantErr(f.CheckQueue("b", 0, 0), ErrStopped)
-			f.wantErr(f.CheckIndex(f.IndexVersion()), ErrStopped)
+			f.wantErr(f.CheckComplete(), ErrStopped)
 
 			f.flip(corrupt + field)
 			f.step()

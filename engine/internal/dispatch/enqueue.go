@@ -3,64 +3,42 @@ package dispatch
 import (
 	"errors"
 
-	"commitlab/engine/fsutil"
-	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
-	"commitlab/engine/message"
 )
 
-// dispatch writes a record to the index and to its queue, and wakes the readers. It skips a
-// quarantined queue or index, and quarantines one that fails. It returns an error only if the disk
-// is full during recovery.
+// dispatch writes a record to the index and to its queue, and wakes the readers.
 func (d *Dispatcher) dispatch(job *job) error {
 	rec := &job.record
 	// Update the index first, so that a message that is visible in its queue can also be found by
 	// key.
-	if d.index != nil && !d.quarantine.hasIndex() {
+	if d.index != nil {
 		if err := d.index.Add(&job.keys); err != nil {
-			d.quarantine.add(indexMemberKey, rec.PhysicalOffset, err)
+			return err
 		}
 	}
 	if !job.needsQueueEntry || d.isDeleted(rec) {
 		return nil
 	}
-	if d.quarantine.hasQueue(rec.Topic, rec.QueueID) {
-		d.quarantine.missedMessages.Add(1)
+	err := d.enqueue(job)
+	if errors.Is(err, consumequeue.ErrName) { // no retry, Open or repair could get past this record
+		d.logger.Warn("a record in the commit log has a corrupt topic or queue id, and is added to no queue",
+			"offset", rec.PhysicalOffset, "err", err)
 		return nil
 	}
-	if err := d.enqueueAndNotify(job); err != nil {
-		if d.recovering && fsutil.IsDiskFull(err) { // every other queue would fail too
-			return err
-		}
-		d.quarantine.add(commitlog.QueueKey{Topic: string(rec.Topic), ID: rec.QueueID}, rec.PhysicalOffset, err)
+	if err != nil {
+		return err
 	}
-	return nil
-}
-
-// notifyReaders tells the readers of a record's queue that it has arrived.
-func (d *Dispatcher) notifyReaders(rec *message.Record) {
 	d.waiters.notify(rec.Topic, rec.QueueID)
 	if d.onArrived != nil {
 		d.onArrived(rec.Topic, rec.QueueID, rec.QueueOffset)
 	}
-}
-
-// enqueueAndNotify writes the queue entry of a record and wakes the queue's readers.
-func (d *Dispatcher) enqueueAndNotify(job *job) error {
-	if err := d.enqueue(job); err != nil {
-		return err
-	}
-	d.notifyReaders(&job.record)
 	return nil
 }
 
-// repairing reports whether a queue that disagrees with the log is corrected instead of failing.
-func (d *Dispatcher) repairing() bool { return d.recovering || d.replaying }
-
 // enqueue writes the queue entry of a record, and creates the queue if necessary.
 //
-// If the queue rejects the entry, enqueue tries to remove the cause and retries. During a repair, a
-// record with a corrupt queue offset is appended at the end of its queue.
+// If the queue rejects the entry, enqueue tries to remove the cause and retries. A record with a
+// corrupt queue offset is appended at the end of its queue.
 func (d *Dispatcher) enqueue(job *job) (err error) {
 	rec := &job.record
 	if d.deletionFence.blocks(rec) {
@@ -76,7 +54,7 @@ func (d *Dispatcher) enqueue(job *job) (err error) {
 		if err == nil {
 			return nil
 		}
-		if d.repairing() && d.isMisnumbered(job, err) {
+		if d.isMisnumbered(job, err) {
 			d.logger.Warn("a record in the commit log has a wrong queue offset; readers of its queue get an error in its place",
 				"topic", string(rec.Topic), "queue", rec.QueueID, "queueOffset", rec.QueueOffset,
 				"offset", rec.PhysicalOffset)
@@ -107,14 +85,14 @@ func (d *Dispatcher) resolveRejection(job *job, rejection error) error {
 	var conflict *consumequeue.ConflictError
 	var gap *consumequeue.GapError
 	switch {
-	case errors.Is(rejection, consumequeue.ErrClosed) && !d.recovering:
+	case errors.Is(rejection, consumequeue.ErrClosed):
 		// The topic has been deleted, so the retry must look up or create the new queue.
 		d.queueCache.DropTopic(string(rec.Topic))
 		job.queue = nil
 		return nil
-	case errors.As(rejection, &conflict) && d.repairing():
+	case errors.As(rejection, &conflict) && rec.PhysicalOffset < d.recoveryEnd:
 		return d.resolveConflict(job, conflict.Have)
-	case errors.As(rejection, &gap) && d.repairing(): // the queue ends before this offset
+	case errors.As(rejection, &gap): // the queue ends before this offset
 		return d.skipTo(job.queue, rec.QueueOffset)
 	}
 	return rejection
@@ -128,7 +106,7 @@ func (d *Dispatcher) resolveConflict(job *job, existing consumequeue.Entry) erro
 		return nil
 	}
 	onlyTagsCodeDiffers := existing.SameRecord(job.entry)
-	if d.replaying || onlyTagsCodeDiffers {
+	if onlyTagsCodeDiffers {
 		// Fix only this entry. Later entries may hold the delivery times of delayed messages, which
 		// cannot always be recomputed from the log.
 		return job.queue.Replace(job.record.QueueOffset, job.entry)

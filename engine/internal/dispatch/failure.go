@@ -1,42 +1,105 @@
 package dispatch
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/segment"
 )
 
-// ErrStopped reports that the dispatcher cannot get past a record. It wraps ErrBehind.
+// ErrStopped reports that dispatch cannot continue, for another reason than a shortage. It wraps
+// ErrBehind.
 var ErrStopped = fmt.Errorf("%w and has stopped", ErrBehind)
 
-// Failure returns an error wrapping ErrStopped while the next record is corrupt or unreadable. It
+// errWrite distinguishes the errors of the queues and the index from those of the log.
+var errWrite = errors.New("cannot write the queue entry or the keys")
+
+// Err returns the reason why dispatch does not advance, or nil. The error wraps ErrBehind. It also
+// wraps ErrStopped, unless the cause is a shortage of space, inodes, descriptors or memory. Err
 // takes no lock.
-func (d *Dispatcher) Failure() error {
-	if err := d.failure.Load(); err != nil {
+func (d *Dispatcher) Err() error {
+	if err := cmp.Or(d.corruption.Load(), d.lastErr.Load()); err != nil {
 		return *err
 	}
 	return nil
 }
 
-// updateFailure stores the outcome of an attempt to dispatch, for [Dispatcher.Failure] to report. A
-// nil err clears the stored error. So does a full disk, because retention will free space. Any
-// other error is stored, and wakes all waiting readers. The caller holds mu.
-func (d *Dispatcher) updateFailure(err error) {
-	if err == nil || fsutil.IsDiskFull(err) {
-		if d.failure.Load() != nil { // every put reads this field, so it is not written needlessly
-			d.failure.Store(nil)
+// Failure is like Err, but ignores a shortage, which puts and readers can wait out.
+func (d *Dispatcher) Failure() error {
+	if err := d.Err(); errors.Is(err, ErrStopped) {
+		return err
+	}
+	return nil
+}
+
+// setErr records the outcome of an attempt to dispatch, for Err to report.
+func (d *Dispatcher) setErr(err error) {
+	switch {
+	case err == nil:
+		if d.lastErr.Load() != nil { // every put reads this field, so it is not written needlessly
+			d.lastErr.Store(nil)
 		}
-		return
+	case fsutil.IsDiskFull(err) || fsutil.IsShortage(err):
+		d.lastErr.Store(new(fmt.Errorf("%w until a shortage ends: %w", ErrBehind, err)))
+	case errors.Is(err, errWrite) && isCorruptFile(err):
+		d.stopForGood(err)
+	default:
+		// Use %v for the cause. A reader that found a wrapped CorruptionError would assume that it
+		// can skip one message and continue.
+		d.lastErr.Store(new(fmt.Errorf("%w: %v; %s", ErrStopped, err, remedy(err))))
+		d.waiters.notifyAll()
 	}
-	remedy := "close the store and open it with the option onCorruption set to skip, which gives up the corrupt records"
-	if _, corrupt := errors.AsType[*commitlog.CorruptionError](err); !corrupt {
-		remedy = "the store retries; if the error lasts, check the disk, " + remedy
+}
+
+// isCorruptFile reports whether a write has failed because a file has lost or changed its contents.
+func isCorruptFile(err error) bool {
+	_, conflict := errors.AsType[*consumequeue.ConflictError](err)
+	return conflict || errors.Is(err, segment.ErrTruncated) || errors.Is(err, fs.ErrNotExist)
+}
+
+// remedy returns the way out of an error after which dispatch is retried.
+func remedy(err error) string {
+	if errors.Is(err, errWrite) {
+		return "the store retries; remove the cause, or close the store and open it again, which rebuilds lost files"
 	}
-	// Use %v for the cause. A reader that found a wrapped CorruptionError would assume that it can
-	// skip one message and continue.
-	failure := fmt.Errorf("%w: %v; %s", ErrStopped, err, remedy)
-	d.failure.Store(&failure)
-	d.waiters.notifyAll()
+	const skip = "close the store and open it with the option onCorruption set to skip, which gives up the corrupt records"
+	if _, corrupt := errors.AsType[*commitlog.CorruptionError](err); corrupt {
+		return skip
+	}
+	return "the store retries; if the error lasts, check the disk, " + skip
+}
+
+// stopForGood stops dispatch until the store is reopened.
+func (d *Dispatcher) stopForGood(cause error) {
+	err := fmt.Errorf("%w: %v; close the store and open it again, which rebuilds the lost entries from the commit log",
+		ErrStopped, cause)
+	if d.corruption.CompareAndSwap(nil, &err) {
+		d.logger.Error("a consume queue or the index is corrupt; puts fail until the store is reopened", "err", err)
+		d.waiters.notifyAll()
+	}
+}
+
+// FoundCorruption reports whether a corrupt queue or index file has stopped dispatch. The
+// checkpoint must then tell the next Open to trust no queue entry.
+func (d *Dispatcher) FoundCorruption() bool { return d.corruption.Load() != nil }
+
+// ReportCorruption stops dispatch, because a reader or a sync has found that q has lost entries.
+func (d *Dispatcher) ReportCorruption(q consumequeue.NamedQueue, cause error) {
+	if d.queues.Get(q.Topic, q.ID) == q.Queue { // otherwise they were deleted with their topic
+		d.stopForGood(fmt.Errorf("consume queue %s: %w", q.Dir(), cause))
+	}
+}
+
+// ReportUnreadable is called when the entry at a queue offset could not be read. It stops dispatch
+// if another process has truncated or removed the file.
+func (d *Dispatcher) ReportUnreadable(q consumequeue.NamedQueue, offset int64) {
+	// Read Min last, because retention may be deleting the file.
+	if err := q.CheckLength(offset); errors.Is(err, segment.ErrTruncated) && offset >= q.Min() {
+		d.ReportCorruption(q, err)
+	}
 }

@@ -33,7 +33,7 @@ const (
 var quiet = slog.New(slog.DiscardHandler)
 
 // A fixture is a Dispatcher with a real commit log, queue table and index. No service runs: the
-// test calls step, and advances the clock. Each topic has only queue 0.
+// test calls step. Each topic has only queue 0.
 type fixture struct {
 	*Dispatcher
 	t      *testing.T
@@ -127,10 +127,9 @@ func (f *fixture) restart(plan Plan) {
 	f.must(err)
 	f.Dispatcher = d
 	plan.Progress = func(int64) {}
-	wholeLog := plan.From == 0
 	f.must(d.RecoverDeletions(d.log.Committed()))
 	f.must(d.Rebuild(plan))
-	f.must(d.Resume(wholeLog))
+	f.must(d.Resume())
 }
 
 func (f *fixture) must(err error) {
@@ -167,13 +166,6 @@ func (f *fixture) step() {
 		}
 	}
 	f.t.Fatal("the dispatcher does not become idle")
-}
-
-// retry is like step, at a time when the next repair pass is due.
-func (f *fixture) retry() {
-	f.t.Helper()
-	f.now = f.now.Add(time.Hour)
-	f.step()
 }
 
 // obstruct puts a file where a directory is needed, until the result is called.
@@ -286,12 +278,9 @@ func (f *fixture) wantNumber(what string, got, want int64) {
 	}
 }
 
-// wantComplete checks that the whole log is dispatched and nothing is quarantined.
+// wantComplete checks that the whole log is dispatched.
 func (f *fixture) wantComplete() {
 	f.t.Helper()
 	f.wantNumber("CompleteBelow", f.CompleteBelow(), f.log.Committed())
-	f.wantErr(f.Failure(), nil)
-	if reasons := f.Quarantined(10); len(reasons) > 0 {
-		f.t.Errorf("still quarantined: %v", reasons)
-	}
+	f.wantErr(f.CheckComplete(), nil)
 }

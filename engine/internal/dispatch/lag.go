@@ -15,9 +15,8 @@ func (d *Dispatcher) Lag(now time.Time) Lag {
 	// Read the log's counters first, so that records dispatched meanwhile do not count as lag.
 	appendedSinceOpen := d.log.Snapshot().Appends
 	logEnd := d.log.Committed()
-	// A message that was skipped because its queue is quarantined still counts as lag.
-	dispatchedSinceOpen := d.recordCount.Load() - d.recordsAtOpen - d.quarantine.missedMessages.Load()
-	dispatchedTo := d.CompleteBelow()
+	dispatchedSinceOpen := d.recordCount.Load() - d.recordsAtOpen
+	dispatchedTo := d.nextOffset.Load()
 	if dispatchedTo >= logEnd {
 		return Lag{}
 	}

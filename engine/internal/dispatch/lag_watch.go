@@ -24,14 +24,13 @@ func NewLagWatch(d *Dispatcher, logger *slog.Logger) *LagWatch {
 
 // Check measures the lag, and logs when it reaches LagWarning or falls below it again.
 func (w *LagWatch) Check(now time.Time) {
-	const maxExamples = 1
 	lag := w.dispatcher.Lag(now)
 	lagging := lag.Ms >= LagWarning.Milliseconds()
 	switch {
 	case lagging && !w.warned:
 		w.logger.Warn("consume queues lag far behind the commit log; new messages are stored but cannot be read from their queues yet",
 			"messages", lag.Messages, "bytes", lag.Bytes, "oldestMs", lag.Ms,
-			"quarantined", w.dispatcher.Quarantined(maxExamples))
+			"err", w.dispatcher.Err())
 	case !lagging && w.warned:
 		w.logger.Info("consume queues have caught up with the commit log", "bytes", lag.Bytes, "oldestMs", lag.Ms)
 	}

@@ -17,6 +17,9 @@ import (
 // placeholders.
 func (d *Dispatcher) isMisnumbered(job *job, rejection error) bool {
 	rec := &job.record
+	if rec.QueueOffset < 0 || rec.QueueOffset > consumequeue.MaxQueueOffset {
+		return true
+	}
 	suspect := false
 	if conflict, ok := errors.AsType[*consumequeue.ConflictError](rejection); ok {
 		// The queue offset is taken. Does an earlier record in the log really have it?

@@ -23,13 +23,12 @@ type Plan struct {
 
 // Rebuild dispatches the records that the queues and the index may be missing after a restart. It
 // does not wait for them to be flushed. It stops early at a record that replication has not
-// confirmed, or when the disk is full. Step dispatches the rest later.
+// confirmed, or that cannot be written. Step dispatches the rest later.
 func (d *Dispatcher) Rebuild(p Plan) error {
 	end := d.log.Committed()
 	d.nextOffset.Store(p.From)
 	d.lastStoreMs.Store(p.StoreMs)
-	d.queuedBelow = p.QueuesFrom
-	d.recovering = true
+	d.queuedBelow = min(p.QueuesFrom, end)
 	d.recoveryEnd = end
 	d.confirmedOffset.Store(notReplicated)
 	if p.Replicated {
@@ -43,9 +42,9 @@ func (d *Dispatcher) Rebuild(p Plan) error {
 	if p.Replicated && errors.Is(err, errNoRecord) { // the confirmed offset is inside a record
 		err = nil
 	}
-	d.endRecoveryIfDone()
-	if fsutil.IsDiskFull(err) {
-		d.logger.Warn("the disk is full; consume queues and the index are missing messages until space is freed",
+	if errors.Is(err, errWrite) || fsutil.IsDiskFull(err) {
+		d.setErr(err)
+		d.logger.Warn("consume queues and the index are missing messages until they can be written",
 			"from", d.nextOffset.Load(), "to", end, "err", err)
 	} else if err != nil {
 		return err
@@ -144,13 +143,4 @@ func (r *rebuild) dispatchAndReport(b *batch) error {
 	}
 	r.progress(b.next - b.from)
 	return nil
-}
-
-// endRecoveryIfDone leaves recovery mode if all records that were in the log at Open have been
-// dispatched. Except during Rebuild, the caller must hold mu.
-func (d *Dispatcher) endRecoveryIfDone() {
-	if d.recovering && d.nextOffset.Load() >= d.recoveryEnd {
-		d.queuedBelow = 0
-		d.recovering = false
-	}
 }

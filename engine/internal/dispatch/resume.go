@@ -8,20 +8,13 @@ import (
 // Resume is the last phase of recovery. It corrects the first offset of each queue and tells the
 // commit log which queue offsets to assign next. Undispatched records have used up queue offsets
 // too, which the caller must skip.
-//
-// wholeLogDispatched means that the queues already hold every entry that the log can supply.
-// Entries that are still missing are then treated as lost.
-func (d *Dispatcher) Resume(wholeLogDispatched bool) error {
+func (d *Dispatcher) Resume() error {
 	if err := d.queues.CorrectMin(d.log.MinOffset()); err != nil { // the next retention pass retries
 		d.logger.Warn("cannot update the first offset of a consume queue; until the next retention pass the queue reports messages that are already deleted",
 			"err", err)
 	}
-	if wholeLogDispatched {
-		hasSkippedRecords := len(d.log.SkippedRanges()) > 0
-		d.repairHoles(hasSkippedRecords)
-	}
 	d.resumeQueueOffsets()
-	if d.CompleteBelow() < d.log.Committed() {
+	if d.nextOffset.Load() < d.log.Committed() {
 		return d.countBacklog()
 	}
 	return nil

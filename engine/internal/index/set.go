@@ -24,13 +24,6 @@ var errUnavailable = errors.New("index: cannot create a new index file")
 // with a different layout.
 var errSize = errors.New("index: wrong file size")
 
-// After a file creation fails, the delay before the next attempt starts at retryMin and doubles
-// with each failure, up to retryMax.
-const (
-	retryMin = time.Second
-	retryMax = time.Minute
-)
-
 // Options configures a Set.
 type Options struct {
 	// Slots and Items are the layout of every index file.
@@ -62,7 +55,7 @@ type Options struct {
 	// file's first key.
 	HasKeysBetween func(from, to int64, first int32) bool
 
-	// Now returns the time for file names and retries. If it is nil, time.Now is used.
+	// Now returns the time for file names. If it is nil, time.Now is used.
 	Now func() time.Time
 	// Wake, if not nil, is called when an index file becomes full, to wake the background service
 	// that syncs it.
@@ -89,7 +82,6 @@ type Set struct {
 	rolls        atomic.Int64
 	corruptFiles atomic.Int64
 	syncErr      atomic.Pointer[error]
-	openErr      atomic.Pointer[error] // why files cannot be read or created; nil if they can
 
 	lostPaths     []string       // files that Recover will delete, newest first
 	recoveryPlans []recoveryPlan // cached result of planRecovery
@@ -97,8 +89,6 @@ type Set struct {
 	// Only the writer uses the following fields.
 	lastName          string // greatest file name so far
 	lastIndexedOffset int64  // log offset in the last item; -1 if there is none
-	retryAt           time.Time
-	retryDelay        time.Duration
 }
 
 // Load opens the index files in dir without changing them. The directory need not exist. The caller
@@ -106,8 +96,6 @@ type Set struct {
 //
 // Load fails with errSize if a file is larger than the configured size. A file that is too short is
 // treated as lost, along with all later files. Other directory entries are ignored with a warning.
-// After any other read error, Load returns an empty index whose Unavailable method reports the
-// error.
 func Load(dir string, o Options) (*Set, error) {
 	layout := Layout{Slots: o.Slots, Items: o.Items}
 	if err := layout.Check(); err != nil {
@@ -123,24 +111,10 @@ func Load(dir string, o Options) (*Set, error) {
 		for _, f := range files {
 			f.close()
 		}
-		if errors.Is(err, errSize) {
-			return nil, err
-		}
-		files = nil
-		s.lostPaths = nil // after an incomplete load, Recover deletes nothing
-		s.openErr.Store(&err)
+		return nil, err
 	}
 	s.setFiles(files)
 	return s, nil
-}
-
-// Unavailable returns the error that prevents index files from being read or created, or nil if
-// there is none.
-func (s *Set) Unavailable() error {
-	if err := s.openErr.Load(); err != nil {
-		return *err
-	}
-	return nil
 }
 
 // fileForAppend returns the file for the next item, creating one if the last file is full.
@@ -153,25 +127,12 @@ func (s *Set) fileForAppend() (*File, error) {
 	return s.roll()
 }
 
-// roll creates the next index file. A failure leaves no file behind, and roll then fails
-// immediately until the retry delay has passed.
+// roll creates the next index file. A failure leaves no file behind.
 func (s *Set) roll() (*File, error) {
-	now := s.opt.Now()
-	if now.Before(s.retryAt) {
-		return nil, fmt.Errorf("%w (next attempt at %s): %w",
-			errUnavailable, s.retryAt.Format(time.DateTime), *s.openErr.Load())
-	}
-	f, err := s.create(now)
+	f, err := s.create(s.opt.Now())
 	if err != nil {
-		doubledDelay := max(2*s.retryDelay, retryMin)
-		s.retryDelay = min(doubledDelay, retryMax)
-		s.retryAt = now.Add(s.retryDelay)
-		s.openErr.Store(&err)
 		return nil, fmt.Errorf("%w: %w", errUnavailable, err)
 	}
-	s.retryDelay = 0
-	s.retryAt = time.Time{}
-	s.openErr.Store(nil)
 	s.rolls.Add(1)
 	s.mu.Lock()
 	defer s.mu.Unlock()

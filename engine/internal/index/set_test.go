@@ -315,7 +315,7 @@ func TestRoll_NeverReusesAName(t *testing.T) {
 
 // apache/rocketmq#7539: if mapping a new file failed, every retry left another large file after
 // until the disk was full.
-func TestRoll_CleansUpAndBacksOffAfterFailure(t *testing.T) {
+func TestRoll_CleansUpAfterFailure(t *testing.T) {
 	b := newFixture(t)
 	s := b.open(Layout{Slots: 3, Items: 3})
 	add(t, s, 0, 1000, "a", "b")
@@ -330,28 +330,19 @@ func TestRoll_CleansUpAndBacksOffAfterFailure(t *testing.T) {
 		return n
 	}
 	before := maps()
-	start := b.now
-	for b.now = start; b.now.Sub(start) < time.Minute; b.now = b.now.Add(100 * time.Millisecond) {
+	for range 3 {
 		err := s.Add(record(1, 1000, "c", "d", "e"))
-		if err == nil {
-			break
-		}
 		if !errors.Is(err, errUnavailable) || !errors.Is(err, broken) {
 			t.Fatalf("error %v, want ErrUnavailable with its cause", err)
 		}
 		if n := len(b.names()); n != 1 {
 			t.Fatalf("%d files are left, want the one that was there", n)
 		}
-		if s.Snapshot().Unavailable == "" {
-			t.Fatal("the snapshot does not say that the index is unavailable")
-		}
 		if got := find(t, s, "b", 0, forever); len(got) != 1 {
 			t.Fatalf("search failed: %v", got)
 		}
 	}
-	if waited := b.now.Sub(start); waited < 7*time.Second || waited > 8*time.Second {
-		t.Errorf("works again after %v, want after three waits of 1, 2 and 4 s", waited)
-	}
+	add(t, s, 1, 1000, "c", "d", "e")
 	if got := maps() - before; got != 5 {
 		t.Errorf("%d files were mapped, want 3 that failed and 2", got)
 	}
@@ -359,9 +350,6 @@ func TestRoll_CleansUpAndBacksOffAfterFailure(t *testing.T) {
 		if got := find(t, s, key, 0, forever); !slices.Equal(got, []int64{1}) {
 			t.Errorf("%s: candidates %v, want 1", key, got)
 		}
-	}
-	if s.Snapshot().Unavailable != "" {
-		t.Error("the snapshot still says that the index is unavailable")
 	}
 }
 

@@ -9,7 +9,7 @@ type Snapshot struct {
 	BeginPhysical, EndPhysical int64
 	EndMs, DurableMs           int64
 	Rolls, CorruptFiles        int64
-	Unavailable, SyncFailed    string
+	SyncFailed                 string
 }
 
 // Snapshot returns the index's current statistics.
@@ -32,9 +32,6 @@ func (s *Set) Snapshot() Snapshot {
 	s.mu.Lock()
 	snap.HeldFiles = len(s.deleted)
 	s.mu.Unlock()
-	if err := s.openErr.Load(); err != nil {
-		snap.Unavailable = (*err).Error()
-	}
 	if err := s.syncErr.Load(); err != nil {
 		snap.SyncFailed = (*err).Error()
 	}

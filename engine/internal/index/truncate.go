@@ -72,3 +72,13 @@ func (s *Set) deleteFrom(i int) error {
 	}
 	return errors.Join(errs...)
 }
+
+// Clear deletes all index files, so that the index can be rebuilt.
+func (s *Set) Clear() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	err := s.deleteFrom(0)
+	s.lastIndexedOffset = s.EndPhysical()
+	s.updateDurableMs()
+	return err
+}

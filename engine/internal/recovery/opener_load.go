@@ -93,8 +93,8 @@ func (o *Opener) loadLog() (err error) {
 	return err
 }
 
-// loadIndex loads the key index. It notes in o.onDisk the last indexed record, whether all keys of
-// that record are indexed, and whether the index is usable.
+// loadIndex loads the key index. It notes in o.onDisk the last indexed record, and whether all keys
+// of that record are indexed.
 func (o *Opener) loadIndex() (err error) {
 	var keyIndex *index.Set
 	log := o.Log
@@ -126,7 +126,7 @@ func (o *Opener) loadIndex() (err error) {
 	if !onDisk.CleanShutdown || !onDisk.LastFullyIndexed {
 		onDisk.LastFullyIndexed = dispatch.KeepsAllKeys(log, keyIndex, withTags, onDisk.LastIndexedOffset)
 	}
-	onDisk.IndexUsable = keyIndex.Unavailable() == nil
+	onDisk.HasIndex = true
 	return nil
 }
 
@@ -138,8 +138,7 @@ func (o *Opener) indexOptions() index.Options {
 	return options
 }
 
-// loadDispatcher creates the dispatcher. If the index is unusable, it is quarantined: dispatch
-// continues without the index until it is rebuilt.
+// loadDispatcher creates the dispatcher.
 func (o *Opener) loadDispatcher() error {
 	cfg := o.cfg.Dispatch
 	cfg.Log = o.Log
@@ -150,9 +149,6 @@ func (o *Opener) loadDispatcher() error {
 		return err
 	}
 	o.Dispatch = dispatcher
-	if o.Index != nil && !o.onDisk.IndexUsable {
-		dispatcher.QuarantineIndex(o.Log.MinOffset(), o.Index.Unavailable())
-	}
 	return nil
 }
 

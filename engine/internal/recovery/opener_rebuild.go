@@ -27,8 +27,7 @@ func (o *Opener) rebuild() error {
 	if err := o.redispatch(); err != nil {
 		return err
 	}
-	fromStartOfLog := o.start.QueuesFrom <= o.Log.MinOffset()
-	if err := o.Dispatch.Resume(fromStartOfLog); err != nil {
+	if err := o.Dispatch.Resume(); err != nil {
 		return err
 	}
 	if o.Dispatch.CompleteBelow() < o.Log.Committed() {
@@ -97,7 +96,7 @@ func (o *Opener) redispatch() error {
 // bytes before the dispatcher's position from the cache. Bytes stay cached if they are not flushed
 // yet, or are within ColdAfterBytes of the end of the log.
 func (o *Opener) evictDispatched(bytes int64) {
-	dispatched := o.Dispatch.CompleteBelow()
+	dispatched := o.Dispatch.NextOffset()
 	coldBefore := o.End.Offset - o.cfg.Log.ColdAfterBytes
 	dropBefore := min(dispatched, o.Log.Flushed(), coldBefore)
 	o.Log.DropScanned(dispatched-bytes, dropBefore)

@@ -33,7 +33,9 @@ func (o *Opener) truncate() error {
 	}
 	if o.Index != nil {
 		if err := truncateIndex(o.Index, o.End.Offset); err != nil {
-			o.Dispatch.QuarantineIndex(o.Log.MinOffset(), err) // not fatal: it is rebuilt from the log
+			// Repairing a file can need disk space, which Open must not depend on.
+			o.cfg.Logger.Warn("the index is rebuilt from the commit log", "err", err)
+			o.start.DispatchFrom = o.Log.MinOffset()
 		}
 		next.IndexMs = o.Index.DurableMs()
 	}
@@ -88,8 +90,7 @@ func truncateQueues(queues *consumequeue.Table, end int64) error {
 // fails, it empties the index.
 func truncateIndex(keyIndex *index.Set, end int64) error {
 	clearAndFail := func(err error) error {
-		keyIndex.Clear()
-		return fmt.Errorf("truncate the index to commit log offset %d: %w", end, err)
+		return fmt.Errorf("truncate the index to commit log offset %d: %w", end, errors.Join(err, keyIndex.Clear()))
 	}
 	if err := keyIndex.Recover(); err != nil {
 		return clearAndFail(err)
@@ -117,7 +118,7 @@ func (o *Opener) checkDisabledIndex() error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(keyIndex.Unavailable(), keyIndex.Close())
+	return keyIndex.Close()
 }
 
 // truncateDisabledIndex truncates a disabled index if necessary, and adjusts the next checkpoint.
@@ -136,5 +137,5 @@ func (o *Opener) truncateDisabledIndex(next *storedir.Checkpoint) error {
 	next.IndexMs = keyIndex.DurableMs()
 	// The last record may be only partly indexed, so the checkpoint must not count any as indexed.
 	next.Positions.Indexed, next.Positions.IndexEnd = 0, noOffset
-	return errors.Join(keyIndex.Unavailable(), keyIndex.Close())
+	return keyIndex.Close()
 }

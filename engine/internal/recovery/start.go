@@ -20,7 +20,7 @@ type Directory struct {
 	// QueuesComplete reports that the queues have all entries below
 	// Checkpoint.Positions.QueuesDurable.
 	QueuesComplete    bool
-	IndexUsable       bool  // the store has a key index, and it could be loaded
+	HasIndex          bool  // the store has a key index
 	LastIndexedOffset int64 // log offset of the last record that the index keeps; -1 if none
 	LastFullyIndexed  bool  // the index has all keys of that record
 	// DelayOffsetsCurrent reports that the saved delivery progress of delayed messages is at least
@@ -106,7 +106,7 @@ func (d *Directory) startAtCheckpoint() Start {
 	}
 
 	start.DispatchFrom = start.QueuesFrom
-	if d.IndexUsable {
+	if d.HasIndex {
 		indexed := Clamp(logStart, d.indexedBefore(), logEnd)
 		start.DispatchFrom = min(start.DispatchFrom, indexed)
 		start.lowerTo(indexed, "the index ends here")

@@ -24,7 +24,7 @@ func TestFindStart_CoversEverythingThatMayBeMissing(t *testing.T) {
 	// middle of file 4.
 	sound := Directory{
 		LogFiles: six, Rule: FromDurable, QueuesComplete: true,
-		IndexUsable: true, LastIndexedOffset: 1470, DelayOffsetsCurrent: true,
+		HasIndex: true, LastIndexedOffset: 1470, DelayOffsetsCurrent: true,
 		Checkpoint: storedir.Checkpoint{
 			CommitLogMs: 53_000, ConsumeQueueMs: 48_000, IndexMs: 20_000,
 			Positions: storedir.Positions{
@@ -60,7 +60,7 @@ func TestFindStart_CoversEverythingThatMayBeMissing(t *testing.T) {
 			func(d *Directory) { d.LastIndexedOffset, d.Checkpoint.Positions.IndexEnd = -1, -1 },
 			4, 1480, 1480,
 		},
-		{"there is no index", func(d *Directory) { d.IndexUsable, d.LastIndexedOffset = false, -1 }, 4, 1480, 1480},
+		{"there is no index", func(d *Directory) { d.HasIndex, d.LastIndexedOffset = false, -1 }, 4, 1480, 1480},
 		{"delays were saved long ago", func(d *Directory) { d.Checkpoint.Positions.DelaysSaved = 1150 }, 1, 1470, 1480},
 		{"delays went back", func(d *Directory) { d.DelayOffsetsCurrent = false }, 0, 1470, 1480},
 		{"everything durable up to the end", func(d *Directory) {

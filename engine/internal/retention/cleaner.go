@@ -226,7 +226,7 @@ func (c *Cleaner) measureState(now time.Time) State {
 	state.DiskFull = c.cfg.Disk.FullError() != nil
 	state.Files = c.cfg.Log.FileStates(observedFiles)
 	if len(state.Files) > 0 && c.cfg.Dispatch.BlockedBefore(state.Files[0].End) {
-		state.DeletionBlocked = true // dispatch of the oldest file waits for a repair or replication
+		state.DeletionBlocked = true // dispatch of the oldest file has failed, or waits for replication
 	}
 	if c.cfg.Admission.putFoundNoSpace.Load() || c.cfg.Policy.isFull(Fullest(state.Disks).UsedPercent) {
 		c.setDeletableBytes(state.Disks)

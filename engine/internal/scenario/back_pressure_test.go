@@ -85,26 +85,11 @@ func TestPut_WaitsWhileTheBacklogIsAtItsBound(t *testing.T) {
 	}
 }
 
-func TestPut_DoesNotWaitForMessagesThatCannotBeDispatched(t *testing.T) {
-	for name, o := range map[string]Options{
-		"unconfirmed":       {Replicated: true},
-		"quarantined index": {},
-	} {
-		t.Run(name, func(t *testing.T) {
-			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-			disk.SetRule(func(op mmaptest.Op, path string) error {
-				if op == mmaptest.OpMap && strings.Contains(path, "/index/") {
-					return errors.New("injected")
-				}
-				return nil
-			})
-			o = withMapper(o, disk)
-			s := openUnaudited(t, scratch(t), overloadable(o), "the log is large")
-			m := keyedMessage("t", "", "key", text("large", 1<<20))
-			for logOf(s).Appended() < logOf(s).MaxUnflushedBytes()+4<<20 {
-				put(t, s, m)
-			}
-		})
+func TestPut_DoesNotWaitForUnconfirmedMessages(t *testing.T) {
+	s := openUnaudited(t, scratch(t), overloadable(Options{Replicated: true}), "the log is large")
+	m := keyedMessage("t", "", "key", text("large", 1<<20))
+	for logOf(s).Appended() < logOf(s).MaxUnflushedBytes()+4<<20 {
+		put(t, s, m)
 	}
 }
 

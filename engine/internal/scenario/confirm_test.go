@@ -1,9 +1,8 @@
 package scenario
 
 import (
+	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -161,9 +160,7 @@ func TestConfirm_DispatchesMessagesOfOlderFiles(t *testing.T) {
 	}
 }
 
-// While messages from before Open are unconfirmed, a queue that cannot be written blocks no other
-// queue, and a queue with lost entries is repaired.
-func TestQuarantine_WorksWhileMessagesAreUnconfirmed(t *testing.T) {
+func TestOpen_RestoresLostEntriesWhileMessagesAreUnconfirmed(t *testing.T) {
 	o := small(Options{Replicated: true})
 	s := openUnaudited(t, scratch(t), o, "messages wait to be confirmed")
 	var want []string
@@ -171,7 +168,6 @@ func TestQuarantine_WorksWhileMessagesAreUnconfirmed(t *testing.T) {
 		want = append(want, body(i))
 		s.Confirm(put(t, s, newMessage("t", 0, body(i))).End())
 	}
-	put(t, s, newMessage("blocked", 0, "blocked"))
 	last := put(t, s, newMessage("free", 0, "free"))
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
@@ -179,26 +175,14 @@ func TestQuarantine_WorksWhileMessagesAreUnconfirmed(t *testing.T) {
 	remove(t, layoutOf(s).IndexDir()) // forces dispatch from the start of the log, for the index only
 	loseEntries(t, dirOf(s), "t", 20, 10)
 	s = openUnaudited(t, dirOf(s), o, "the audit does not confirm messages")
-	eventually(t, "the lost entries are restored", func() bool {
-		r, err := tryGet(s, "t", 0, 20, 10, nil)
-		r.Release()
-		return err == nil
-	})
+	if _, err := tryGet(s, "t", 0, 20, 10, nil); !errors.Is(err, ErrDispatchStopped) {
+		t.Fatalf("get at the lost entry: %v, want ErrDispatchStopped", err)
+	}
+	s = reopenStopped(t, s)
 	if got := bodies(t, s, "t", 0); !slices.Equal(got, want) {
 		t.Errorf("readers see %q, want %q", got, want)
 	}
-	obstacle := filepath.Join(layoutOf(s).ConsumeQueueDir(), "blocked")
-	if err := os.WriteFile(obstacle, nil, 0o644); err != nil {
-		t.Fatal(err)
-	}
 	s.Confirm(last.End())
-	eventually(t, "the other queue has its message", func() bool { return len(bodies(t, s, "free", 0)) == 1 })
-	stopService(s, "dispatch")
-	remove(t, obstacle)
-	retryDue := time.Now().Add(time.Second)
-	if _, err := partsOf(s).Dispatcher.Step(retryDue); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "the queue has its message", func() bool { return len(bodies(t, s, "blocked", 0)) == 1 })
+	dispatched(t, s)
 	checkDerived(t, s)
 }

@@ -114,11 +114,7 @@ func (u *oldStore) checkGet(t *testing.T, s *Store, from int64, corrupt []int64)
 	defer r.Release()
 	var reported []int64
 	for at := from; at < int64(len(u.all)); at = r.Next {
-		var err error
-		eventually(t, "a read that needs no retry", func() bool {
-			err = s.Get(&r, "t", 0, at, 32, nil)
-			return !errors.Is(err, ErrUnreadable)
-		})
+		err := s.Get(&r, "t", 0, at, 32, nil)
 		if err != nil {
 			asCorruption(t, err)
 			for ; at < r.Next; at++ {
@@ -252,15 +248,20 @@ func TestGet_ReportsCorruptQueueEntries(t *testing.T) {
 	}
 }
 
-// The rebuild of lost entries used to stop for good at a corrupt record, and with it retention.
-func TestGet_RebuildsLostEntriesPastACorruptRecord(t *testing.T) {
+func TestOpen_RebuildsLostEntriesPastASkippedRecord(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
-	u := newOldStore(t, Options{}, 500)
+	u := newOldStore(t, Options{OnCorruption: CorruptionSkip}, 500)
 	u.overwriteEntries(t, 110, make([]byte, 20*consumequeue.EntryBytes))
-	corrupt := u.overwriteLog(t, u.all[120].offset, make([]byte, 8))
+	u.overwriteLog(t, u.all[120].offset, make([]byte, 8))
 	s := u.open(t)
-	u.checkGet(t, s, 0, corrupt)
+	if _, err := tryGet(s, "t", 0, 110, 1, nil); !errors.Is(err, ErrDispatchStopped) {
+		t.Fatalf("get at the lost entry: %v, want ErrDispatchStopped", err)
+	}
+	s = reopenStopped(t, s)
+	if got := bodies(t, s, "t", 0); len(got) != len(u.all)-1 || slices.Contains(got, u.all[120].body) {
+		t.Errorf("got %d of %d messages, want all but the corrupt one", len(got), len(u.all))
+	}
 	put(t, s, newMessage("t", 0, "next"))
 	dispatched(t, s)
 }

@@ -638,37 +638,9 @@ func TestDelay_KeepsDueTimesWhenLevelsChange(t *testing.T) {
 	}
 }
 
-// When a truncated delay queue is repaired, its valid entries keep their due times, even if the
-// delay table has changed.
-func TestDelay_KeepsDueTimesInARepairedQueue(t *testing.T) {
-	s := openByHand(t, scratch(t), Options{DelayLevels: "1h"})
-	var last PutResult
-	for i := range 150 { // a queue file holds 100 entries
-		last = put(t, s, delayedMessage("t", 0, 1, body(i)))
-	}
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
-	s = openByHand(t, dirOf(s), Options{DelayLevels: "2h"})
-	put(t, s, delayedMessage("t", 0, 1, "new"))
-	dispatched(t, s)
-	queueFile := filepath.Join(layoutOf(s).ConsumeQueueDir(), message.ScheduleTopic, "0", segment.FileName(0))
-	err := os.Truncate(queueFile, 30)
-	if err != nil {
-		t.Fatal(err)
-	}
-	partsOf(s).Dispatcher.QuarantineQueue(message.ScheduleTopic, 0, errors.New("cut"))
-	eventually(t, "the queue is repaired", func() bool { return s.Snapshot().Quarantined == nil })
-	u, ok := partsOf(s).Queues.Get(message.ScheduleTopic, 0).Read(149)
-	if !ok || u.TagsCode != last.StoreTimestamp+time.Hour.Milliseconds() {
-		t.Errorf("the last message of the old table is due %d ms after it was stored (%v), want an hour",
-			u.TagsCode-last.StoreTimestamp, ok)
-	}
-}
-
 // No put or sync touches a full queue file, so its truncation is detected by the next read, whether
-// by a consumer or by delayed delivery. That read triggers the repair.
-func TestGet_TriggersRepairOfATruncatedQueue(t *testing.T) {
+// by a consumer or by delayed delivery. The next Open rebuilds the queue.
+func TestRead_DetectsATruncatedQueue(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	for _, perFile := range []int64{100, 1000} { // less than a page, and several pages
@@ -683,13 +655,17 @@ func TestGet_TriggersRepairOfATruncatedQueue(t *testing.T) {
 		if err := partsOf(s).QueueFlusher.SyncAll(); err != nil {
 			t.Fatal(err)
 		}
-		for _, topic := range []string{message.ScheduleTopic, "read"} {
-			err := os.Truncate(filepath.Join(layoutOf(s).ConsumeQueueDir(), topic, "0", segment.FileName(0)), 30)
-			if err != nil {
-				t.Fatal(err)
-			}
-		}
 		due, arrived := time.Now().Add(2*time.Hour).UnixMilli(), 0
+		for _, topic := range []string{"read", message.ScheduleTopic} {
+			noErrors(t, os.Truncate(filepath.Join(layoutOf(s).ConsumeQueueDir(), topic, "0", segment.FileName(0)), 0))
+			if topic == message.ScheduleTopic {
+				_, _ = partsOf(s).Delivery.Step(time.UnixMilli(due)) // Close reports the outcome
+			} else if _, err := tryGet(s, topic, 0, perFile-1, 1, nil); !errors.Is(err, ErrDispatchStopped) {
+				t.Errorf("Get: got %v, want ErrDispatchStopped", err)
+			}
+			s = reopenStopped(t, s)
+			stopService(s, "schedule")
+		}
 		eventually(t, "all messages are delivered", func() bool {
 			arrived += deliverAt(t, s, due)
 			return arrived == n

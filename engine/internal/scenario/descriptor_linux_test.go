@@ -36,9 +36,6 @@ func TestDispatch_WorksWithMoreLogFilesThanDescriptors(t *testing.T) {
 	}
 	unblock()
 	dispatched(t, s)
-	if quarantined := s.Snapshot().Quarantined; quarantined != nil {
-		t.Errorf("quarantined: %v", quarantined)
-	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -1,18 +1,12 @@
 package scenario
 
 import (
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 
 	. "commitlab/engine"
 	"commitlab/engine/internal/commitlog"
-	"commitlab/engine/internal/segment"
-	"commitlab/engine/mmap"
-	"commitlab/engine/mmap/mmaptest"
 )
 
 func TestGet_ReadsRecordsTogetherDespiteASkippedRange(t *testing.T) {
@@ -51,45 +45,5 @@ func TestScan_OmitsDurableDataDespiteASkippedRange(t *testing.T) {
 	}
 	if scans[0].OmittedBytes != last.PhysicalOffset {
 		t.Errorf("the scan omitted %d bytes, want %d", scans[0].OmittedBytes, last.PhysicalOffset)
-	}
-}
-
-func TestQuarantine_DoesNotKeepTheLogInThePageCache(t *testing.T) {
-	s := openStore(t, scratch(t), small(Options{}))
-	stopService(s, "dispatch")
-	obstacle := filepath.Join(layoutOf(s).ConsumeQueueDir(), "sick")
-	if err := os.WriteFile(obstacle, nil, 0o644); err != nil {
-		t.Fatal(err)
-	}
-	put(t, s, newMessage("sick", 0, "x"))
-	last := put(t, s, newMessage("well", 0, "x"))
-	dispatchByHand(t, s)
-	if partsOf(s).NeededFrom() != last.End() {
-		t.Errorf("the log is kept from offset %d, want %d", partsOf(s).NeededFrom(), last.End())
-	}
-	remove(t, obstacle)
-	dispatchByHand(t, s)
-}
-
-func TestQuarantine_DoesNotReadTheLogAgainForEachAttempt(t *testing.T) {
-	for _, failing := range []string{"/sick/", "/index/"} {
-		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-		s := openUnaudited(t, scratch(t), small(withSystem(Options{}, disk)), "its index may be incomplete")
-		stopService(s, "dispatch")
-		disk.SetRule(func(_ mmaptest.Op, path string) error {
-			if strings.Contains(path, failing) {
-				return syscall.EACCES
-			}
-			return nil
-		})
-		for i := range 200 {
-			put(t, s, newMessage("well", 0, body(i)))
-		}
-		put(t, s, keyedMessage("sick", "", "key", "x"))
-		dispatchByHand(t, s)
-		if n := dispatchByHand(t, s); n != 1 {
-			t.Errorf("%s: the second attempt read %d records, want only the missing one", failing, n)
-		}
-		disk.SetRule(nil)
 	}
 }

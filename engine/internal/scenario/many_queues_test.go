@@ -265,7 +265,7 @@ func TestBufferedQueues_AreRebuiltIfTheirDirectoryIsRemoved(t *testing.T) {
 	if err := partsOf(s).QueueFlusher.SyncAll(); err == nil {
 		t.Fatal("the sync succeeded without the queue's file")
 	}
-	eventually(t, "the repair", func() bool { return s.Snapshot().Quarantined == nil })
+	s = reopenStopped(t, s)
 	wantBodies(t, s, "t", 0, 4)
 }
 

@@ -67,7 +67,7 @@ func manyQueues(t testing.TB, dir string, queues int, o Options) (closed, killed
 		put(t, s, newMessage(fmt.Sprint("topic", n/100), int32(n%100), text(body(i), 200)))
 	}
 	dispatched(t, s)
-	if _, err := partsOf(s).Queues.Sync(0, partsOf(s).Dispatcher.QuarantineAfterSync); err != nil { // creates all files
+	if _, err := partsOf(s).Queues.Sync(0, partsOf(s).Dispatcher.ReportCorruption); err != nil { // creates all files
 		t.Fatal(err)
 	}
 	saveCheckpoint(t, s)

@@ -103,15 +103,6 @@ func TestReadAhead_DispatcherThatIsBehind(t *testing.T) {
 	}
 }
 
-func TestReadAhead_ReplayAfterQuarantine(t *testing.T) {
-	s := openStore(t, t.TempDir(), scanned(Options{Advise: AdviseRandom}))
-	fillAndEvict(t, s, scannedBytes, 3000)
-	inLargeRequests(t, scannedBytes, func() {
-		partsOf(s).Dispatcher.QuarantineIndex(0, errors.New("a test"))
-		eventually(t, "the index is rebuilt", func() bool { return partsOf(s).Dispatcher.IndexErr() == nil })
-	})
-}
-
 func TestReadAhead_Recovery(t *testing.T) {
 	skipIfShort(t)
 	for name, c := range map[string]struct {
@@ -159,50 +150,4 @@ func TestRecovery_DropsOldDataThatItHasRead(t *testing.T) {
 		t.Errorf("%d of the log's %d bytes are cached", cached, logBytes)
 	}
 	checkDerived(t, s)
-}
-
-// The repair of a queue reads all its entries, and is repeated every second until it succeeds.
-func TestReadAhead_RepairOfAQueue(t *testing.T) {
-	const entries = 30_000
-	dir := t.TempDir()
-	o := scanned(Options{})
-	o.ConsumeQueueFileBytes = 1_000_000
-	s := openStore(t, dir, o)
-	for range entries {
-		put(t, s, newMessage("t", 0, "m"))
-	}
-	dispatched(t, s)
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
-	s = openStore(t, dir, o)
-	evictFiles(t, layoutOf(s).ConsumeQueueDir())
-	inLargeRequests(t, entries*20, func() {
-		partsOf(s).Dispatcher.QuarantineQueue("t", 0, errors.New("a test"))
-		eventually(t, "the queue is repaired", func() bool { return s.Snapshot().Quarantined == nil })
-	})
-}
-
-// While the index keeps failing at an old record, the repair of a queue that failed just now does
-// not read the log in between.
-func TestQuarantine_ReplayOmitsWhatOnlyAFailingMemberNeeds(t *testing.T) {
-	skipIfShort(t)
-	const logBytes = 2 * scannedBytes
-	o := scanned(Options{})
-	o.IndexItems = 10
-	s := openUnaudited(t, t.TempDir(), o, "its index stays broken")
-	put(t, s, keyedMessage("t", "", "key", "creates the index"))
-	dispatched(t, s)
-	if err := indexFailures["directory replaced by a file"].begin(layoutOf(s).IndexDir()); err != nil {
-		t.Fatal(err)
-	}
-	fillAndEvict(t, s, logBytes, 100_000)
-	if cached := cachedLogBytes(t, s); cached > logBytes/2 {
-		t.Skipf("cannot evict the log: %d bytes are cached", cached)
-	}
-	partsOf(s).Dispatcher.QuarantineQueue("t", 0, errors.New("a test"))
-	eventually(t, "the queue is repaired", func() bool { return s.Snapshot().Quarantined["t/0"] == "" })
-	if loaded := cachedLogBytes(t, s); loaded > logBytes*3/4 {
-		t.Errorf("%d of the log's %d bytes were read", loaded, logBytes)
-	}
 }

@@ -142,11 +142,9 @@ func TestRebuild_ProducesIdenticalFiles(t *testing.T) {
 	}
 }
 
-// A queue that cannot be rebuilt must not prevent Open (apache/rocketmq#8041). It is quarantined
-// and reported, everything else is rebuilt, and new messages for it get unused offsets. A full disk
-// affects all queues, so it stops the rebuild. In both cases the rebuild resumes once the cause is
-// removed, with or without a read-ahead goroutine.
-func TestRebuild_QuarantinesAFailingQueue(t *testing.T) {
+// A queue that cannot be rebuilt must not prevent Open (apache/rocketmq#8041). The failure is
+// reported, and new messages get unused offsets. The rebuild resumes once the cause is removed.
+func TestRebuild_ResumesAfterAFailedWrite(t *testing.T) {
 	t.Parallel()
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 	o := small(withSystem(Options{RecoverFrom: RecoverFirst, IndexSlots: 100, IndexItems: 5000}, disk))
@@ -172,16 +170,17 @@ func TestRebuild_QuarantinesAFailingQueue(t *testing.T) {
 				t.Fatal(err)
 			}
 			s := openStore(t, dir, o)
-			if why := s.Snapshot().Quarantined[failing+"/0"]; failing != "" && !strings.Contains(why, obstacle) {
-				t.Errorf("%d workers: %s is quarantined because of %q, want %s", 1+workers, failing, why, obstacle)
+			if why := s.Snapshot().Failures["dispatch"]; failing != "" && !strings.Contains(why, obstacle) {
+				t.Errorf("%d workers: %s fails because of %q, want %s", 1+workers, failing, why, obstacle)
+			}
+			if failing != "" {
+				remove(t, obstacle)
+				eventually(t, "dispatch resumes", func() bool { return s.Snapshot().Failures == nil })
 			}
 			if p := put(t, s, newMessage("topic1", 0, "new")); p.QueueOffset != int64(700+2*round+workers) {
 				t.Errorf("%d workers, %s: the next message of topic1 is number %d", 1+workers, failing, p.QueueOffset)
 			}
 			disk.SetRule(nil)
-			if failing != "" {
-				remove(t, obstacle)
-			}
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
@@ -356,7 +355,7 @@ func TestPowerCut_TruncatesADisabledIndex(t *testing.T) {
 	}
 }
 
-// When the index is lost while the store runs, the rebuilt files have the same end times as the old
+// When the index is lost, the rebuilt files have the same end times as the old
 // ones. If the checkpoint kept the old time, Open would wrongly trust them after a power cut.
 func TestCheckpoint_ResetsTheTimeOfALostIndex(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 10, IndexItems: 5}))
@@ -368,8 +367,7 @@ func TestCheckpoint_ResetsTheTimeOfALostIndex(t *testing.T) {
 	saveCheckpoint(t, s)
 	stopService(s, "checkpoint")
 	stopService(s, "dispatch")
-	partsOf(s).Index.Clear()
-	partsOf(s).Dispatcher.QuarantineIndex(0, errors.New("lost"))
+	noErrors(t, partsOf(s).Index.Clear())
 	if c := partsOf(s).Checkpointer.Current(); c.IndexMs != 0 {
 		t.Errorf("the checkpoint has the time %d of an empty index", c.IndexMs)
 	}
@@ -641,7 +639,6 @@ func TestPowerCut_LeavesQueuesAndIndexConsistent(t *testing.T) {
 func TestDispatch_ResumesAfterADiskError(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
-	full := errors.New("injected lack of space")
 	for _, part := range []string{"consumequeue", "index"} {
 		t.Run(part, func(t *testing.T) {
 			m := newSeam()
@@ -656,22 +653,18 @@ func TestDispatch_ResumesAfterADiskError(t *testing.T) {
 			refuse := func(op mmaptest.Op, path string) error {
 				if op == mmaptest.OpAllocate && strings.Contains(path, part) {
 					refused.Add(1)
-					return full
+					return syscall.ENOSPC
 				}
 				return nil
 			}
 			m.SetRule(refuse)
 			putAllKinds(t, s, 40, 50)
 			eventually(t, "refusal", func() bool { return refused.Load() > 0 })
-			done := func() int64 {
-				indexed, _ := partsOf(s).Dispatcher.Indexed()
-				return min(partsOf(s).Dispatcher.CompleteBelow(), indexed)
-			}
-			if at, end := done(), logOf(s).Appended(); at >= end {
+			if at, end := s.Dispatched(), logOf(s).Appended(); at >= end {
 				t.Fatalf("dispatched up to %d of %d though there was no room", at, end)
 			}
 			m.SetRule(nil)
-			eventually(t, "dispatch of the remaining records", func() bool { return done() == logOf(s).Appended() })
+			eventually(t, "dispatch of the remaining records", func() bool { return s.Dispatched() == logOf(s).Appended() })
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
@@ -679,8 +672,8 @@ func TestDispatch_ResumesAfterADiskError(t *testing.T) {
 			o := s.Options()
 			m.SetRule(refuse)
 			putAllKinds(t, s, 40, 50)
-			if err := s.Close(); errors.Is(err, ErrDispatchBehind) != (part == "consumequeue") {
-				t.Fatalf("close: got %v, want ErrDispatchBehind for a queue only", err)
+			if err := s.Close(); !errors.Is(err, ErrDispatchBehind) {
+				t.Fatalf("close: got %v, want ErrDispatchBehind", err)
 			}
 			if left, err := layoutOf(s).AbortMarker().Present(); err != nil || !left {
 				t.Errorf("abort marker: %v, %v; want it to be kept", left, err)

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -159,7 +160,7 @@ func TestWriteErrorOfAnotherProgram_DoesNotAffectTheStore(t *testing.T) {
 }
 
 // The kernel forgets a write error when it evicts a file that is not open. Only syncfs reports it.
-func TestWriteErrorOfAClosedQueueFile_IsRepaired(t *testing.T) {
+func TestWriteErrorOfAClosedQueueFile_IsRepairedByTheNextOpen(t *testing.T) {
 	t.Run("unexpired", func(t *testing.T) { loseClosedQueueFile(t, func(*Store) {}) })
 	t.Run("during retention", func(t *testing.T) { loseClosedQueueFile(t, func(s *Store) { wantRetention(t, s) }) })
 	t.Run("expired", func(t *testing.T) {
@@ -171,7 +172,7 @@ func TestWriteErrorOfAClosedQueueFile_IsRepaired(t *testing.T) {
 }
 
 // loseClosedQueueFile lets the first sync lose the only entry of a queue, and checks that the store
-// closes and keeps its offsets.
+// reports the loss and keeps its offsets.
 func loseClosedQueueFile(t *testing.T, beforeClose func(*Store)) {
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 	dir := scratch(t)
@@ -194,7 +195,9 @@ func loseClosedQueueFile(t *testing.T, beforeClose func(*Store)) {
 		put(t, s, newMessage("t", id, body(0)))
 	}
 	beforeClose(s)
-	noErrors(t, s.Close())
+	if err := s.Close(); !errors.Is(err, segment.ErrTruncated) {
+		t.Errorf("Close: got %v, want a report of the lost entry", err)
+	}
 	wantNextOffsets(t, openStore(t, dir, o), "t", 10, 1)
 }
 

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -91,14 +92,87 @@ func TestQueuesAndIndex_ResumeAfterAFullDisk(t *testing.T) {
 	dispatched(t, s)
 	eventually(t, "the next file is prepared", func() bool { return s.Snapshot().CommitLog.Prepared })
 	filler := fill(t, dir, 0)
-	for i := range 5000 {
+	for i := range 500 { // fewer than the backlog at which puts wait
 		put(t, s, keyedMessage(fmt.Sprint("t", i%3), "", fmt.Sprint("key-", i), body(i)))
 	}
-	eventually(t, "the queues are quarantined", func() bool { return len(s.Snapshot().Quarantined) >= 3 })
+	awaitShortage(t, s)
 	if err := os.Remove(filler); err != nil {
 		t.Fatal(err)
 	}
 	dispatched(t, s)
-	eventually(t, "the index has all keys", func() bool { return s.Snapshot().Quarantined == nil })
+	checkDerived(t, s)
+}
+
+func awaitShortage(t *testing.T, s *Store) {
+	t.Helper()
+	eventually(t, "dispatch fails", func() bool { return s.Snapshot().Failures["dispatch"] != "" })
+	noErrors(t, s.Flush()) // fails if dispatch has stopped
+}
+
+// Dispatch waits for blocks and inodes, and retention may delete only what is in the queues.
+func TestFullDisk_DoesNotDeadlockDispatchAndRetention(t *testing.T) {
+	skipIfShort(t)
+	if !inNamespace(t) {
+		return
+	}
+	for _, missing := range []string{"the last record", "the index", "all records"} {
+		t.Run(missing, func(t *testing.T) {
+			disk := mountMemory(t, "8m,nr_inodes=300")
+			dir, other := filepath.Join(disk, "store"), filepath.Join(disk, "other")
+			o := small(Options{
+				Replicated: true, CommitLogFileBytes: 64 << 10, IndexSlots: 10, IndexItems: 1000,
+				CleanInterval: 5 * time.Millisecond, DeleteFileInterval: time.Millisecond,
+				DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90,
+			})
+			s := openUnaudited(t, dir, o, "messages wait to be confirmed")
+			for i := range 300 {
+				put(t, s, keyedMessage("t", "", "key", text(body(i), 10_000)))
+			}
+			last := put(t, s, keyedMessage("new", "", "key", body(0)))
+			if missing != "all records" {
+				noErrors(t, s.Confirm(last.PhysicalOffset))
+			}
+			noErrors(t, s.Close(), os.Mkdir(other, 0o755))
+			if missing == "the index" {
+				remove(t, layoutOf(s).IndexDir())
+			}
+			exhaust(t, other)
+
+			s = openStore(t, dir, o)
+			noErrors(t, s.Confirm(last.End()))
+			if missing == "all records" { // nothing may be deleted, so puts must fail and not wait
+				awaitShortage(t, s)
+				eventually(t, "puts fail", func() bool {
+					_, err := s.Put(newMessage("t", 0, "rejected"))
+					return errors.Is(err, ErrDiskFull)
+				})
+				if start := logOf(s).MinOffset(); start != 0 {
+					t.Errorf("undispatched records were deleted up to offset %d", start)
+				}
+				remove(t, other)
+			}
+			eventually(t, "puts resume", func() bool {
+				_, err := s.Put(newMessage("new", 0, body(1)))
+				return err == nil
+			})
+			noErrors(t, s.Confirm(logOf(s).Appended()))
+			dispatched(t, s)
+			wantBodies(t, s, "new", 0, 2)
+			if found := queryAll(t, s, "new", "key"); len(found) != 1 {
+				t.Errorf("found %d messages by key, want 1", len(found))
+			}
+		})
+	}
+}
+
+func TestDispatch_ResumesAfterADescriptorShortage(t *testing.T) {
+	s := openStore(t, scratch(t), small(Options{Replicated: true}))
+	p := put(t, s, keyedMessage("t", "", "key", body(0)))
+	noErrors(t, s.Flush())
+	restore := limitDescriptors(t, 0)
+	noErrors(t, s.Confirm(p.End()))
+	awaitShortage(t, s)
+	restore()
+	dispatched(t, s)
 	checkDerived(t, s)
 }

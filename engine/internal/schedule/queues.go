@@ -121,17 +121,18 @@ func (d *delayQueues) deliverAtMs(q *consumequeue.Queue, entry consumequeue.Entr
 var lostEntry = Entry{PhysicalOffset: -1}
 
 // isLost reports whether a delayed message is permanently lost, which is so if its queue entry is a
-// placeholder. If the entry is merely missing, isLost asks the dispatcher to rebuild it from the
-// log and returns false.
+// placeholder. If the entry is merely missing, isLost reports the corruption and returns
+// false.
 func (d *delayQueues) isLost(q *consumequeue.Queue, level int, offset int64) bool {
+	named := consumequeue.NamedQueue{Topic: message.ScheduleTopic, ID: queueID(level), Queue: q}
 	entries, err := q.Entries(offset, 1)
 	if err != nil { // an unreadable entry does not prove a loss
-		d.Dispatch.QuarantineIfTruncated(q, message.ScheduleTopic, queueID(level), offset)
+		d.Dispatch.ReportUnreadable(named, offset)
 		return false
 	}
 	defer entries.Release()
 	if q.IsEntryLost(&entries, offset, entries.At(0)) {
-		d.Dispatch.QuarantineQueue(message.ScheduleTopic, queueID(level), fmt.Errorf("queue entry %d is missing", offset))
+		d.Dispatch.ReportCorruption(named, fmt.Errorf("offset %d: %w", offset, consumequeue.ErrLost))
 	}
 	return entries.At(0).IsPrefill()
 }

@@ -61,8 +61,8 @@ func RoomForWholeFile(size int64) int64 {
 // checkRoom returns ENOSPC if the disk of dir has no room for a whole new file. It checks only with
 // WarmUp or MemoryLock, which need all of the file's blocks at once.
 //
-// Without this check, the failing allocation would fill the disk for a moment. A consume queue that
-// failed to write in that moment would be quarantined.
+// Without this check, the failing allocation would fill the disk for a moment. That would hold
+// up dispatch.
 func (o *Options) checkRoom(dir string) error {
 	if !o.preparesWholeFile() {
 		return nil

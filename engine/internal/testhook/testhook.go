@@ -58,8 +58,6 @@ type Parts struct {
 	Restart func(stopped *service.Loop)
 	// LogOptions returns the options with which the store opens its commit log.
 	LogOptions func() commitlog.Options
-	// NeededFrom returns the offset from which the log must stay in the page cache.
-	NeededFrom func() int64
 	// UntilGrowth and UntilDelivery return how long the services that wait for these may sleep.
 	UntilGrowth, UntilDelivery func() time.Duration
 
