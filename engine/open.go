@@ -162,7 +162,7 @@ func (s *Store) loadAndRecover() error {
 	return s.buildServices(opener, recovered)
 }
 
-// load opens the store's files, and creates the parts that read and write them. It changes nothing.
+// load opens the store's files, and creates the parts that read them. It changes nothing.
 func (s *Store) load() (*recovery.Opener, error) {
 	opener, err := recovery.Load(s.recoveryConfig())
 	if err != nil {
@@ -171,12 +171,10 @@ func (s *Store) load() (*recovery.Opener, error) {
 	s.log = opener.Log
 	s.queues = opener.Queues
 	s.index = opener.Index
-	s.dispatch = opener.Dispatch
 	s.checkpointFile = opener.Checkpoint
 	s.diskWatch = s.newDiskWatch()
 	s.admission = s.newAdmission()
 	s.reader = recordReader{log: s.log, closing: s.closing}
-	s.writer = s.newWriter()
 	return opener, nil
 }
 
@@ -187,13 +185,22 @@ func (s *Store) makeRoom(opener *recovery.Opener, diskFull bool) error {
 		return err
 	}
 	// This service never runs. It only shows which delayed messages wait in the unrecovered queues.
-	delivery := schedule.New(s.scheduleConfig(), opener.DelayOffsets, opener.Delivered())
+	delivery := schedule.New(schedule.Config{
+		Log:          s.log,
+		Table:        s.queues,
+		Reader:       &s.reader,
+		Delays:       s.delayLevels,
+		Logger:       s.opt.Logger,
+		OnUnreadable: func(consumequeue.NamedQueue, int64) {}, // recovery may yet rebuild the entry
+	}, opener.DelayOffsets, opener.Delivered())
 	retention.MakeRoom(s.retentionConfig(delivery, opener.StoreTimesMs()), limit)
 	return nil
 }
 
 // buildServices creates the parts that need a recovered store, and saves the first checkpoint.
 func (s *Store) buildServices(opener *recovery.Opener, recovered recovery.Result) error {
+	s.dispatch = recovered.Dispatch
+	s.writer = s.newWriter()
 	s.delivery = schedule.New(s.scheduleConfig(), opener.DelayOffsets, opener.Delivered())
 	s.warnDelayed()
 	s.queueFlusher = s.newQueueFlusher()

@@ -276,14 +276,15 @@ func (s *Store) scheduleConfig() schedule.Config {
 	writer := s.writer
 	writer.Gate = nil // delivery waits for back-pressure in waitWhileOverloaded, not in each put
 	return schedule.Config{
-		Dir:      s.dir,
-		Log:      s.log,
-		Table:    s.queues,
-		Dispatch: s.dispatch,
-		Reader:   &s.reader,
-		Limits:   writer.Limits,
-		Delays:   s.delayLevels,
-		Logger:   s.opt.Logger,
+		Dir:          s.dir,
+		Log:          s.log,
+		Table:        s.queues,
+		Dispatch:     s.dispatch,
+		Reader:       &s.reader,
+		Limits:       writer.Limits,
+		Delays:       s.delayLevels,
+		Logger:       s.opt.Logger,
+		OnUnreadable: s.dispatch.ReportUnreadable,
 		Put: func(m *message.Message, plan *message.Plan) (commitlog.Position, error) {
 			return writer.Put(noContext, m, plan)
 		},

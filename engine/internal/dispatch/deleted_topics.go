@@ -100,11 +100,11 @@ func (d *Dispatcher) PruneDeletions() error {
 	return d.saveDeletions(remaining)
 }
 
-// TruncateDeletions adjusts the list of deleted topics after recovery has truncated the commit log
+// truncateDeletions adjusts the list of deleted topics after recovery has truncated the commit log
 // to the offset end. Each deletion hides the topic's records below some log offset. If that offset
 // is past end, it would also hide new records, so it is lowered to end. The adjusted list is saved
 // and returned.
-func TruncateDeletions(dir storedir.Layout, deleted storedir.DeletedTopics, end int64) (storedir.DeletedTopics, error) {
+func truncateDeletions(dir storedir.Layout, deleted storedir.DeletedTopics, end int64) (storedir.DeletedTopics, error) {
 	lowered := deleted.Clone()
 	changed := false
 	for topic, deletion := range lowered {
@@ -123,13 +123,6 @@ func TruncateDeletions(dir storedir.Layout, deleted storedir.DeletedTopics, end 
 	return lowered, dir.SaveDeletedTopics(lowered)
 }
 
-// Deletions returns the deleted topics. The caller must not modify the result.
-func (d *Dispatcher) Deletions() storedir.DeletedTopics {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.deletedTopics
-}
-
 // WithDeletions calls f with the list of deleted topics, and returns its error. DeleteTopic blocks
 // until f returns, so the list stays current while f appends records.
 func (d *Dispatcher) WithDeletions(f func(storedir.DeletedTopics) error) error {
@@ -138,31 +131,22 @@ func (d *Dispatcher) WithDeletions(f func(storedir.DeletedTopics) error) error {
 	return f(d.deletedTopics)
 }
 
-// SetDeletions replaces the list of deleted topics. If the parameter "saved" is false, the next
-// call to PruneDeletions writes the list to disk.
-func (d *Dispatcher) SetDeletions(deleted storedir.DeletedTopics, saved bool) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.deletedTopics = deleted
-	d.deletionsUnsaved = !saved
-}
-
 // saveDeletions writes a new list of deleted topics to disk and then makes it the current list. The
 // caller holds deletedMu, but not mu.
 func (d *Dispatcher) saveDeletions(deleted storedir.DeletedTopics) error {
 	if err := d.dir.SaveDeletedTopics(deleted); err != nil {
 		return err
 	}
-	const saved = true
-	d.SetDeletions(deleted, saved)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.deletedTopics, d.deletionsUnsaved = deleted, false
 	return nil
 }
 
-// RecoverDeletions completes topic deletions that a crash interrupted. It removes the queues of
-// each deleted topic that has received no message since. Before that, it calls TruncateDeletions
-// with end, the end offset of the recovered log.
-func (d *Dispatcher) RecoverDeletions(end int64) (err error) {
-	if d.deletedTopics, err = TruncateDeletions(d.dir, d.deletedTopics, end); err != nil {
+// recoverDeletions completes topic deletions that a crash interrupted. It removes the queues of
+// each deleted topic that has received no message since.
+func (d *Dispatcher) recoverDeletions() (err error) {
+	if d.deletedTopics, err = truncateDeletions(d.dir, d.deletedTopics, d.log.Committed()); err != nil {
 		return err
 	}
 	if len(d.deletedTopics) == 0 {

@@ -10,9 +10,8 @@
 // The dispatcher also keeps the list of deleted topics in the store directory. Their records must
 // not return to their queues.
 //
-// While a store opens, it calls [New], [Dispatcher.RecoverDeletions], [Dispatcher.Rebuild] and
-// [Dispatcher.Resume], in that order and before any other goroutine uses the dispatcher. A service
-// loop then calls Step, and finally Finish. All other methods are safe for concurrent use.
+// [Recover] creates the dispatcher while a store opens. A service loop then calls Step, and finally
+// Finish. All other methods are safe for concurrent use.
 package dispatch
 
 import (
@@ -123,9 +122,8 @@ type Dispatcher struct {
 	recordCount atomic.Int64 // number of dispatched records
 }
 
-// New returns a dispatcher and loads its saved state, without changing any file.
-func New(c Config) (d *Dispatcher, err error) {
-	d = &Dispatcher{
+func newDispatcher(c Config) *Dispatcher {
+	return &Dispatcher{
 		batchReader: batchReader{
 			log:       c.Log,
 			queues:    c.Queues,
@@ -135,23 +133,18 @@ func New(c Config) (d *Dispatcher, err error) {
 			delays:    c.Delays,
 			readAhead: new(segment.ReadAhead),
 		},
-		waiters:         c.Waiters,
-		waker:           c.Waker,
-		dir:             c.Dir,
-		logger:          c.Logger,
-		onArrived:       c.OnArrived,
-		durableOnly:     c.DurableOnly,
-		queuedEndAtOpen: c.Queues.MaxPhysical(),
-		entriesPerFile:  c.EntriesPerFile,
-		batch:           newBatch(prefetchGroupSize),
+		waiters:        c.Waiters,
+		waker:          c.Waker,
+		dir:            c.Dir,
+		logger:         c.Logger,
+		onArrived:      c.OnArrived,
+		durableOnly:    c.DurableOnly,
+		entriesPerFile: c.EntriesPerFile,
+		batch:          newBatch(prefetchGroupSize),
 	}
-	if d.deletedTopics, err = c.Dir.LoadDeletedTopics(); err != nil {
-		return nil, err
-	}
-	return d, nil
 }
 
-// Records returns the number of records dispatched so far, including those of Rebuild.
+// Records returns the number of records dispatched so far, including those of Recover.
 func (d *Dispatcher) Records() int64 { return d.recordCount.Load() }
 
 // Confirm allows records to be dispatched up to the given log offset. A replicated store uses it to

@@ -10,6 +10,7 @@ import (
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
+	"commitlab/engine/mmap"
 )
 
 // ErrStopped reports that dispatch cannot continue, for another reason than a shortage. It wraps
@@ -96,10 +97,20 @@ func (d *Dispatcher) ReportCorruption(q consumequeue.NamedQueue, cause error) {
 }
 
 // ReportUnreadable is called when the entry at a queue offset could not be read. It stops dispatch
-// if another process has truncated or removed the file.
+// if the entry is zeroed, or another process has truncated or removed its file.
 func (d *Dispatcher) ReportUnreadable(q consumequeue.NamedQueue, offset int64) {
 	// Read Min last, because retention may be deleting the file.
 	if err := q.CheckLength(offset); errors.Is(err, segment.ErrTruncated) && offset >= q.Min() {
 		d.ReportCorruption(q, err)
+		return
+	}
+	entries, err := q.Entries(offset, 1)
+	if err != nil { // an I/O error does not prove a loss
+		return
+	}
+	defer entries.Release()
+	defer mmap.Recover(&err, mmap.GuardFaults())
+	if q.IsEntryLost(&entries, offset, entries.At(0)) {
+		d.ReportCorruption(q, fmt.Errorf("offset %d: %w", offset, consumequeue.ErrLost))
 	}
 }

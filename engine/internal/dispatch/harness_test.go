@@ -119,17 +119,16 @@ func (f *fixture) openIndex() {
 	f.config.Index = set
 }
 
-// restart replaces the dispatcher, and takes the new one through the phases of recovery.
+// restart replaces the dispatcher with a recovered one.
 func (f *fixture) restart(plan Plan) {
 	f.t.Helper()
 	f.config.Waiters = new(Waiters)
-	d, err := New(f.config)
+	var err error
+	plan.Deleted, err = f.config.Dir.LoadDeletedTopics()
 	f.must(err)
-	f.Dispatcher = d
-	plan.Progress = func(int64) {}
-	f.must(d.RecoverDeletions(d.log.Committed()))
-	f.must(d.Rebuild(plan))
-	f.must(d.Resume())
+	plan.Progress = func(_, _ int64) {}
+	f.Dispatcher, _, err = Recover(f.config, plan)
+	f.must(err)
 }
 
 func (f *fixture) must(err error) {

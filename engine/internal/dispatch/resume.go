@@ -2,23 +2,9 @@ package dispatch
 
 import (
 	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/mmap"
 )
-
-// Resume is the last phase of recovery. It corrects the first offset of each queue and tells the
-// commit log which queue offsets to assign next. Undispatched records have used up queue offsets
-// too, which the caller must skip.
-func (d *Dispatcher) Resume() error {
-	if err := d.queues.CorrectMin(d.log.MinOffset()); err != nil { // the next retention pass retries
-		d.logger.Warn("cannot update the first offset of a consume queue; until the next retention pass the queue reports messages that are already deleted",
-			"err", err)
-	}
-	d.resumeQueueOffsets()
-	if d.nextOffset.Load() < d.log.Committed() {
-		return d.countBacklog()
-	}
-	return nil
-}
 
 // resumeQueueOffsets tells the commit log which offset to assign to the next message of each queue.
 // This is normally the end of the queue. A deleted topic without new messages continues from the
@@ -56,23 +42,23 @@ func (d *Dispatcher) countBacklog() (err error) {
 	return nil
 }
 
-// RestoreExpired keeps a rebuilt queue from losing its next offset when all of its records have
-// expired. It writes e, the queue's former last entry, at the given queue offset. It does nothing
-// if the queue has later entries, or if the topic was deleted after that entry was written.
-func (d *Dispatcher) RestoreExpired(topic string, id int32, offset int64, e consumequeue.Entry) error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if e.PhysicalOffset < d.deletedTopics[topic].BeforeIn(id) {
+// restoreExpired keeps a rebuilt queue from losing its next offset when all of its records have
+// expired. It writes a substitute for the queue's last entry. It does nothing if the queue has
+// later entries, or if the topic was deleted after that entry was written.
+func (d *Dispatcher) restoreExpired(end storedir.QueueEnd) error {
+	// The deleted record is never read. Only its end matters, so a size of one byte is enough.
+	e := consumequeue.Entry{PhysicalOffset: end.LogEnd - 1, Size: 1}
+	offset := end.NextOffset - 1
+	if e.PhysicalOffset < d.deletedTopics[end.Topic].BeforeIn(end.ID) {
 		return nil // deleted with its topic
 	}
-	q, err := d.queues.GetOrCreate(topic, id)
+	q, err := d.queues.GetOrCreate(end.Topic, end.ID)
 	if err != nil {
 		return err
 	}
 	if q.MaxPhysical() > d.log.MinOffset() || q.Max() > offset {
 		return nil // the queue has unexpired records, or is already past offset
 	}
-	e.TagsCode = 0 // the field may point into an extension file that no longer exists
 
 	// Move the end of the queue to offset. An empty queue needs no move: it can start anywhere.
 	if q.MaxPhysical() > e.PhysicalOffset { // appending e would break the log order of the entries

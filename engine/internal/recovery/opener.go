@@ -43,7 +43,6 @@ type Opener struct {
 	Log        *commitlog.Log
 	Queues     *consumequeue.Table
 	Index      *index.Set
-	Dispatch   *dispatch.Dispatcher
 	Checkpoint *checkpoint.File
 
 	DelayOffsets storedir.DelayOffsets
@@ -57,13 +56,15 @@ type Opener struct {
 	skippedEarlier   commitlog.Ranges // corrupt ranges that an earlier recovery skipped
 	start            Start
 	deliveries       Deliveries
+	queuedEnd        int64 // see dispatch.Plan
 
-	// inferredDeletions holds all deleted topics if Inspect has detected a new one, or else nil.
-	inferredDeletions storedir.DeletedTopics
+	deleted        storedir.DeletedTopics // including those that Inspect has detected
+	deletedUnsaved bool
 }
 
 // A Result says what recovery has found and done.
 type Result struct {
+	Dispatch       *dispatch.Dispatcher
 	QueuesDurable  int64               // log offset below which all queue entries are on disk
 	UnrestoredEnds []storedir.QueueEnd // saved ends that could not be written to their queues
 
@@ -83,7 +84,7 @@ type Result struct {
 }
 
 // Load opens the consume queues, the commit log and the index without changing them. It also
-// creates the dispatcher and reads the delivery progress.
+// reads the delivery progress.
 func Load(cfg Config) (*Opener, error) {
 	o := &Opener{cfg: cfg}
 	err := o.load()
@@ -126,9 +127,7 @@ func (o *Opener) load() error {
 			return err
 		}
 	}
-	if err := o.loadDispatcher(); err != nil {
-		return err
-	}
+	o.queuedEnd = o.Queues.MaxPhysical()
 	return o.loadDelayOffsets()
 }
 

@@ -8,8 +8,8 @@ import (
 	"commitlab/engine/internal/storedir"
 )
 
-// findDeletions finds the queues that RocketMQ has deleted and created again. If any deletion is
-// new, it logs a warning and sets o.inferredDeletions. It changes no file.
+// findDeletions finds the queues that RocketMQ has deleted and created again. It sets
+// o.deleted, and logs a warning for each new deletion. It changes no file.
 func (o *Opener) findDeletions() error {
 	recorded, err := o.cfg.Dir.LoadDeletedTopics()
 	if err != nil {
@@ -25,9 +25,7 @@ func (o *Opener) findDeletions() error {
 		o.cfg.Logger.Warn("the offsets of a consume queue restart at 0; its older messages count as deleted with their topic",
 			"topic", d.Topic, "queue", d.ID, "beforeOffset", d.Before, "recordedIn", o.cfg.Dir.DeletedTopicsPath())
 	}
-	if len(newDeletions) > 0 {
-		o.inferredDeletions = allDeletions
-	}
+	o.deleted, o.deletedUnsaved = allDeletions, len(newDeletions) > 0
 	o.discardDeleted(allDeletions)
 	o.warnOfMissingQueues(allDeletions)
 	return nil
@@ -73,14 +71,13 @@ func (o *Opener) discardDeleted(deleted storedir.DeletedTopics) {
 // saveInferredDeletions saves the deletions that Inspect has found, because a later Open may not
 // read that part of the log. If the disk is full, the list is saved later by the cleaner.
 func (o *Opener) saveInferredDeletions() error {
-	if o.inferredDeletions == nil {
+	if !o.deletedUnsaved {
 		return nil
 	}
-	err := o.cfg.Dir.SaveDeletedTopics(o.inferredDeletions)
-	saved := err == nil
-	if !saved && !fsutil.IsDiskFull(err) {
-		return err
+	err := o.cfg.Dir.SaveDeletedTopics(o.deleted)
+	if fsutil.IsDiskFull(err) {
+		return nil
 	}
-	o.Dispatch.SetDeletions(o.inferredDeletions, saved)
-	return nil
+	o.deletedUnsaved = false
+	return err
 }

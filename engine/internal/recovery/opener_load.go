@@ -138,20 +138,6 @@ func (o *Opener) indexOptions() index.Options {
 	return options
 }
 
-// loadDispatcher creates the dispatcher.
-func (o *Opener) loadDispatcher() error {
-	cfg := o.cfg.Dispatch
-	cfg.Log = o.Log
-	cfg.Queues = o.Queues
-	cfg.Index = o.Index
-	dispatcher, err := dispatch.New(cfg)
-	if err != nil {
-		return err
-	}
-	o.Dispatch = dispatcher
-	return nil
-}
-
 // loadDelayOffsets loads the delivery progress of delayed messages. It sets
 // o.onDisk.DelayOffsetsCurrent if the progress is at least as recent as the checkpoint. The offsets
 // only grow, so comparing their sums is enough.

@@ -177,7 +177,10 @@ func (c *Cleaner) continuePass(state State, file *Deletion) (deleted bool, err e
 func (c *Cleaner) updateDecision(now time.Time) (State, Decision) {
 	// Read the flag first, so that it is never cleared because of an older measurement.
 	noSpace := c.cfg.Admission.putFoundNoSpace.Load()
-	state := c.measureState(now)
+	state := c.measureState(now, c.deletableBelow())
+	if len(state.Files) > 0 && c.cfg.Dispatch.BlockedBefore(state.Files[0].End) {
+		state.DeletionBlocked = true // dispatch of the oldest file has failed, or waits for replication
+	}
 	if noSpace {
 		state.PutFoundNoSpace = true
 		c.cfg.Admission.markFullIfNoFileFits(state.Disks)
@@ -198,7 +201,7 @@ const observedFiles = 8
 
 // measureState returns the current state of the log, the disks and the clock, as input for the
 // policy. It logs a forward jump of the clock. The caller holds the lock.
-func (c *Cleaner) measureState(now time.Time) State {
+func (c *Cleaner) measureState(now time.Time, deletableBelow int64) State {
 	trustedNow, jumped := c.clock.TrustedTime(now, now.Sub(c.createdAt))
 	if jumped {
 		c.cfg.Logger.Warn("the system clock jumped forward; for one hour, retention computes file ages as if it had not, "+
@@ -211,7 +214,7 @@ func (c *Cleaner) measureState(now time.Time) State {
 		GrowthRate:      c.growth.bytesPerSecond,
 		UnfreedFiles:    c.cfg.Log.FilesAwaitingReaper(),
 		DeletionBlocked: c.lastDeleteFailed,
-		DeletableBelow:  c.deletableBelow(),
+		DeletableBelow:  deletableBelow,
 	}
 	if logOffset, ok := c.cfg.Delivery.OldestUndelivered(c.cfg.Log.MinOffset()); ok {
 		state.OldestDelayedPlusOne = logOffset + 1
@@ -225,9 +228,6 @@ func (c *Cleaner) measureState(now time.Time) State {
 	state.Disks, _ = c.cfg.Disk.measure() // the disk watch logs measurement errors
 	state.DiskFull = c.cfg.Disk.FullError() != nil
 	state.Files = c.cfg.Log.FileStates(observedFiles)
-	if len(state.Files) > 0 && c.cfg.Dispatch.BlockedBefore(state.Files[0].End) {
-		state.DeletionBlocked = true // dispatch of the oldest file has failed, or waits for replication
-	}
 	if c.cfg.Admission.putFoundNoSpace.Load() || c.cfg.Policy.isFull(Fullest(state.Disks).UsedPercent) {
 		c.setDeletableBytes(state.Disks)
 	}

@@ -18,7 +18,8 @@ func (c *Cleaner) startClock(now time.Time) {
 }
 
 // MakeRoom frees disk space for recovery, by deleting expired files below the log offset limit. It
-// saves no queue offsets, so recovery must be able to find them without those files.
+// saves no queue offsets, so recovery must be able to find them without those files. It does not
+// use cfg.Dispatch.
 func MakeRoom(cfg Config, limit int64) {
 	now := time.Now()
 	c := &Cleaner{cfg: cfg}
@@ -35,9 +36,9 @@ func (c *Cleaner) makeRoom(now time.Time, limit int64, deleteFile func(State, De
 	policy := c.cfg.Policy
 	policy.CleanFileForcibly = false // a full disk alone is no reason to delete a file here
 	for {
-		state := c.measureState(now)
+		state := c.measureState(now, limit)
 		// Recovery may not have set the end of the log yet, so use limit as a lower bound.
-		state.DeletableBelow, state.LogEnd = limit, limit
+		state.LogEnd = limit
 		usedPercent := Fullest(state.Disks).UsedPercent
 		if c.cfg.Policy.isFull(usedPercent) {
 			state.UntrustedJump = 0 // count the downtime

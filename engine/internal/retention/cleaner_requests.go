@@ -75,8 +75,7 @@ func (c *Cleaner) deleteOnRequest(request Request, limit int64) (deleted bool, e
 	if c.closing() {
 		return false, commitlog.ErrClosing
 	}
-	state := c.measureState(time.Now())
+	state := c.measureState(time.Now(), min(c.deletableBelow(), limit))
 	state.Request = request
-	state.DeletableBelow = min(state.DeletableBelow, limit)
 	return c.deleteOrReport(state, c.cfg.Policy.Decide(state).FileToDelete)
 }

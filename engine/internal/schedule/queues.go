@@ -1,7 +1,6 @@
 package schedule
 
 import (
-	"fmt"
 	"log/slog"
 	"math"
 
@@ -23,6 +22,8 @@ type Config struct {
 	Limits   message.Limits
 	Delays   message.DelayLevels
 	Logger   *slog.Logger
+	// OnUnreadable is called for a queue entry that cannot be read as a message.
+	OnUnreadable func(q consumequeue.NamedQueue, offset int64)
 	// Put appends a message without waiting for back-pressure.
 	Put func(*message.Message, *message.Plan) (commitlog.Position, error)
 	// AwaitDurable waits until a record is as durable as an acknowledged put.
@@ -96,8 +97,11 @@ func (d *delayQueues) Entry(level int, offset int64) (Entry, bool) {
 	}
 	entry, ok := q.Read(offset)
 	if !ok {
-		permanentlyLost := d.isLost(q, level, offset)
-		return lostEntry, permanentlyLost
+		if isPlaceholder(q, offset) {
+			return lostEntry, true
+		}
+		d.OnUnreadable(consumequeue.NamedQueue{Topic: message.ScheduleTopic, ID: queueID(level), Queue: q}, offset)
+		return lostEntry, false
 	}
 	return Entry{PhysicalOffset: entry.PhysicalOffset, DeliverAtMs: d.deliverAtMs(q, entry)}, true
 }
@@ -120,20 +124,12 @@ func (d *delayQueues) deliverAtMs(q *consumequeue.Queue, entry consumequeue.Entr
 // immediately, and Deliver skips it like a message that retention has deleted.
 var lostEntry = Entry{PhysicalOffset: -1}
 
-// isLost reports whether a delayed message is permanently lost, which is so if its queue entry is a
-// placeholder. If the entry is merely missing, isLost reports the corruption and returns
-// false.
-func (d *delayQueues) isLost(q *consumequeue.Queue, level int, offset int64) bool {
-	named := consumequeue.NamedQueue{Topic: message.ScheduleTopic, ID: queueID(level), Queue: q}
+func isPlaceholder(q *consumequeue.Queue, offset int64) bool {
 	entries, err := q.Entries(offset, 1)
-	if err != nil { // an unreadable entry does not prove a loss
-		d.Dispatch.ReportUnreadable(named, offset)
+	if err != nil {
 		return false
 	}
 	defer entries.Release()
-	if q.IsEntryLost(&entries, offset, entries.At(0)) {
-		d.Dispatch.ReportCorruption(named, fmt.Errorf("offset %d: %w", offset, consumequeue.ErrLost))
-	}
 	return entries.At(0).IsPrefill()
 }
 

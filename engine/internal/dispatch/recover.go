@@ -2,12 +2,14 @@ package dispatch
 
 import (
 	"errors"
+	"fmt"
 	"sync"
 
 	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/storedir"
 )
 
-// A Plan tells Rebuild which part of the log to dispatch. All offsets are log offsets.
+// A Plan tells Recover which part of the log to dispatch. All offsets are log offsets.
 type Plan struct {
 	From       int64 // first record to dispatch
 	QueuesFrom int64 // earlier records are already in their queues and go only to the index
@@ -17,14 +19,55 @@ type Plan struct {
 	// dispatched.
 	Replicated bool
 	Confirmed  int64
-	// Progress is called with the size in bytes of each finished batch.
-	Progress func(bytes int64)
+	// QueuedEnd is the end of the last record that any queue had before recovery.
+	QueuedEnd int64
+	// Deleted lists the deleted topics. If DeletedUnsaved is set, PruneDeletions saves the list.
+	Deleted        storedir.DeletedTopics
+	DeletedUnsaved bool
+	// ExpiredEnds are the saved ends of the queues whose records have all been deleted.
+	ExpiredEnds []storedir.QueueEnd
+	// Progress is called with the range of each finished batch.
+	Progress func(from, to int64)
 }
 
-// Rebuild dispatches the records that the queues and the index may be missing after a restart. It
-// does not wait for them to be flushed. It stops early at a record that replication has not
-// confirmed, or that cannot be written. Step dispatches the rest later.
-func (d *Dispatcher) Rebuild(p Plan) error {
+// Recover completes the queues and the index after a restart, and returns a dispatcher that
+// continues from there. unrestored lists those of p.ExpiredEnds that could not be written.
+//
+// Recover also tells the log which queue offsets to assign next. Records that it leaves to Step
+// have used up queue offsets too, which the caller must skip.
+func Recover(c Config, p Plan) (d *Dispatcher, unrestored []storedir.QueueEnd, err error) {
+	d = newDispatcher(c)
+	d.queuedEndAtOpen = p.QueuedEnd
+	d.deletedTopics, d.deletionsUnsaved = p.Deleted, p.DeletedUnsaved
+	if err := d.recoverDeletions(); err != nil {
+		return nil, nil, err
+	}
+	for _, end := range p.ExpiredEnds {
+		if err := d.restoreExpired(end); err != nil {
+			d.logger.Warn("cannot restore the end of a consume queue whose messages have all expired; its next message still gets the right offset",
+				"topic", end.Topic, "queue", end.ID, "err", err)
+			d.log.RaiseQueueOffset(end.Topic, end.ID, end.NextOffset)
+			unrestored = append(unrestored, end)
+		}
+	}
+	if err := d.redispatch(p); err != nil {
+		return nil, nil, fmt.Errorf("rebuild consume queues and index from commit log offset %d: %w", p.From, err)
+	}
+	if err := d.queues.CorrectMin(d.log.MinOffset()); err != nil {
+		d.logger.Warn("cannot update the first offset of a consume queue; until the next retention pass the queue reports messages that are already deleted",
+			"err", err)
+	}
+	d.resumeQueueOffsets()
+	if err := d.countBacklog(); err != nil {
+		return nil, nil, err
+	}
+	return d, unrestored, nil
+}
+
+// redispatch dispatches the records that the queues and the index may be missing. It does not wait
+// for them to be flushed. It stops early at a record that replication has not confirmed, or that
+// cannot be written. Step dispatches the rest later.
+func (d *Dispatcher) redispatch(p Plan) error {
 	end := d.log.Committed()
 	d.nextOffset.Store(p.From)
 	d.lastStoreMs.Store(p.StoreMs)
@@ -65,7 +108,7 @@ type rebuild struct {
 	dispatcher *Dispatcher // only the reading goroutine uses its batchReader
 	end        int64       // log offset
 	// progress is Plan.Progress. It is called on the goroutine that called run.
-	progress func(bytes int64)
+	progress func(from, to int64)
 
 	full, free chan *batch // each can buffer all batches
 	quit       chan struct{}
@@ -141,6 +184,6 @@ func (r *rebuild) dispatchAndReport(b *batch) error {
 	if _, err := r.dispatcher.dispatchBatch(b); err != nil {
 		return err
 	}
-	r.progress(b.next - b.from)
+	r.progress(b.from, b.next)
 	return nil
 }

@@ -4,10 +4,11 @@ import (
 	"testing"
 
 	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 )
 
-func TestRebuild_ResumesAtThePlannedOffset(t *testing.T) {
+func TestRecover_ResumesAtThePlannedOffset(t *testing.T) {
 	f := newFixture(t)
 	old := f.put("a")
 	f.step()
@@ -19,7 +20,7 @@ func TestRebuild_ResumesAtThePlannedOffset(t *testing.T) {
 	f.wantQueue("a", old, missed, fresh)
 }
 
-func TestRebuild_AddsNothingTwice(t *testing.T) {
+func TestRecover_AddsNothingTwice(t *testing.T) {
 	f := newFixture(t)
 	first := f.put("a", message.PropertyKeys, "k")
 	second := f.put("a", message.PropertyKeys, "k")
@@ -30,7 +31,7 @@ func TestRebuild_AddsNothingTwice(t *testing.T) {
 	f.wantComplete()
 }
 
-func TestRebuild_ReplacesAnEntryThatContradictsTheLog(t *testing.T) {
+func TestRecover_ReplacesAnEntryThatContradictsTheLog(t *testing.T) {
 	f := newFixture(t)
 	records := []int64{f.put("a"), f.put("a"), f.put("a")}
 	f.step()
@@ -40,7 +41,7 @@ func TestRebuild_ReplacesAnEntryThatContradictsTheLog(t *testing.T) {
 	f.wantComplete()
 }
 
-func TestRebuild_DistrustsAnImpossibleQueueOffset(t *testing.T) {
+func TestRecover_DistrustsAnImpossibleQueueOffset(t *testing.T) {
 	f := newFixture(t)
 	records := []int64{f.put("a"), f.put("a"), f.put("a")}
 	f.flip(records[1] + queueOffsetAt + 6) // queue offset 1 becomes 257
@@ -48,10 +49,9 @@ func TestRebuild_DistrustsAnImpossibleQueueOffset(t *testing.T) {
 	f.wantQueue("a", records...)
 }
 
-func TestResume_ContinuesTheOffsetsOfEachQueue(t *testing.T) {
+func TestRecover_ContinuesTheOffsetsOfEachQueue(t *testing.T) {
 	f := newFixture(t)
 	f.put("other")
-	f.must(f.RestoreExpired("a", 0, 41, consumequeue.Entry{Size: 1}))
-	f.restart(Plan{})
+	f.restart(Plan{ExpiredEnds: []storedir.QueueEnd{{Topic: "a", NextOffset: 42, LogEnd: 1}}})
 	f.wantNumber("the next queue offset", f.log.NextQueueOffset("a", 0), 42)
 }
