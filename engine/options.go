@@ -255,7 +255,7 @@ type Options struct {
 	// OnArrived reports that the message at a queue offset can be read, so that a server can answer
 	// the consumers that wait for that queue. The topic's bytes are valid only during the call. The
 	// dispatcher calls it, never concurrently, and may call it for messages that Open dispatches.
-	// It may report a message again when a queue is repaired. RocketMQ: MessageArrivingListener.
+	// It may report a message again after a restart. RocketMQ: MessageArrivingListener.
 	OnArrived func(topic message.Topic, queueID int32, offset int64)
 	// OnDestroy reports each phase of deleting a file, from the goroutine that ran it.
 	OnDestroy func(DestroyPhase)

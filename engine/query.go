@@ -243,9 +243,9 @@ func containsRecord(messages []StoredMessage, logOffset int64) bool {
 	return slices.ContainsFunc(messages, func(m StoredMessage) bool { return m.PhysicalOffset == logOffset })
 }
 
-// wrapErr adds the query's topic to err. The query of checkLostKeys has no topic.
+// wrapErr adds the query's topic to err.
 func (q *Query) wrapErr(err error) error {
-	return fmt.Errorf("query %s by key: %w", cmp.Or(q.Topic, "the records of unknown topic"), err)
+	return fmt.Errorf("query %s by key: %w", q.Topic, err)
 }
 
 func (q *Query) matches(m *StoredMessage) bool {

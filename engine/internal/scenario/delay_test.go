@@ -833,8 +833,22 @@ func TestDelay_KeepsDueTimesAfterAnEntryWithoutOne(t *testing.T) {
 	}
 }
 
-// A process that is killed while it repairs a queue leaves zeroed entries. Only delayed delivery
-// reads the queue of a delay level, so it must trigger the repair.
+// reopenAtLostEntry opens a store, delivers until a lost entry stops it, and opens it again.
+func reopenAtLostEntry(t *testing.T, dir string) *Store {
+	t.Helper()
+	s := openUnaudited(t, dir, small(Options{DelayLevels: "1h"}), "a queue has lost entries")
+	stopService(s, "schedule")
+	eventually(t, "delivery finds the lost entry", func() bool {
+		_, _ = partsOf(s).Delivery.Step(time.Now().Add(2 * time.Hour)) // may fail once dispatch stops
+		return s.Snapshot().Failures != nil
+	})
+	if err := s.Close(); !errors.Is(err, ErrDispatchStopped) {
+		t.Fatalf("Close: got %v, want ErrDispatchStopped", err)
+	}
+	return openByHand(t, dir, Options{DelayLevels: "1h"})
+}
+
+// Only delayed delivery reads the queue of a delay level, so it must report lost entries.
 func TestDelay_RestoresZeroedEntries(t *testing.T) {
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1h"})
 	var want []string
@@ -847,7 +861,7 @@ func TestDelay_RestoresZeroedEntries(t *testing.T) {
 		t.Fatal(err)
 	}
 	loseEntries(t, dirOf(s), message.ScheduleTopic, 20, 10)
-	s = openByHand(t, dirOf(s), Options{DelayLevels: "1h"})
+	s = reopenAtLostEntry(t, dirOf(s))
 	due := time.Now().Add(2 * time.Hour).UnixMilli()
 	eventually(t, "all messages are delivered", func() bool {
 		return deliverAt(t, s, due) == 0 && len(bodies(t, s, "t", 0)) == len(want)
@@ -903,7 +917,7 @@ func TestDelay_DeliversOnceWithZeroedEntriesAfterAKill(t *testing.T) {
 	}
 	dir := kill(t, s)
 	loseEntries(t, dir, message.ScheduleTopic, 20, 10)
-	s = openByHand(t, dir, Options{DelayLevels: "1h"})
+	s = reopenAtLostEntry(t, dir)
 	putNext(s)
 	eventually(t, "all messages are delivered", func() bool {
 		return deliverAt(t, s, due) == 0 && len(bodies(t, s, "t", 0)) >= len(want)
