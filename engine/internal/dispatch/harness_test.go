@@ -32,7 +32,7 @@ const (
 
 var quiet = slog.New(slog.DiscardHandler)
 
-// A fixture is a Dispatcher with a real commit log, queue table and index. No service runs: the
+// A fixture is a Dispatcher with a real commit log, queue table and index. It has no loop: the
 // test calls step. Each topic has only queue 0.
 type fixture struct {
 	*Dispatcher
@@ -89,6 +89,10 @@ func (f *fixture) openLog() {
 	})
 	f.must(err)
 	f.t.Cleanup(func() { f.must(log.Close()) })
+	prealloc := log.Services().Prealloc
+	loop := service.New(prealloc.Service, service.Options{Waker: prealloc.Waker})
+	loop.Start()
+	f.t.Cleanup(loop.Stop)
 	f.config.Log = log
 }
 
