@@ -20,7 +20,7 @@ func stallsConclusion(traced []Traced) (sentences []string) {
 		conclusion, causes := t.Conclusion()
 		sentences = append(sentences, conclusion)
 		if limit := t.Explanation.IOLimit; limit != "" && slices.ContainsFunc(causes, explain.Cause.IsDiskWait) {
-			advice = result.AppendNew(advice, "The cgroup has an I/O limit, which may be the reason: "+limit+".")
+			advice = result.AppendNew(advice, "The cgroup has an I/O limit, which may be the reason: "+printable(limit)+".")
 		}
 		blamed = result.AppendNew(blamed, causes...)
 	}
@@ -55,11 +55,12 @@ func (t Traced) Conclusion() (sentence string, blamed []explain.Cause) {
 		clauses, blamed := t.requestCauses(findings)
 		return fmt.Sprintf("In %s, %s.", t.name(), strings.Join(clauses, ", and ")), blamed
 	}
-	lost := t.loss(worst.Lost, worst.Longest)
 	if !worst.Trouble {
+		longest := slices.MaxFunc(findings, func(a, b explain.Finding) int { return cmp.Compare(a.Longest, b.Longest) })
 		return fmt.Sprintf("No trouble is visible in %s: it had only short stalls, such as %q for up to %s.",
-			t.name(), worst.Cause, lost.longestText()), nil
+			t.name(), longest.Cause, t.loss(longest.Lost, longest.Longest).longestText()), nil
 	}
+	lost := t.loss(worst.Lost, worst.Longest)
 	return fmt.Sprintf("The main cause of stalls in %s is %q: "+
 		"its threads together lost %s per second, up to %s at a time.",
 		t.name(), causeLabel(worst.Totals[0]), lost.perSecondText(), lost.longestText()), []explain.Cause{worst.Cause}
