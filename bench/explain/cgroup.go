@@ -95,6 +95,10 @@ func readControl(dir, name string) string {
 // openUntrusted opens a regular file for reading. The traced process may have put something else
 // there, such as a pipe or a link to a device.
 func openUntrusted(path string) (*os.File, error) {
+	// Merely opening a device can have an effect, so check both before and after.
+	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
+		return nil, fmt.Errorf("%s is not a regular file", path)
+	}
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return nil, err

@@ -34,10 +34,11 @@ type jvmPauses struct {
 	countedNs int64        // the length of all those pauses
 	lastEnd   int64        // of the last of them
 
-	isJVM    bool
-	activity period      // the latest
-	earlier  []period    // the activities before it
-	faults   []faultSpan // the latest
+	isJVM     bool
+	activity  period      // the latest
+	earlier   []period    // the activities before it
+	faults    []faultSpan // the latest
+	throttled []period    // the latest in which a quota stopped the process
 }
 
 // A jvmReading has the counters at the end of the period between two polls.
@@ -84,6 +85,9 @@ func (j *jvmPauses) add(t *thread, s span) {
 	if s.site.inUserFault && j.file != nil {
 		j.faults = appendRecent(j.faults, faultSpan{s.period, t.tid})
 	}
+	if s.site.state == throttled {
+		j.throttled, _ = mergePeriod(j.throttled, s.period)
+	}
 	// A name ends with a NUL byte, so the first prefix matches only that exact name.
 	isVMThread := bytes.HasPrefix(t.name[:], []byte("VM Thread\x00"))
 	if !isVMThread && !bytes.HasPrefix(t.name[:], []byte("GC Thread#")) {
@@ -97,7 +101,7 @@ func (j *jvmPauses) add(t *thread, s span) {
 		j.activity.to = max(j.activity.to, s.to)
 	case s.site.state == running:
 		if j.file == nil {
-			j.tally.addMachineStall(span{j.activity, jvmPauseSite})
+			j.addPause(span{j.activity, jvmPauseSite})
 		}
 		j.earlier = appendRecent(j.earlier, j.activity)
 		j.activity = s.period
@@ -162,11 +166,25 @@ func (j *jvmPauses) count(c jvmCounters, end int64) {
 	if parts[0].length() > 0 && j.waitedForFaults(parts[0].period) {
 		parts[0].site = safepointFaultSite
 	}
-	if whole.length() > int64(j.tally.threshold) {
-		j.tally.addStall(Machine, slices.DeleteFunc(parts, func(s span) bool { return s.length() <= 0 }))
-		j.countedNs += whole.length()
-	}
+	j.addPause(parts...)
 	j.counted, j.lastEnd = c, end
+}
+
+// addPause adds the parts of one pause to the tally, without the time that belongs to a quota.
+func (j *jvmPauses) addPause(parts ...span) {
+	var own []span
+	var ownNs int64
+	for _, s := range parts {
+		keep := func(p period) {
+			own = append(own, span{p, s.site})
+			ownNs += p.length()
+		}
+		partition(j.throttled, s.period, keep, func(_, _ period) {})
+	}
+	if ownNs > int64(j.tally.threshold) {
+		j.tally.addStall(Machine, own)
+		j.countedNs += ownNs
+	}
 }
 
 // waitedForFaults reports whether one thread spent most of the way to a safepoint in page faults. A
@@ -189,7 +207,7 @@ func (j *jvmPauses) waitedForFaults(reaching period) bool {
 func (j *jvmPauses) finish(end int64) {
 	j.countUntil(forever)
 	if j.file == nil {
-		j.tally.addMachineStall(span{j.activity, jvmPauseSite})
+		j.addPause(span{j.activity, jvmPauseSite})
 		return
 	}
 	j.file.Close()
@@ -207,7 +225,7 @@ func (j *jvmPauses) finish(end int64) {
 	case c.requests > j.counted.requests:
 		c.reachingNs += open.length()
 	default: // it began before the trace, or directly after another one
-		j.tally.addMachineStall(span{open, jvmPauseSite})
+		j.addPause(span{open, jvmPauseSite})
 		return
 	}
 	j.count(c, end)

@@ -13,6 +13,7 @@ func TestJVMPauses_GetTheirCauseFromTheCounters(t *testing.T) {
 	type lost = map[Cause]int64
 	slowSafepoint := jvmCounters{pausedNs: 50 * ms, reachingNs: 40 * ms, collectedNs: 9 * ms}
 	fault := classify(blocked, []string{"filemap_fault", "handle_mm_fault"})
+	quota := classify(throttled, nil)
 	faultInCall := classify(blocked, []string{"filemap_fault", "handle_mm_fault", "do_syscall_64"})
 	for name, c := range map[string]struct {
 		counters   jvmCounters
@@ -51,6 +52,13 @@ func TestJVMPauses_GetTheirCauseFromTheCounters(t *testing.T) {
 		"a fault that continues at the safepoint does not": {
 			counters: slowSafepoint, ofWorker: []span{{period{0, 99 * ms}, fault}},
 			want: lost{Safepoint: 40 * ms, GC: 10 * ms},
+		},
+		"time under a quota is omitted, in whatever order the threads report it": {
+			counters: jvmCounters{pausedNs: 50 * ms},
+			ofWorker: []span{
+				{period{80 * ms, 95 * ms}, quota}, {period{40 * ms, 70 * ms}, quota}, {period{60 * ms, 75 * ms}, quota},
+			},
+			want: lost{VMOperation: 10 * ms},
 		},
 		"time before the trace is omitted": {
 			counters: jvmCounters{pausedNs: 900 * ms, collectedNs: 800 * ms},

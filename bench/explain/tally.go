@@ -3,6 +3,7 @@ package explain
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"time"
 )
 
@@ -83,29 +84,27 @@ func (t *tally) addCall(operation string, parts []span) {
 // ignores spans that are not longer than the threshold.
 //
 // Several threads may report the same stall, so overlapping time with the same cause is counted
-// once: spans of 0-5 ms and 3-8 ms add up to 8 ms. Spans must arrive roughly in the order of their
-// end times.
+// once: spans of 0-5 ms and 3-8 ms add up to 8 ms.
 func (t *tally) addMachineStall(s span) {
 	if s.length() <= int64(t.threshold) {
 		return
 	}
-	earlier, union, overlapNs := mergeWithTail(t.machinePeriods[s.site.cause], s.period)
-	t.machinePeriods[s.site.cause] = append(lastN(earlier, maxMachinePeriods), union)
+	merged, overlapNs := mergePeriod(t.machinePeriods[s.site.cause], s.period)
+	t.machinePeriods[s.site.cause] = merged
 	t.addLostTime(Machine, s.site, s.length()-overlapNs)
 	t.updateLongest(Machine, []span{s})
 }
 
-// mergeWithTail takes sorted periods without overlaps, and merges p with those that end after p
-// begins. It returns the other periods, the merged one, and how much of p was already covered.
-func mergeWithTail(periods []period, p period) (earlier []period, union period, overlapNs int64) {
-	union = p
-	for len(periods) > 0 && periods[len(periods)-1].to > p.from {
-		last := periods[len(periods)-1]
-		periods = periods[:len(periods)-1]
-		overlapNs += max(last.clippedTo(p).length(), 0)
-		union = period{min(union.from, last.from), max(union.to, last.to)}
+// mergePeriod adds p to sorted periods without overlaps, and keeps the latest maxMachinePeriods. It
+// also returns how much of p was already covered.
+func mergePeriod(periods []period, p period) (merged []period, overlapNs int64) {
+	first := sort.Search(len(periods), func(i int) bool { return periods[i].to > p.from })
+	union, end := p, first
+	for ; end < len(periods) && periods[end].from < p.to; end++ {
+		overlapNs += periods[end].clippedTo(p).length()
+		union = period{min(union.from, periods[end].from), max(union.to, periods[end].to)}
 	}
-	return periods, union, overlapNs
+	return lastN(slices.Replace(periods, first, end, union), maxMachinePeriods), overlapNs
 }
 
 // addLostTime adds lost nanoseconds to the totals and to the profile.

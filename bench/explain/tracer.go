@@ -141,6 +141,9 @@ func (t *tracer) explanation() *Explanation {
 	t.tally.fill(e)
 	e.QuotaCPUs = t.timeline.quotas.limitingCPUs()
 	e.IOLimit, e.Unseen = t.ioLimit, t.unseen
+	if len(t.timeline.quotas.releases) > 0 && len(t.tally.machinePeriods[Quota]) == 0 {
+		e.Unseen = append(e.Unseen, "A CPU quota throttled the cgroup, but no single stop exceeded the threshold.")
+	}
 	if t.jvm.isJVM && t.jvm.file == nil {
 		e.Unseen = append(e.Unseen, "The JVM shares no counters, as with -XX:+PerfDisableSharedMem,"+
 			" so its pauses are estimated from the activity of its threads.")
