@@ -137,6 +137,10 @@ func (s *Store) beginRebuild(check func(*recovery.Opener) error) error {
 			return err
 		}
 	}
+	_, resumed, err := s.dir.ReadRebuildMarker()
+	if err != nil {
+		return err
+	}
 	if err := s.lock.Claim(); err != nil {
 		return err
 	}
@@ -149,7 +153,14 @@ func (s *Store) beginRebuild(check func(*recovery.Opener) error) error {
 	if err != nil {
 		return err
 	}
-	return s.dir.SaveQueueEnds(ends)
+	if len(ends) > 0 && slices.Equal(ends, opener.QueueEnds) { // there may be no room to save them again
+		return fsutil.SyncDir(s.dir.ConfigDir())
+	}
+	err = s.dir.SaveQueueEnds(ends)
+	if err != nil && !resumed { // with the marker, every Open would fail here too
+		return errors.Join(err, fsutil.Remove(s.dir.RebuildPath()))
+	}
+	return err
 }
 
 // checkRestarts rejects a record that has queue offset 0 in the middle of its queue. Without the old
@@ -183,11 +194,18 @@ func (s *Store) expiredQueueEnds(opener *recovery.Opener) ([]storedir.QueueEnd, 
 		return nil, err
 	}
 	ends := slices.Clone(opener.QueueEnds)
+	saved := make(map[storedir.QueueEnd]bool)
+	for _, end := range ends {
+		saved[end] = true
+	}
 	for _, e := range entries {
 		if span := opener.End.QueueSpans[commitlog.QueueKey{Topic: e.Topic, ID: e.QueueID}]; span.To > 0 {
 			continue
 		}
-		ends = append(ends, storedir.QueueEnd{Topic: e.Topic, ID: e.QueueID, NextOffset: e.QueueOffset + 1, LogEnd: e.End()})
+		end := storedir.QueueEnd{Topic: e.Topic, ID: e.QueueID, NextOffset: e.QueueOffset + 1, LogEnd: e.End()}
+		if !saved[end] {
+			ends = append(ends, end)
+		}
 	}
 	return ends, nil
 }
