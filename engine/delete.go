@@ -75,7 +75,8 @@ func (s *Store) DeleteOldest(limit int64) (start int64, err error) {
 //
 // The error is [ErrIllegalMessage] for a system topic, or [ErrClosing]. If files
 // cannot be removed, DeleteTopic returns that error and may be called again; the store also retries
-// after each retention pass. Until a retry succeeds, a new message of the topic holds up dispatch.
+// after each retention pass. Until a retry succeeds, a new message of the topic stops dispatch; see
+// [ErrDispatchStopped].
 func (s *Store) DeleteTopic(topic string) error {
 	if isSystemTopic(topic) {
 		return fmt.Errorf("delete topic %s: %w: a system topic cannot be deleted", topic, ErrIllegalMessage)

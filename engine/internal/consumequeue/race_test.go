@@ -186,7 +186,7 @@ func TestExt_ConcurrentReadersSeeCompleteEntries(t *testing.T) {
 	)
 }
 
-// Repairing a queue while the table is synced must not deadlock.
+// Replacing an entry while the queue is synced must not deadlock.
 func TestReplace_DoesNotDeadlockWithSync(t *testing.T) {
 	const n = 64
 	o, _ := onHeap(n)

@@ -310,9 +310,8 @@ func (c *cursor) skipPlaceholders(from, to int64) int64 {
 // IsEntryLost reports whether a queue entry is lost and must be rebuilt. e is the entry at the
 // given queue offset, and was read from entries.
 //
-// A lost entry reads as zeros, because its file was truncated or a process was killed while
-// restoring it. Zeros are no loss if the entry has expired, or if its file was deleted during the
-// read (Revoked).
+// A lost entry reads as zeros, for example because its file was truncated. Zeros are no loss if the
+// entry has expired, or if its file was deleted during the read (Revoked).
 func (q *Queue) IsEntryLost(entries *Entries, offset int64, e Entry) bool {
 	return !e.Valid() && !entries.Revoked() && offset >= q.Min()
 }

@@ -45,7 +45,7 @@ type State struct {
 	PutFoundNoSpace bool // an append has failed with ENOSPC
 
 	// DeletionBlocked means that the oldest file cannot be deleted soon. The last attempt failed or
-	// met readers, or its dispatch waits for a repair or for replication.
+	// met readers, or its dispatch has failed or waits for replication.
 	DeletionBlocked bool
 	// DeletableBelow is the log offset below which records are flushed and dispatched. A file that
 	// ends past it is kept.

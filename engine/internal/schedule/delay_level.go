@@ -81,7 +81,7 @@ func newLevel(store store, number int, savedOffset int64, deliveredLogOffsets []
 // the last one stopped, at l.searchOffset.
 //
 // It returns the queue offset up to which delivery is safe. That is next, unless the search stopped
-// at a missing queue entry, which recovery or a rebuild has yet to restore.
+// at a missing queue entry, which recovery has yet to restore.
 func (l *level) skipDelivered(first, next int64) (safeEnd int64) {
 	l.searchOffset = max(l.searchOffset, first)
 	for ; l.searchOffset < next && len(l.alreadyDelivered) > 0; l.searchOffset++ {

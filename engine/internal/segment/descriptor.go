@@ -15,15 +15,9 @@ import (
 
 // withDescriptor calls the given function with an open descriptor for the file. If the file's
 // descriptor has been closed, the file is reopened for the duration of the call. Region methods
-// that need a descriptor also work during the call.
+// that need a descriptor also work during the call. If the descriptor is closed during the call, do
+// may run a second time.
 func (f *File) withDescriptor(do func(*os.File) error) error {
-	return f.withDescriptorFlags(os.O_RDWR, do)
-}
-
-// withDescriptorFlags calls do with an open descriptor for the file. If the file's own descriptor
-// is closed, it opens a temporary one with the given flags. If the descriptor is closed during the
-// call, do may run a second time.
-func (f *File) withDescriptorFlags(flags int, do func(*os.File) error) error {
 	if file := f.descriptor.Load(); file != nil {
 		// If closeDescriptor ran concurrently, fall through and reopen the file.
 		if err := do(file); !errors.Is(err, os.ErrClosed) {
@@ -32,7 +26,7 @@ func (f *File) withDescriptorFlags(flags int, do func(*os.File) error) error {
 	}
 	f.reopenMu.Lock()
 	defer f.reopenMu.Unlock()
-	file, err := fsutil.OpenFile(f.Path(), flags)
+	file, err := fsutil.OpenFile(f.Path(), os.O_RDWR)
 	if err != nil {
 		return err
 	}

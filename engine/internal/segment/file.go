@@ -30,7 +30,7 @@ type File struct {
 	// exclusive access, changes it.
 	missing bool
 
-	shortOnDisk    atomic.Bool // cleared by RestoreLength and on first use
+	shortOnDisk    atomic.Bool // cleared by lengthen
 	noReadAhead    atomic.Bool // see DisableReadAhead
 	hasWriteAdvice atomic.Bool // Options.WriteAdvice is in effect
 	revoked        atomic.Bool

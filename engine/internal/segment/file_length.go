@@ -33,11 +33,6 @@ func (f *File) checkLength(file *os.File) error {
 	return nil
 }
 
-// RestoreLength extends a file that another process has truncated or deleted to its full length.
-// The lost bytes read as zeros, and existing views remain valid. A deleted file is not recreated
-// while its descriptor is still open. Only the appender may call it.
-func (f *File) RestoreLength() error { return f.withDescriptorFlags(os.O_RDWR|os.O_CREATE, f.lengthen) }
-
 // lengthen extends a truncated file to its full length. It first removes a partial entry at the
 // end, which could look valid once it is padded with zeros.
 func (f *File) lengthen(file *os.File) error {

@@ -222,7 +222,7 @@ func (f *File) recoverTo(pos int64) error {
 	}
 	f.setPositions(pos)
 	if f.shortOnDisk.Load() {
-		if err := f.RestoreLength(); err != nil {
+		if err := f.withDescriptor(f.lengthen); err != nil {
 			return fmt.Errorf("extend %s to its full length: %w", f.Path(), err)
 		}
 	}
