@@ -17,10 +17,10 @@ const (
 )
 
 // An Evictor stands in for a Cgroup where none can be created. It keeps the old part of a
-// memory-mapped log out of the page cache, so that it must be read from the disk. Unlike a cgroup,
+// log out of the page cache, so that it must be read from the disk. Unlike a cgroup,
 // it never makes the store wait for memory.
 //
-// It needs no privileges, but must run in the process that has mapped the log. It is safe for
+// It needs no privileges, but must run in the process that writes the log. It is safe for
 // concurrent use.
 type Evictor struct {
 	dir        string

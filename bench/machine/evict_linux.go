@@ -1,7 +1,6 @@
 package machine
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,17 +18,17 @@ const (
 	piecePause = 4 * time.Millisecond
 )
 
-// A piece is a mapped part of a log file.
+// A piece is a part of a log file.
 type piece struct {
 	path            string
 	offset          int64
-	address, length uintptr
+	address, length uintptr // the address is 0 if the file is not mapped
 }
 
 // sweep counts the cached bytes of the log from its end, and evicts whatever exceeds the limit. It
 // returns early if e is stopped.
 func (e *Evictor) sweep() error {
-	pieces, err := mappedPieces(e.dir)
+	pieces, err := piecesIn(e.dir)
 	if err != nil {
 		return err
 	}
@@ -51,9 +50,8 @@ func (e *Evictor) sweep() error {
 	return nil
 }
 
-// mappedPieces returns the parts of the files in dir that this process has mapped, in the order of
-// the files' names.
-func mappedPieces(dir string) (pieces []piece, err error) {
+// piecesIn returns the parts of the files in dir, in the order of the files' names.
+func piecesIn(dir string) (pieces []piece, err error) {
 	self, err := procfs.Self()
 	if err != nil {
 		return nil, err
@@ -77,10 +75,15 @@ func mappedPieces(dir string) (pieces []piece, err error) {
 		path := filepath.Join(dir, entry.Name())
 		// Asking for the file's times, as stat does, would make the next write update its inode.
 		var stat unix.Statx_t
-		if err := unix.Statx(unix.AT_FDCWD, path, 0, unix.STATX_INO, &stat); err == unix.ENOENT {
+		if err := unix.Statx(unix.AT_FDCWD, path, 0, unix.STATX_INO|unix.STATX_SIZE, &stat); err == unix.ENOENT {
 			continue
 		} else if err != nil {
 			return nil, err
+		}
+		if len(byInode[stat.Ino]) == 0 {
+			for offset := int64(0); offset < int64(stat.Size); offset += pieceBytes {
+				pieces = append(pieces, piece{path: path, offset: offset, length: pieceBytes})
+			}
 		}
 		for _, m := range byInode[stat.Ino] {
 			for address := m.StartAddr; address < m.EndAddr; address += pieceBytes {
@@ -89,15 +92,24 @@ func mappedPieces(dir string) (pieces []piece, err error) {
 			}
 		}
 	}
-	// The first two files may have been created after the mappings were read.
-	if len(pieces) == 0 && len(entries) > 2 {
-		return nil, errors.New("no log file is mapped")
-	}
 	return pieces, nil
 }
 
-// cachedBytes returns how much of p is in the page cache, or 0 if p is no longer mapped.
+// cachedBytes returns how much of p is in the page cache, or 0 if its file has been deleted.
 func (p piece) cachedBytes() int64 {
+	if p.address == 0 { // mincore needs a mapping
+		fd, err := unix.Open(p.path, unix.O_RDONLY|unix.O_CLOEXEC, 0)
+		if err != nil {
+			return 0
+		}
+		defer unix.Close(fd)
+		mapping, err := unix.Mmap(fd, p.offset, int(p.length), unix.PROT_READ, unix.MAP_SHARED)
+		if err != nil {
+			return 0
+		}
+		defer unix.Munmap(mapping)
+		p.address = uintptr(unsafe.Pointer(&mapping[0]))
+	}
 	var pages [pieceBytes / 4096]byte
 	if _, _, errno := unix.Syscall(unix.SYS_MINCORE, p.address, p.length, uintptr(unsafe.Pointer(&pages))); errno != 0 {
 		return 0
@@ -118,9 +130,9 @@ func (p piece) evict() bool {
 		return false
 	}
 	defer unix.Close(fd)
-	// The first call drops the pages that this process has touched, and the second those that the
-	// kernel has only read ahead.
-	_, _, _ = unix.Syscall(unix.SYS_MADVISE, p.address, p.length, unix.MADV_PAGEOUT)
+	if p.address != 0 { // fadvise skips the pages that this process has touched through a mapping
+		_, _, _ = unix.Syscall(unix.SYS_MADVISE, p.address, p.length, unix.MADV_PAGEOUT)
+	}
 	_ = unix.Fadvise(fd, p.offset, int64(p.length), unix.FADV_DONTNEED)
 	return true
 }

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"commitlab/bench/machine/host"
+	"commitlab/engine/fsutil"
 )
 
 const evictedFileBytes = 1 << 20
@@ -43,7 +44,7 @@ func awaitCached(t *testing.T, dir string, want ...bool) {
 	t.Helper()
 	var got []bool
 	for range 3000 {
-		pieces, err := mappedPieces(dir)
+		pieces, err := piecesIn(dir)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -81,6 +82,22 @@ func TestEvictor_KeepsOnlyTheNewestPagesCached(t *testing.T) {
 		t.Skipf("needs to lock 1 MiB: %v", err)
 	}
 	awaitCached(t, dir, false, false, true, true)
+}
+
+func TestEvictor_EvictsFilesThatAreNotMapped(t *testing.T) {
+	dir := t.TempDir()
+	if host.VolumeOf(dir).FileSystem == "tmpfs" {
+		t.Skip("needs a temporary directory on a disk")
+	}
+	for _, name := range []string{"0", "1"} {
+		if err := fsutil.ReplaceFile(filepath.Join(dir, name), make([]byte, evictedFileBytes)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	awaitCached(t, dir, true, true)
+	e := StartEvictor(dir, 4*evictedFileBytes) // a quarter is for the log
+	defer e.Stop()
+	awaitCached(t, dir, false, true)
 }
 
 func TestEvictor_ReportsPagesThatCannotBeEvicted(t *testing.T) {
