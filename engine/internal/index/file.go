@@ -41,6 +41,7 @@ type File struct {
 	// slotsAreCold means that the slots are probably not in the page cache. It applies to a full
 	// file.
 	slotsAreCold atomic.Bool
+	onColdRead   func() // called after each read of a cold item or slot
 	// Only Step uses the following fields once the file is in the set.
 	writtenBackTo, droppedTo int64 // positions in the file
 	slotsEvicted             bool  // see evictSlots
@@ -51,12 +52,12 @@ type File struct {
 }
 
 // newFile returns a File for a mapped segment with header h. The File takes ownership of seg.
-func newFile(layout Layout, seg *segment.File, h Header) (*File, error) {
-	view, err := seg.View(0, layout.FileBytes())
+func (s *Set) newFile(seg *segment.File, h Header) (*File, error) {
+	view, err := seg.View(0, s.layout.FileBytes())
 	if err != nil {
 		return nil, fmt.Errorf("index: %w", err)
 	}
-	f := &File{layout: layout, seg: seg, view: view, mapped: view.Bytes()}
+	f := &File{layout: s.layout, onColdRead: s.countColdRead, seg: seg, view: view, mapped: view.Bytes()}
 	f.cacheHeader(h)
 	return f, nil
 }

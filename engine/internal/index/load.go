@@ -37,7 +37,7 @@ func (s *Set) load() (files []*File, err error) {
 		if err != nil {
 			return files, fmt.Errorf("index: %w", err)
 		}
-		f, err := newFile(s.layout, seg, listed.Header)
+		f, err := s.newFile(seg, listed.Header)
 		if err != nil {
 			return files, err
 		}

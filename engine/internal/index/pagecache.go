@@ -1,6 +1,7 @@
 package index
 
 import (
+	"os"
 	"slices"
 
 	"commitlab/engine/internal/segment"
@@ -52,6 +53,12 @@ func (s *Set) trimCache() {
 		return
 	}
 	files := s.Files()
+	if s.reloadedTooMuch() { // forget what was dropped, so that it is dropped again
+		s.reloaded.Store(0)
+		for _, f := range files {
+			f.droppedTo, f.slotsEvicted = 0, false
+		}
+	}
 	budget := s.opt.CachedBytes + s.BorrowedBytes()
 	budgetLeft := budget
 	slotBytes := s.layout.slotsEnd()
@@ -73,6 +80,16 @@ func (s *Set) trimCache() {
 		budgetLeft -= f.trimItems(budgetLeft)
 	}
 }
+
+// countColdRead accounts for a page that a search has probably read into the page cache.
+func (s *Set) countColdRead() {
+	s.reloaded.Add(int64(os.Getpagesize()))
+	if s.reloadedTooMuch() && s.opt.Wake != nil {
+		s.opt.Wake()
+	}
+}
+
+func (s *Set) reloadedTooMuch() bool { return s.reloaded.Load() > s.opt.CachedBytes/2 }
 
 // itemRange returns the positions in the file at which its items begin and end.
 func (f *File) itemRange() (begin, end int64) {
@@ -147,6 +164,7 @@ func (f *File) isCold(position int) bool { return int64(position) < f.coldBefore
 // mapping, and position is their position in the file. It uses a system call, because a page fault
 // would read far ahead, and Go's scheduler could not reuse the CPU meanwhile.
 func (f *File) readCold(mapped []byte, position int) []byte {
+	defer f.onColdRead()
 	b := make([]byte, len(mapped))
 	if _, err := f.seg.ReadAt(b, int64(position)); err != nil {
 		return mapped // fall back to the mapping, where a lasting error causes a memory fault

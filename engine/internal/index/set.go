@@ -57,8 +57,7 @@ type Options struct {
 
 	// Now returns the time for file names. If it is nil, time.Now is used.
 	Now func() time.Time
-	// Wake, if not nil, is called when an index file becomes full, to wake the background service
-	// that syncs it.
+	// Wake, if not nil, is called when Step has work: a full file to sync, or pages to drop.
 	Wake   func()
 	Logger *slog.Logger
 }
@@ -79,6 +78,7 @@ type Set struct {
 
 	durableMs    atomic.Int64
 	logStart     atomic.Int64 // the log offset last passed to DeleteBefore
+	reloaded     atomic.Int64 // bytes that searches have cached since the cold parts were last dropped
 	rolls        atomic.Int64
 	corruptFiles atomic.Int64
 	syncErr      atomic.Pointer[error]
@@ -163,7 +163,7 @@ func (s *Set) create(now time.Time) (*File, error) {
 		return nil, err
 	}
 	seg.Seal() // make the whole file readable
-	return newFile(s.layout, seg, h)
+	return s.newFile(seg, h)
 }
 
 // nextHeader returns the header for a new, empty file. As in RocketMQ, its times and offsets are
