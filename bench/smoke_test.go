@@ -13,7 +13,7 @@ import (
 	"commitlab/bench/target/configs"
 )
 
-func TestBenchmarks_ReportPercentilesWriteLogsAndCleanUp(t *testing.T) {
+func TestBenchmarks_ReportTimesWriteLogsAndCleanUp(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs every benchmark; not with -short")
 	}
@@ -27,7 +27,7 @@ func TestBenchmarks_ReportPercentilesWriteLogsAndCleanUp(t *testing.T) {
 		t.Errorf("the benchmarks left %v behind; error %v", left, err)
 	}
 	for _, config := range configs.All {
-		const numbers = `\s+2\s.* p50-ns/op.* p99-ns/op.* p99.9-ns/op`
+		const numbers = `\s+2\s.* ns/op`
 		result := regexp.MustCompile(`(?m)^Benchmark(\w+)/config=` + config.Name + `(/\w+=\w+)?\S*` + numbers)
 		var reported []string
 		for _, match := range result.FindAllStringSubmatch(string(out), -1) {
@@ -37,6 +37,21 @@ func TestBenchmarks_ReportPercentilesWriteLogsAndCleanUp(t *testing.T) {
 		if len(reported) == 0 || !slices.Equal(reported, logged) {
 			t.Errorf("%s has results for %q and histograms for %q, want the same\n%s",
 				config.Name, reported, logged, out)
+		}
+	}
+}
+
+func TestBenchmarks_ReportOnlyPercentilesWithEnoughOperations(t *testing.T) {
+	for operations, want := range map[string][]string{
+		"439x":  {"p50-ns"},
+		"4399x": {"p50-ns", "p99-ns"},
+		"4400x": {"p50-ns", "p99-ns", "p99.9-ns"},
+	} {
+		out, err := exec.Command(os.Args[0], "-test.run=^$", "-test.bench=Lookup$/plain", "-test.benchtime="+operations,
+			"-messages=100", "-dir", t.TempDir()).CombinedOutput()
+		got := regexp.MustCompile(`p[0-9.]+-ns`).FindAllString(string(out), -1)
+		if err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, want %q; error %v\n%s", operations, got, want, err, out)
 		}
 	}
 }

@@ -1,10 +1,10 @@
 package compare
 
 import (
-	"math"
 	"slices"
 
 	"commitlab/bench/result"
+	"commitlab/bench/result/hist"
 )
 
 // A Statistic is a percentile of a metric: 50, 99, 99.9, or 100 for the maximum.
@@ -54,20 +54,8 @@ func statisticsWith(metrics ...result.Metric) []Statistic {
 	return statistics
 }
 
-// MinValues returns how many values an estimate needs. A median needs six, the fewest that give it
-// a 95 % interval. The maximum needs one. Any other percentile needs enough for about four values
-// above it: 440 for p99 and 4,400 for p99.9.
-func (s Statistic) MinValues() int64 {
-	if s.Percentile == 50 {
-		return 6
-	}
-	if s.Percentile >= 100 {
-		return 1
-	}
-	const valuesAbove = 4.3999 // just below 4.4, so that a rounding error does not add a value
-	percentAbove := 100 - s.Percentile
-	return int64(math.Ceil(100 * valuesAbove / percentAbove))
-}
+// MinValues returns how many values an estimate needs.
+func (s Statistic) MinValues() int64 { return hist.MinValues(s.Percentile) }
 
 // getsVerdict reports whether a comparison of s has a verdict. All of the lab's own metrics do.
 // When logs are compared by tag, only the p99 does, which keeps false verdicts rare.

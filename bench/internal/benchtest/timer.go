@@ -13,6 +13,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"commitlab/bench/result"
+	"commitlab/bench/result/hist"
 )
 
 // A Timer collects the duration of every operation of a benchmark in a histogram. It is not safe
@@ -42,10 +43,14 @@ func (t *Timer) Record(d time.Duration) { Check(t.b, t.histogram.RecordValue(int
 // Report adds the percentiles to the benchmark's result, and writes the histogram if -hlog is set.
 // It also replaces ns/op with the mean of the recorded times, so work that only prepares an
 // operation is not included. Call it after the benchmark's loop.
+//
+// A percentile is omitted if there were too few operations to estimate it; see [hist.MinValues].
 func (t *Timer) Report() {
 	t.b.ReportMetric(t.histogram.Mean(), "ns/op")
 	for _, p := range []float64{50, 99, 99.9} {
-		t.b.ReportMetric(float64(t.histogram.ValueAtPercentile(p)), fmt.Sprintf("p%v-ns/op", p))
+		if t.histogram.TotalCount() >= hist.MinValues(p) {
+			t.b.ReportMetric(float64(t.histogram.ValueAtPercentile(p)), fmt.Sprintf("p%v-ns/op", p))
+		}
 	}
 	if *hlogDir != "" {
 		Check(t.b, t.writeLog())
