@@ -37,7 +37,7 @@ var (
 	mayUseSys = []string{
 		"commitlab/engine/mmap", "commitlab/engine/fsutil", "commitlab/bench/machine/host", "commitlab/bench/result",
 		"commitlab/bench/machine", "commitlab/bench/machine/disk", "commitlab/bench/target",
-		"commitlab/bench/explain", "commitlab/bench/explain/calltrace",
+		"commitlab/bench/explain", "commitlab/bench/explain/calltrace", "commitlab/bench/target/filestore",
 	}
 )
 

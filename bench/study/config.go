@@ -62,16 +62,30 @@ func (c *Command) UnmarshalYAML(decode func(any) error) error {
 // A Base is a built-in configuration.
 type Base struct {
 	Name, Doc string
-	IsEngine  bool // this module's store, as opposed to RocketMQ's
+	kind      storeKind
 }
+
+type storeKind int
+
+const (
+	otherStore  storeKind = iota // a user's program, or a running broker
+	engineStore                  // this module's engine
+	fileStore                    // package filestore
+	javaStore                    // RocketMQ
+)
 
 // Bases lists the built-in configurations.
 func Bases() (all []Base) {
 	for _, c := range configs.All {
-		all = append(all, Base{Name: c.Name, Doc: c.Doc, IsEngine: true})
+		all = append(all, Base{Name: c.Name, Doc: c.Doc, kind: engineStore})
 	}
+	all = append(all, Base{
+		Name: "file",
+		Doc:  "pwrite and pread; less work, because queues and keys stay in memory",
+		kind: fileStore,
+	})
 	for _, c := range rocketmq.Configs {
-		all = append(all, Base{Name: c.Name, Doc: c.Doc})
+		all = append(all, Base{Name: c.Name, Doc: c.Doc, kind: javaStore})
 	}
 	return all
 }
@@ -230,12 +244,14 @@ func (c Config) check(w workload.Spec) error {
 	case c.baseName() == "rocketmq" && w.DelayedShare > 0:
 		return errors.New("the workload has delayed messages, which the store of RocketMQ 5 does not deliver; " +
 			"use broker or rocketmq-4")
+	case c.baseName() == "file" && w.DelayedShare > 0:
+		return errors.New("the workload has delayed messages, which file does not support")
 	}
 	return nil
 }
 
 // Program validates a configuration and returns how to start its store. The executable is loadgen,
-// which serves the engine. The first call for a version of RocketMQ builds it, which takes about a
+// which serves the Go stores. The first call for a version of RocketMQ builds it, which takes about a
 // minute. The error wraps [target.ErrUnavailable] if the store cannot run on this machine.
 func Program(ctx context.Context, executable string, c result.Config) (target.Program, error) {
 	if c.Target != "" { // a running broker, which needs no starting
@@ -248,8 +264,12 @@ func Program(ctx context.Context, executable string, c result.Config) (target.Pr
 	switch {
 	case err != nil:
 		return target.Program{}, err
-	case base.IsEngine:
+	case base.kind == engineStore:
 		return enginestore.Program(executable, c.Base, c.Set)
+	case base.kind == fileStore && len(c.Set) > 0:
+		return target.Program{}, errors.New("file has no settings")
+	case base.kind == fileStore:
+		return target.Program{Command: []string{executable, "serve", "file"}}, nil
 	}
 	return rocketmq.Program(ctx, c.Base, c.Set)
 }

@@ -89,13 +89,11 @@ func newRunner(ctx context.Context, plan result.Study, o Options) (*runner, erro
 func (r *runner) prepareStores(ctx context.Context) error {
 	var invalidErrs, unavailableErrs []error
 	for _, c := range r.plan.Configs {
-		base, baseErr := findBase(c.Base) // Program reports an unknown base below
-		isRocketMQ := baseErr == nil && !base.IsEngine
-		isOtherStore := isRocketMQ || c.Base == "" // no base: a custom program or a running broker
-		if len(r.Profiles) > 0 && isOtherStore {
+		base, _ := findBase(c.Base) // Program reports an unknown base below
+		if len(r.Profiles) > 0 && base.kind != engineStore {
 			return InputError{fmt.Errorf("configuration %s: only this module's engine can be profiled", c.Name)}
 		}
-		if isRocketMQ {
+		if base.kind == javaStore {
 			r.setActivity(c.Name, "building, which takes about a minute the first time")
 		}
 		program, err := Program(ctx, r.Executable, c)

@@ -36,7 +36,7 @@ func MemoryLimit(w workload.Spec, v host.Volume, canEvict bool) (limit int64, ev
 	}
 	noCgroup := shortfallsIn(machine.CanLimitMemory())
 	if noCgroup != nil && !canEvict {
-		noCgroup[0].Reason += ", and eviction works only for the built-in Go store"
+		noCgroup[0].Reason += ", and eviction works only for the built-in Go stores"
 		return 0, false, noCgroup
 	}
 	return int64(w.Memory), noCgroup != nil, nil
@@ -46,7 +46,7 @@ func MemoryLimit(w workload.Spec, v host.Volume, canEvict bool) (limit int64, ev
 // some of them would be unfair.
 func allCanEvict(configs []result.Config) bool {
 	for _, c := range configs {
-		if base, err := findBase(c.Base); err != nil || !base.IsEngine || len(c.Command) > 0 {
+		if base, err := findBase(c.Base); err != nil || base.kind == javaStore || len(c.Command) > 0 {
 			return false
 		}
 	}
@@ -102,7 +102,7 @@ func Shortfalls(root string) ([]result.Shortfall, error) {
 	if evict {
 		memory = shortfallsIn(machine.CanLimitMemory())
 		memory[0].Feature = "cgroup"
-		memory[0].Reason += ", so memory is limited by eviction, and only for the built-in Go store"
+		memory[0].Reason += ", so memory is limited by eviction, and only for the built-in Go stores"
 	}
 	locking := shortfallsIn(machine.CanLock(int64(w.FileSize)))
 	// Read the kernel's counters once, to see which are missing.

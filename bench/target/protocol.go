@@ -215,7 +215,7 @@ type Setup struct {
 	// MemoryBytes is the memory for the store and its page cache, or 0 if it is not limited.
 	MemoryBytes int64 `json:"memory_bytes"`
 	// Evict says that no cgroup enforces MemoryBytes, so the process must evict the old part of its
-	// log from the page cache. It is set only for the built-in engine.
+	// log from the page cache. It is set only for the built-in Go stores.
 	Evict bool `json:"evict,omitempty"`
 	// These are the numbers of threads for puts, for the gets of tailing consumers, and for all
 	// other requests.
