@@ -58,6 +58,12 @@ func newLog(t *testing.T, change func(o *Options)) (*Log, *mmaptest.Heap) {
 			t.Error(err)
 		}
 	})
+	// Create each file only when an append asks for it, so that injected faults hit that append.
+	l.prealloc = segment.NewPrealloc(l.files.Dir(), &l.opt.Files, func() {
+		if tail := l.files.Last(); tail == nil || tail.WritePosition() > 0 {
+			_, _ = l.prealloc.Step(time.Time{}) // the append gets the error
+		}
+	})
 	return l, heap
 }
 
