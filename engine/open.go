@@ -235,11 +235,13 @@ func (s *Store) expectMappings(queues *consumequeue.Table) {
 }
 
 func (s *Store) mappingNeed(queues *consumequeue.Table) budget.MappingNeed {
+	queueFiles, mappedQueues := queues.Files()
 	return budget.EstimateMappings(budget.StoreFiles{
 		Dir:          s.dir,
 		LogFileBytes: s.opt.CommitLogFileBytes,
 		MaxLogBytes:  s.opt.MaxLogBytes,
-		Queues:       queues,
+		MappedQueues: mappedQueues,
+		QueueFiles:   queueFiles,
 		Indexed:      !s.opt.DisableIndex,
 	})
 }

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"commitlab/engine/fsutil"
-	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/storedir"
 )
 
@@ -20,7 +19,8 @@ type StoreFiles struct {
 	Dir          storedir.Layout
 	LogFileBytes int64
 	MaxLogBytes  int64 // 0 if there is no limit
-	Queues       *consumequeue.Table
+	MappedQueues int
+	QueueFiles   int  // of the mapped queues
 	Indexed      bool // dispatch also builds a key index
 }
 
@@ -45,9 +45,8 @@ func EstimateMappings(store StoreFiles) MappingNeed {
 		need.Log = max(need.Log, int(filesAtLimit))
 	}
 	need.NewFiles = 2 // the next log file, and one that is being deleted
-	var queueCount int
-	need.Queues, queueCount = store.Queues.Files()
-	need.NewFiles += queueCount // one new file for each queue
+	need.Queues = store.QueueFiles
+	need.NewFiles += store.MappedQueues // one new file for each queue
 	if store.Indexed {
 		need.Index = countFiles(store.Dir.IndexDir())
 		need.NewFiles++ // the next index file
