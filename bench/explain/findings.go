@@ -82,8 +82,9 @@ func (e *Explanation) newFinding(totals []Total) Finding {
 	f.Trouble = frequent || f.Longest >= LongStall
 	if f.Trouble {
 		// A cause that takes most of the time outranks any single stall, which it may have prolonged.
-		longest := min(f.Longest, time.Second)
-		f.severity = weight * max(share/troubleShare, longest.Seconds()/LongStall.Seconds())
+		const mostOfTheTime = 0.75
+		byLength := weight * min(f.Longest, time.Second).Seconds() / LongStall.Seconds()
+		f.severity = max(weight*share/troubleShare, min(byLength, mostOfTheTime/troubleShare))
 	}
 	return f
 }

@@ -95,6 +95,7 @@ func TestConclusion_BlamesWhatDelaysRequestsMost(t *testing.T) {
 		"a flush that hangs":        {[]stalls{{"FlushRealTimeSe", explain.Sync, 1, 5000}}, explain.Sync},
 		"one long stall":            {[]stalls{{"SendMessageThre", explain.Journal, 1, 300}}, explain.Journal},
 		"faults and a short pause":  {[]stalls{faults, {explain.Machine, explain.JVMPause, 1, 120}}, explain.FaultRead},
+		"faults and one long pause": {[]stalls{faults, {explain.Machine, explain.JVMPause, 1, 700}}, explain.FaultRead},
 		"faults on busy CPUs":       {[]stalls{faults, starved}, explain.FaultRead},
 		"busy CPUs prolong a pause": {[]stalls{starved, {explain.Machine, explain.JVMPause, 2, 200}}, explain.NoCPU},
 		"a long pause":              {[]stalls{starved, {explain.Machine, explain.Safepoint, 1, 900}}, explain.Safepoint},
