@@ -43,30 +43,38 @@ func (t *Table) mayPace(deadlineOffset int64) bool {
 	return t.pacingEnabled.Load() && t.logEnd() < deadlineOffset
 }
 
-// batchQueues is the number of queues that syncPaced syncs at once.
-const batchQueues = 4
+// These are the limits of the number of queues that syncPaced syncs at once.
+const (
+	minBatch = 4
+	maxBatch = 64
+)
 
 // syncPaced calls sync for all queues and returns the joined errors.
 //
 // Unless the store is opening or closing, it syncs the queues in small batches, so that a sync of
-// the log never waits for many of them. While the log grows, each batch is followed by a pause of
-// the same length. The queues then take at most half of the disk's time.
+// the log never waits for many of them. It aims to finish before the log has grown by
+// LogBytesPerSync.
 func (t *Table) syncPaced(queues []*NamedQueue, sync func(**NamedQueue) error) error {
 	var errs []error
-	for len(queues) > batchQueues && t.pacingEnabled.Load() {
-		began, logEnd := time.Now(), t.logEnd()
-		errs = append(errs, eachWithWorkers(batchQueues, queues[:batchQueues], sync))
-		queues = queues[batchQueues:]
-		if t.logEnd() > logEnd {
-			time.Sleep(min(time.Since(began), maxPause))
+	if len(queues) > minBatch && t.pacingEnabled.Load() {
+		// One more queue is due each time that the log grows by bytesPerQueue. If the syncs lag
+		// behind that schedule, the batches become larger.
+		logEndAtStart := t.logEnd()
+		bytesPerQueue := max(t.LogBytesPerSync()/int64(len(queues)), 1)
+		queuesSynced := 0
+		for len(queues) > 0 && t.pacingEnabled.Load() {
+			queuesDue := int((t.logEnd() - logEndAtStart) / bytesPerQueue)
+			backlog := queuesDue - queuesSynced
+			batchSize := max(backlog, minBatch)
+			batchSize = min(batchSize, maxBatch, len(queues))
+			errs = append(errs, eachWithWorkers(batchSize, queues[:batchSize], sync))
+			queues = queues[batchSize:]
+			queuesSynced += batchSize
 		}
 	}
 	errs = append(errs, eachParallel(queues, sync)) // any remaining queues, without pacing
 	return errors.Join(errs...)
 }
-
-// maxPause keeps a pause after a stall of the disk from delaying Close.
-const maxPause = time.Second
 
 // maxWriteBackTime ends writeBack if the log does not grow.
 const maxWriteBackTime = 500 * time.Millisecond
@@ -79,13 +87,13 @@ const maxWriteBackTime = 500 * time.Millisecond
 // maxWriteBackTime, or when the log reaches the offset that pacingDeadline returns.
 func (t *Table) writeBack(queues []*NamedQueue) {
 	managesPageCache := t.opt.CachedLogBytes > 0
-	worthwhile := managesPageCache && len(queues) > batchQueues
+	worthwhile := managesPageCache && len(queues) > minBatch
 	if !worthwhile || !t.pacingEnabled.Load() {
 		return
 	}
 	deadlineOffset := t.pacingDeadline()
 	began := time.Now()
-	for batch := range slices.Chunk(queues, batchQueues) {
+	for batch := range slices.Chunk(queues, minBatch) {
 		if !t.mayPace(deadlineOffset) || time.Since(began) > maxWriteBackTime {
 			return
 		}

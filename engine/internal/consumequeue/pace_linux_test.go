@@ -54,7 +54,7 @@ func unwrittenPages(t *testing.T, queues []*NamedQueue) (pages uint64) {
 // Sync asks for the end of the log just before its first batch of syncs, which lets the test count
 // the dirty pages at that moment.
 func TestSync_WritesQueuesBackBeforeTheFirstSync(t *testing.T) {
-	table, queues := newWrittenQueues(t, 2*batchQueues)
+	table, queues := newWrittenQueues(t, 2*minBatch)
 	unwritten := unwrittenPages(t, queues)
 	isSynced := func(q *NamedQueue) bool { return !q.hasUnsynced() }
 	began := time.Now()
@@ -64,7 +64,7 @@ func TestSync_WritesQueuesBackBeforeTheFirstSync(t *testing.T) {
 		}
 		expected := queues
 		if time.Since(began) > maxWriteBackTime { // on a busy disk, only one batch is certain
-			expected = queues[:batchQueues]
+			expected = queues[:minBatch]
 		}
 		unwritten = unwrittenPages(t, expected)
 		return 0
@@ -117,10 +117,10 @@ func TestWriteBack_IsSkippedOrEndsEarly(t *testing.T) {
 		change  func(*Table)
 		written int
 	}{
-		"a single batch":         {batchQueues, func(*Table) {}, 0},
-		"the store is closing":   {batchQueues + 1, (*Table).StopPacing, 0},
-		"the cache is unmanaged": {batchQueues + 1, func(table *Table) { table.opt.CachedLogBytes = 0 }, 0},
-		"the log grows too fast": {batchQueues + 1, outgrowAfterOneBatch, batchQueues},
+		"a single batch":         {minBatch, func(*Table) {}, 0},
+		"the store is closing":   {minBatch + 1, (*Table).StopPacing, 0},
+		"the cache is unmanaged": {minBatch + 1, func(table *Table) { table.opt.CachedLogBytes = 0 }, 0},
+		"the log grows too fast": {minBatch + 1, outgrowAfterOneBatch, minBatch},
 	} {
 		t.Run(name, func(t *testing.T) {
 			table, queues := newWrittenQueues(t, c.queues)

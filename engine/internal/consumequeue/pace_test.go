@@ -4,7 +4,6 @@ import (
 	"errors"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"commitlab/engine/mmap/mmaptest"
@@ -24,52 +23,42 @@ func TestFlusher_SyncsOnlyFewQueuesForEachLogFile(t *testing.T) {
 	}
 }
 
-// The end of the log is read between two batches, so the syncs between two such reads are one batch.
-func TestFlusher_SyncsInSmallBatchesHoweverFastTheLogGrows(t *testing.T) {
-	const queues = 6 * batchQueues
-	c := newCrowd(t, queues, 2, 100)
-	c.put(queues)
-	c.step(1) // creates the files, and syncs them with their file system
-	c.put(queues)
-	syncs := func() int { return c.calls(mmaptest.OpSync) }
-	first := syncs()
-	seen, largest, end := first, 0, int64(0)
-	c.logEnd = func() int64 {
-		if n := syncs() - seen; n > 0 {
-			seen, largest = seen+n, max(largest, n)
-			end += c.LogBytesPerSync()
-		}
-		return end
-	}
-	c.step(2)
-	c.logEnd()
-	if seen-first != queues || c.calls(mmaptest.OpSyncFS) != 1 || largest != batchQueues {
-		t.Errorf("%d syncs, at most %d at once, and %d of the file system", seen-first, largest, c.calls(mmaptest.OpSyncFS))
-	}
-}
-
-func TestSyncPaced_LeavesHalfOfTheTimeToAGrowingLog(t *testing.T) {
-	const batches, syncTime = 10, 8 * time.Millisecond
-	for growth, pauses := range map[int64]time.Duration{0: 0, 1: batches - 1} {
-		synctest.Test(t, func(t *testing.T) {
-			var end int64
-			table := &Table{logEnd: func() int64 { end += growth; return end }}
-			table.pacingEnabled.Store(true)
-			began := time.Now()
-			err := table.syncPaced(make([]*NamedQueue, batches*batchQueues), func(**NamedQueue) error {
-				time.Sleep(syncTime)
-				return nil
-			})
-			if got, want := time.Since(began), (batches+pauses)*syncTime; err != nil || got != want {
-				t.Errorf("with a growth of %d: took %v of virtual time, want %v; error %v", growth, got, want, err)
+// The pace is set between two batches, so the syncs between two calls of Appended are one batch.
+func TestFlusher_SyncsInBatchesThatFollowTheLog(t *testing.T) {
+	const queues = 6 * minBatch
+	for name, want := range map[string]struct {
+		growth  int64 // of the log during one batch, in shares of LogBytesPerSync for one queue
+		largest int
+	}{
+		"slow log": {0, minBatch},
+		"fast log": {2 * minBatch, 2 * minBatch},
+	} {
+		c := newCrowd(t, queues, 2, 100)
+		c.put(queues)
+		c.step(1) // creates the files, and syncs them with their file system
+		c.put(queues)
+		syncs := func() int { return c.calls(mmaptest.OpSync) }
+		first := syncs()
+		seen, largest, end := first, 0, int64(0)
+		c.logEnd = func() int64 {
+			if n := syncs() - seen; n > 0 {
+				seen, largest = seen+n, max(largest, n)
+				end += want.growth * c.LogBytesPerSync() / queues
 			}
-		})
+			return end
+		}
+		c.step(2)
+		c.logEnd()
+		if seen-first != queues || c.calls(mmaptest.OpSyncFS) != 1 || largest != want.largest {
+			t.Errorf("%s: %d syncs, at most %d at once, and %d of the file system",
+				name, seen-first, largest, c.calls(mmaptest.OpSyncFS))
+		}
 	}
 }
 
 // Each item takes as long as the log needs to grow by LogBytesPerSync, as on a saturated disk.
 func TestEachPaced_EndsWhenTheLogHasGrownTooFar(t *testing.T) {
-	c := newCrowd(t, 2*batchQueues, 2, 100)
+	c := newCrowd(t, 2*minBatch, 2, 100)
 	var started atomic.Int64
 	c.logEnd = func() int64 { return started.Load() * c.LogBytesPerSync() }
 	together := make(chan struct{})
