@@ -24,10 +24,9 @@ const maxHugePageWait = 100 * time.Millisecond
 // Flushing the writer's current page would write that page twice. It would also cause a page fault
 // in the next append, which can wait for the file system's journal.
 func (l *Log) awaitEndOfHugePage() flushPoint {
-	mapsHugePages := l.prefaulter != nil && l.prefaulter.UsesHugePages() && l.transientPool == nil
 	diskLags := l.Committed()-l.Flushed() >= l.policy.thresholdBytes+strideBytes
 	urgent := l.opt.SyncFlush || diskLags
-	if !mapsHugePages || urgent {
+	if !l.mapsHugePages() || urgent {
 		return endOfLog
 	}
 	// A writer that is fast enough to be given huge pages fills one within this time.
@@ -45,6 +44,11 @@ func (l *Log) awaitEndOfHugePage() flushPoint {
 		lastInPage = current
 	}
 	return endOfLog
+}
+
+// mapsHugePages reports whether appends are being written to huge pages of the mapping.
+func (l *Log) mapsHugePages() bool {
+	return l.prefaulter != nil && l.prefaulter.UsesHugePages() && l.transientPool == nil
 }
 
 // currentPoint returns the flush point at the end of the committed records.

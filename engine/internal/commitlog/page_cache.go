@@ -32,12 +32,6 @@ type rangeCall struct {
 	do             func(f *segment.File, pos, n int64) error
 }
 
-var startWriteback = rangeCall{
-	name:     "start writeback",
-	fallback: "the next flush writes the data",
-	do:       (*segment.File).StartWriteback,
-}
-
 // A PageCache is the background service that keeps the log's part of the page cache small and
 // clean. The kernel then rarely has to reclaim memory, which would stall the threads that need it.
 //
@@ -87,11 +81,20 @@ func (c *PageCache) Step(time.Time) (int, error) {
 		return 0, nil
 	}
 	c.writebackCursor = max(c.writebackCursor, l.Flushed()) // flushed data needs no writeback
-	handledBytes := c.processNextChunk(&c.writebackCursor, l.Committed(), startWriteback)
+	writeBack := rangeCall{name: "start writeback", fallback: "the next flush writes the data", do: c.startWriteback}
+	handledBytes := c.processNextChunk(&c.writebackCursor, l.Committed(), writeBack)
 	if l.readsDirectly.Load() { // otherwise old data can only be read through the page cache
 		handledBytes += c.dropOld()
 	}
 	return handledBytes, nil
+}
+
+// startWriteback starts writing [pos, pos+n) of f to the disk.
+func (c *PageCache) startWriteback(f *segment.File, pos, n int64) error {
+	if writesToMapping := c.log.transientPool == nil; writesToMapping && !c.log.mapsHugePages() {
+		_ = f.WriteProtect(pos, n) // a failure only costs time
+	}
+	return f.StartWriteback(pos, n)
 }
 
 // dropOld drops some old, flushed data from the page cache, and returns its size in bytes. Each

@@ -48,6 +48,19 @@ func (f *File) StartWriteback(pos, n int64) error {
 	return f.whileMapped(func() error { return f.withDescriptor(startWriteback) })
 }
 
+// WriteProtect makes the next write to each page of [pos, pos+n) take a page fault. Writeback
+// otherwise does that itself, but interrupts the other CPUs once per page to flush their TLBs. Here,
+// one flush covers the range. It fails for locked pages.
+func (f *File) WriteProtect(pos, n int64) error {
+	return f.whileMapped(func() error {
+		// This only clears the page table entries. The pages stay cached and dirty.
+		if err := f.region.Advise(pos, n, mmap.DontNeed); err != nil {
+			return err
+		}
+		return f.region.Populate(pos, n, mmap.PopulateRead)
+	})
+}
+
 // DropPages removes the pages of [pos, pos+n) from the page cache, except those that are dirty or
 // locked. Views of them remain valid, and fault the pages in again.
 func (f *File) DropPages(pos, n int64) error {
