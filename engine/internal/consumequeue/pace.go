@@ -49,27 +49,39 @@ const (
 	maxBatch = 64
 )
 
+// syncCostBytes is about how much a hard disk could write in the time that the sync of one queue
+// takes, which is two seeks.
+const syncCostBytes = 2 << 20
+
+// maxPause keeps a pause after a stall of the disk from delaying Close.
+const maxPause = time.Second
+
 // syncPaced calls sync for all queues and returns the joined errors.
 //
-// Unless the store is opening or closing, it syncs the queues in small batches, so that a sync of
-// the log never waits for many of them. It aims to finish before the log has grown by
-// LogBytesPerSync.
+// Unless the store is opening or closing, it syncs the queues in batches, so that a sync of the log
+// never waits for many of them. It aims to finish before the log has grown by LogBytesPerSync, but
+// allows at least syncCostBytes of log for each queue.
+//
+//   - Behind that schedule, the batches become larger.
+//   - Ahead of it, each batch is followed by a pause of the same length, as long as the log grows.
+//
+// The queues thus take at most half of the disk's time, or about as much as the log does.
 func (t *Table) syncPaced(queues []*NamedQueue, sync func(**NamedQueue) error) error {
+	if len(queues) <= minBatch || !t.pacingEnabled.Load() {
+		return eachParallel(queues, sync)
+	}
+	bytesPerQueue := max(t.LogBytesPerSync()/int64(len(queues)), syncCostBytes)
+	dueOffset := t.logEnd() // the next queue is due when the log reaches this offset
 	var errs []error
-	if len(queues) > minBatch && t.pacingEnabled.Load() {
-		// One more queue is due each time that the log grows by bytesPerQueue. If the syncs lag
-		// behind that schedule, the batches become larger.
-		logEndAtStart := t.logEnd()
-		bytesPerQueue := max(t.LogBytesPerSync()/int64(len(queues)), 1)
-		queuesSynced := 0
-		for len(queues) > 0 && t.pacingEnabled.Load() {
-			queuesDue := int((t.logEnd() - logEndAtStart) / bytesPerQueue)
-			backlog := queuesDue - queuesSynced
-			batchSize := max(backlog, minBatch)
-			batchSize = min(batchSize, maxBatch, len(queues))
-			errs = append(errs, eachWithWorkers(batchSize, queues[:batchSize], sync))
-			queues = queues[batchSize:]
-			queuesSynced += batchSize
+	for len(queues) > 0 && t.pacingEnabled.Load() {
+		began, logEndBefore := time.Now(), t.logEnd()
+		overdue := int((logEndBefore - dueOffset) / bytesPerQueue)
+		batchSize := min(max(overdue, minBatch), maxBatch, len(queues))
+		errs = append(errs, eachWithWorkers(batchSize, queues[:batchSize], sync))
+		queues = queues[batchSize:]
+		dueOffset += int64(batchSize) * bytesPerQueue
+		if logEnd := t.logEnd(); logEndBefore < logEnd && logEnd < dueOffset {
+			time.Sleep(min(time.Since(began), maxPause))
 		}
 	}
 	errs = append(errs, eachParallel(queues, sync)) // any remaining queues, without pacing
