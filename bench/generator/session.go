@@ -255,7 +255,9 @@ func (s *Session) finalChecks(ctx context.Context) error {
 // sessionErr combined with any error from stopping.
 func (s *Session) stopStore(sessionErr error) error {
 	if sessionErr == nil {
-		return s.store.Stop(s.plan.Timeout)
+		// A store may sync each of its files before it exits. With thousands of queues on a hard
+		// disk, that takes far longer than any request.
+		return s.store.Stop(4 * s.plan.Timeout)
 	}
 	if err := s.store.Stop(0); err != nil {
 		return fmt.Errorf("%w; %v", sessionErr, err)
