@@ -27,6 +27,7 @@ archives:
       - bench/study/builtin/*.yaml
       - engine/DESIGN.md
       - profiles/README.md
+      - scripts/ablation.yaml
       - results/*.md
       - results/reference-*/*.svg
 before:

@@ -10,7 +10,7 @@
 //	go test ./bench -run '^$' -bench . -count 6 | go tool benchstat -col /config -
 //
 // Idle and NewStore measure the resources that tuned uses when it has little to do. To write
-// another benchmark, copy one from append_test.go. README.md explains the flags and the results.
+// another benchmark, copy one from append_test.go. REFERENCE.md explains the flags.
 //
 // # Packages
 //

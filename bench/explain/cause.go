@@ -1,7 +1,7 @@
 package explain
 
-// A Cause says why time was lost, in the words that the reports print. bench/README.md says what each
-// means, and package report has its remedy.
+// A Cause says why time was lost, in the words that the reports print. bench/REFERENCE.md says what
+// each means, and package report has its remedy.
 type Cause string
 
 // These causes lie in the kernel or below it.

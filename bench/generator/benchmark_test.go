@@ -11,7 +11,7 @@ import (
 )
 
 // BenchmarkGenerator measures the lab itself: its CPU time per message, and the latency that it
-// reports for a store that only keeps messages in memory. The guide publishes the results.
+// reports for a store that only keeps messages in memory.
 func BenchmarkGenerator(b *testing.B) {
 	for _, c := range []struct {
 		groups int // without one, the store does next to nothing

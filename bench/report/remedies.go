@@ -6,8 +6,8 @@ import (
 	"commitlab/bench/explain"
 )
 
-// remedies says in Markdown what to try against each cause. To copy them to the table in the user
-// guide, run go test ./bench/report -run Readme -update.
+// remedies says in Markdown what to try against each cause. To copy them to the table in
+// bench/REFERENCE.md, run go test ./bench/report -run Readme -update.
 var remedies = map[explain.Cause]string{
 	explain.FaultRead: "Add memory, or read less old data. " +
 		"In RocketMQ, try `dataReadAheadEnable=false`. " +

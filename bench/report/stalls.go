@@ -116,7 +116,7 @@ func causesLegend(groups []causeGroup) []string {
 	if groups[len(groups)-1].operation == explain.Machine { // the machine's group always comes last
 		overlap += ` Those of "machine" overlap with the other rows.`
 	}
-	return []string{overlap, "What each cause means, and what to try: bench/README.md#causes"}
+	return []string{overlap, "What each cause means, and what to try: bench/REFERENCE.md#causes"}
 }
 
 // notableStalls selects up to limit stalls to show, and returns them longest first. To keep one

@@ -266,8 +266,8 @@ func TestSaveStalls_KeepsEveryProfileInsideTheDirectory(t *testing.T) {
 	}
 }
 
-func TestReadme_GuideHasEveryCauseWithItsRemedy(t *testing.T) {
-	guide := readFile(t, "../README.md")
+func TestReadme_ReferenceHasEveryCauseWithItsRemedy(t *testing.T) {
+	reference := readFile(t, "../REFERENCE.md")
 	causes := regexp.MustCompile(`Cause += "(.*)"`).FindAllStringSubmatch(readFile(t, "../explain/cause.go"), -1)
 	if len(causes) == 0 {
 		t.Fatal("found no cause")
@@ -275,10 +275,10 @@ func TestReadme_GuideHasEveryCauseWithItsRemedy(t *testing.T) {
 	for _, cause := range causes {
 		row := regexp.MustCompile(`(?m)^(\| ` + regexp.QuoteMeta(cause[1]) + ` \|.*\| ).* \|$`)
 		remedy := remedies[explain.Cause(cause[1])]
-		if remedy == "" || !row.MatchString(guide) {
-			t.Errorf("%q needs a remedy and a row in the guide", cause[1])
+		if remedy == "" || !row.MatchString(reference) {
+			t.Errorf("%q needs a remedy and a row in the reference", cause[1])
 		}
-		guide = row.ReplaceAllString(guide, "${1}"+remedy+" |")
+		reference = row.ReplaceAllString(reference, "${1}"+remedy+" |")
 	}
-	wantFile(t, "../README.md", guide)
+	wantFile(t, "../REFERENCE.md", reference)
 }

@@ -22,6 +22,7 @@ func readDocuments(t *testing.T) string {
 	for _, path := range []string{
 		"../../README.md",
 		"../../bench/README.md",
+		"../../bench/REFERENCE.md",
 		"../../bench/BROKER-BUSY.md",
 		"../../CONTRIBUTING.md",
 		"../../profiles/README.md",

@@ -15,7 +15,12 @@ import (
 // of the paths in the example.
 func TestReadme_CommandsWork(t *testing.T) {
 	var text []byte
-	for _, path := range []string{"../../README.md", "../../bench/README.md", "../../profiles/README.md"} {
+	for _, path := range []string{
+		"../../README.md",
+		"../../bench/README.md",
+		"../../bench/REFERENCE.md",
+		"../../profiles/README.md",
+	} {
 		document, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
