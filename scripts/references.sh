@@ -34,7 +34,7 @@ prepare() {
   cd "$checkout"
   [ -z "$(git status --porcelain)" ] || { echo "$checkout has been modified; see git status there" >&2; exit 2; }
   # The results record the commit, even if GOFLAGS says otherwise.
-  go build -buildvcs=true -o results/bin/ ./cmd/loadgen ./cmd/report
+  go build -buildvcs=true -o results/bin/ ./cmd/loadgen ./cmd/report ./bench/check
   PATH=$checkout/results/bin:$PATH
 }
 
@@ -58,7 +58,7 @@ measure() {
     mlock) loadgen study production --config plain,locked --blocks 6 --memory 16GiB --log-size 20GiB "${out[@]}" ;;
     capacity) loadgen study rocketmq --disk gp3 "${out[@]}" ;;
     benchmarks | profiles) "measure_$1" ;;
-    soak) loadgen soak --dir results ;;
+    soak) check soak --dir results ;;
   esac | tee "results/$1.txt"
 }
 
@@ -185,7 +185,7 @@ run_part() {
     0) attempt save "$1"
        [ "$code" = 0 ] || outcome="NOT SAVED: fix the cause, then run this part with MEASURE=no" ;;
     130) exit 130 ;;
-    *) outcome="NOT SAVED: loadgen exited with code $code; MEASURE=no saves what it measured" ;;
+    *) outcome="NOT SAVED: the command exited with code $code; MEASURE=no saves what it measured" ;;
   esac
 }
 

@@ -31,12 +31,8 @@ type commandLine struct {
 
 	Store storeCommand `cmd:"" group:"Store directories:" help:"Inspect or repair a store directory: stat, query, verify, dump, repair."`
 
-	Torture tortureCommand `cmd:"" group:"Crash tests:" help:"Crash a store repeatedly (kill signal, simulated power failure, full disk, failed sync) and check every acknowledged message. Exits with 1 if data was lost or corrupted."`
-	Soak    soakCommand    `cmd:"" group:"Crash tests:" help:"Run a workload at a fixed rate for a long time, periodically killing the store with kill -9 and restarting it. Exits with 1 if an acknowledged message is lost, a step misses the objective, or resource usage keeps growing."`
-
-	Serve        serveCommand        `cmd:"" hidden:"" help:"Run the store of a run. Used internally."`
-	EmulateDisk  emulateDiskCommand  `cmd:"" hidden:"" help:"Serve the emulated disk of a run. Used internally."`
-	TortureChild tortureChildCommand `cmd:"" hidden:"" help:"Run a store until it is killed. Used internally by the torture command."`
+	Serve       serveCommand       `cmd:"" hidden:"" help:"Run the store of a run. Used internally."`
+	EmulateDisk emulateDiskCommand `cmd:"" hidden:"" help:"Serve the emulated disk of a run. Used internally."`
 }
 
 // console holds the standard input, output and error streams of a command.

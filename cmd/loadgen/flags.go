@@ -134,14 +134,3 @@ type outputFlags struct {
 	Quiet  bool   `short:"q" help:"Show neither progress nor notes on standard error."`
 	Yes    bool   `help:"Load a running broker without asking for confirmation."`
 }
-
-// checkDir returns an error if a store cannot be created in the directory given by --dir.
-func checkDir(dir string) error {
-	if dir == "" {
-		return nil
-	}
-	if err := study.CheckWritable(dir); err != nil {
-		return usageError(fmt.Errorf("--dir: %w", err))
-	}
-	return nil
-}

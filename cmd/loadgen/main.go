@@ -20,11 +20,6 @@
 //	loadgen store stat DIR       inspect a store directory; the other store commands are
 //	                             query, verify, dump and repair
 //
-// Crash tests:
-//
-//	loadgen torture DIR          crash a store repeatedly and check its data
-//	loadgen soak                 load the engine for an hour, with a kill every 10 minutes
-//
 // Results go to standard output and progress to standard error. Progress is a bar on a terminal,
 // and otherwise a line at least every ten seconds. The --quiet flag turns it off.
 //

@@ -58,7 +58,6 @@ func TestReadme_CommandsWork(t *testing.T) {
 				checkStudyCommand(t, args)
 				return
 			}
-			t.Setenv(asProgram, "1") // for the child processes of torture
 			want := wantedExitCode(args)
 			var stdout, stderr bytes.Buffer
 			err := run(t.Context(), shortened(t, args, files), strings.NewReader(""), &stdout, &stderr)
@@ -101,7 +100,6 @@ func exampleFiles(t *testing.T) map[string]string {
 		"broker.conf":       "../../bench/target/brokerconf/testdata/tutorial.conf",
 		"~/store":           filepath.Join(dir, "default", "store"),
 		"/path/on/the/disk": filepath.Join(dir, "disk"),
-		"/tmp/torture":      filepath.Join(dir, "torture"),
 	}
 }
 
@@ -120,7 +118,7 @@ func checkStudyCommand(t *testing.T, args []string) {
 
 // shortened changes a command so that it finishes quickly and writes to temporary directories.
 func shortened(t *testing.T, args []string, files map[string]string) []string {
-	shorter := map[string]string{"5s": "200ms", "200": "1"}
+	shorter := map[string]string{"5s": "200ms"}
 	maps.Copy(shorter, files)
 	if args[0] == "run" && !slices.Contains(args, "--workload") {
 		args = append(args, "--workload", "small")
@@ -142,16 +140,6 @@ func shortened(t *testing.T, args []string, files map[string]string) []string {
 		if i := slices.Index(args, "-o"); i >= 0 {
 			args[i+1] = filepath.Join(t.TempDir(), "mine.yaml")
 		}
-	case "soak":
-		// Each of the four steps has a whole second for a single append, so that a busy machine meets
-		// the objective too.
-		load := filepath.Join(t.TempDir(), "slow.yaml")
-		if err := os.WriteFile(load, []byte("{rate: 0.1, groups: [{}], log: 2MiB, file: 1MiB}"), 0o666); err != nil {
-			t.Fatal(err)
-		}
-		return append(args, "--workload", load, "--duration", "4s", "--kill-every", "4s",
-			"--objective", "append=1m,end-to-end=1m",
-			"--set", "maxBodyBytes=8KiB", "--set", "indexSlots=1000", "--set", "indexItems=40000")
 	}
 	return args
 }

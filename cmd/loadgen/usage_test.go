@@ -54,17 +54,6 @@ func TestUsage_RejectsInvalidFlagsBeforeWriting(t *testing.T) {
 		{"explain --pid 1 quick", "--pid"},
 		{"explain --pid 1 --disk gp3", "--pid"},
 		{"explain --pid 1 --duration 0s", "--duration"},
-		{"torture t --rounds=-1", "at least one round"},
-		{"torture t --acks 0", "one put"},
-		{"torture t --from=-1", "negative"},
-		{"torture t --from " + most, "want at most 67108863"}, // once reported false data loss
-		{"torture t --duration=-1s", "negative"},
-		{"torture t --seed=-1", "--seed: "},
-		{"torture t --max-log=-1", "is not a size"},
-		{"torture t --max-log 99999999999GiB", "--max-log: "},
-		{"torture t --rounds 0", "at least one round"},
-		{"torture t --max-log 1", ""},
-		{"torture t --large --max-log 4MiB", "--large"},
 	} {
 		t.Run(c.args, func(t *testing.T) { wantUsageError(t, c.want, strings.Fields(c.args)...) })
 	}
@@ -79,7 +68,6 @@ func TestUsage_RejectsReadOnlyDirectories(t *testing.T) {
 	wantUsageError(t, "/proc", "run", "--dir", "/proc")
 	wantUsageError(t, "/proc", "run", "--out", "/proc")
 	wantUsageError(t, "/proc", "study", "--out", "/proc", "--dir", t.TempDir())
-	wantUsageError(t, "cannot start the crash test in this directory", "torture", "/proc/new")
 }
 
 func TestStudy_ResumesOnlyWithItsPlanAndBuildAndWithoutLinks(t *testing.T) {

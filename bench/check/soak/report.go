@@ -65,7 +65,7 @@ func (r *Report) verdicts() []verdict {
 	}
 	return []verdict{
 		r.messagesVerdict(),
-		r.objectiveVerdict(),
+		r.putsVerdict(),
 		r.leakVerdict(memory),
 		r.leakVerdict(descriptors),
 		r.leakVerdict(mappings),
@@ -116,26 +116,28 @@ func (r *Report) auditVerdict() verdict {
 	return verdict{"audit", passedIf(a.Clean()), evidence}
 }
 
-// objectiveVerdict checks that every step met the objective. A miss is excused if CPU time stolen
-// by the hypervisor explains it.
-func (r *Report) objectiveVerdict() verdict {
-	missed := r.misses()
-	limits := r.options.Plan.Objective
-	evidence := fmt.Sprintf("%v; the p99 limits are %v and %v", missed, limits.PutP99, limits.EndToEndP99)
-	allExcused := len(missed.list) == missed.excusedCount
-	return verdict{"objective", passedIf(allExcused), evidence}
+// putsVerdict checks that no put failed. A store that rejects its load would pass the other checks.
+func (r *Report) putsVerdict() verdict {
+	var count int64
+	var first string
+	for _, l := range r.lives {
+		for _, step := range l.steps {
+			count += step.FailedPuts
+			first = cmp.Or(first, step.FirstFailure)
+		}
+	}
+	if count > 0 {
+		return verdict{"puts", failed, fmt.Sprintf("%d puts failed, the first with %q", count, first)}
+	}
+	return verdict{"puts", passed, "no put failed"}
 }
 
-// Text writes the report to out: the number of missed steps, the load and the machine, the missed
-// steps, the latencies and the resource use of each life (one process of the store), and the
-// outcome of each check.
+// Text writes the report to out: the load and the machine, the latencies and the resource use of
+// each life (one process of the store), and the outcome of each check.
 func (r *Report) Text(out io.Writer) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	missed := r.misses()
-	fmt.Fprintf(w, "%v.\n\n", missed)
 	r.writeConditions(w)
-	missed.writeTable(w)
-	fmt.Fprintln(w, "\nlife\tappends\tsteps met\tappend p99\tappend max\tend-to-end p99\trestart\tread back")
+	fmt.Fprintln(w, "\nlife\tappends\tappend p99\tappend max\tend-to-end p99\trestart\tread back")
 	for i, l := range r.lives {
 		fmt.Fprintf(w, "%d\t%s\n", i+1, l.latencyRow())
 	}
@@ -174,7 +176,7 @@ func (r *Report) writeResources(w io.Writer) {
 // latencyRow returns the cells of a life's row in the table of latencies, separated by tabs. Each
 // latency is that of the worst step.
 func (l life) latencyRow() string {
-	var puts, stepsMet int64
+	var puts int64
 	var putP99, putMax, endToEndP99 time.Duration
 	for _, step := range l.steps {
 		put := step.Latency[result.Append]
@@ -182,11 +184,8 @@ func (l life) latencyRow() string {
 		putP99 = max(putP99, put.P99)
 		putMax = max(putMax, put.Max)
 		endToEndP99 = max(endToEndP99, step.Latency[result.EndToEnd].P99)
-		if step.MetObjective {
-			stepsMet++
-		}
 	}
-	return fmt.Sprintf("%s\t%d of %d\t%s\t%s\t%s\t%s\t%s", chart.Count(puts), stepsMet, len(l.steps),
+	return fmt.Sprintf("%s\t%s\t%s\t%s\t%s\t%s", chart.Count(puts),
 		formatDuration(putP99), formatDuration(putMax), formatDuration(endToEndP99),
 		formatDuration(l.reopenTime), chart.Count(l.messagesReadBack))
 }

@@ -2,9 +2,9 @@
 // store's process is killed under load and replaced at regular intervals. The time that one process
 // spends under load is called a "life".
 //
-// A soak run checks that no acknowledged message is lost, that every step of a few seconds meets
-// the objective, and that the use of memory, file descriptors, mappings and disk space does not
-// keep growing. CONTRIBUTING.md gives the rules.
+// A soak run checks that no put fails, that no acknowledged message is lost, and that the use of
+// memory, file descriptors, mappings and disk space does not keep growing. CONTRIBUTING.md gives
+// the rules. It reports latencies, but sets no limit on them.
 package soak
 
 import (
@@ -59,7 +59,7 @@ func (o Options) Check(dir string) error {
 	free := int64(host.VolumeOf(dir).AvailableBytes)
 	switch {
 	case len(o.Plan.Steps) != 1:
-		return fmt.Errorf("workload %s: got %d steps, but a soak run needs one fixed rate; give it with --rate",
+		return fmt.Errorf("workload %s: got %d steps, but a soak run needs one fixed rate",
 			load.Name, len(o.Plan.Steps))
 	case load.DelayedShare > 0:
 		return fmt.Errorf("workload %s: delayed is %v, but a soak run does not support delayed messages, because they may be delivered twice after a restart; set delayed to 0",

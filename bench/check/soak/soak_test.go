@@ -44,11 +44,10 @@ func optionsFor(t *testing.T, load workload.Spec, rate float64, set map[string]s
 		t.Fatal(err)
 	}
 	plan := generator.Plan{
-		Workload:  load,
-		Program:   program,
-		Dir:       t.TempDir(),
-		Steps:     load.StepLoads([]float64{rate}),
-		Objective: result.DefaultObjective,
+		Workload: load,
+		Program:  program,
+		Dir:      t.TempDir(),
+		Steps:    load.StepLoads([]float64{rate}),
 	}
 	return Options{Plan: plan, Store: store, Progress: func(time.Duration, int, result.Step) {}}
 }
@@ -208,15 +207,16 @@ func TestVerdicts_SayWhenLivesAreTooShortForTheLeakCheck(t *testing.T) {
 	}
 }
 
-func TestVerdicts_FailOnOneMissedStepAndOnFaults(t *testing.T) {
+func TestVerdicts_FailOnAFailedPutAndOnFaultsButNotOnLatency(t *testing.T) {
 	r := healthyHour(t, func(*sample, int, int) {})
-	r.lives[2].steps = []result.Step{{MetObjective: true}, {MetObjective: true}}
+	slow := result.Step{Latency: map[result.Metric]result.Summary{result.Append: {P99: time.Minute}}}
+	r.lives[2].steps = []result.Step{slow, slow}
 	if r.Failed() {
-		t.Errorf("steps that met the objective failed the run: %v", r.verdicts())
+		t.Errorf("slow steps failed the run: %v", r.verdicts())
 	}
-	r.lives[2].steps[1] = result.Step{FailedPuts: 1, MissedCriteria: []result.Criterion{result.NoFailedPut}}
+	r.lives[2].steps[1] = result.Step{FailedPuts: 1}
 	r.audit.FaultCount, r.audit.Faults = 1, make([]audit.Fault, 1)
-	if got, want := withOutcome(r, failed), []string{"objective", "audit"}; !slices.Equal(got, want) {
+	if got, want := withOutcome(r, failed), []string{"puts", "audit"}; !slices.Equal(got, want) {
 		t.Errorf("the checks %v failed, want %v", got, want)
 	}
 }
@@ -240,31 +240,5 @@ VmFlags: mr mw me
 `)
 	if count != 2 || bytes != 60000<<10 || err != nil {
 		t.Errorf("got %d mappings with %d KiB, and the error %v; want 2 with 60000 KiB", count, bytes>>10, err)
-	}
-}
-
-func TestVerdicts_ExcuseOnlyLatencyThatUnusualStolenTimeCovers(t *testing.T) {
-	const excess = 30 * time.Millisecond
-	for name, c := range map[string]struct {
-		usual, stolen time.Duration
-		failedPuts    int64
-		excused       bool
-	}{
-		"covered":       {stolen: excess, excused: true},
-		"not covered":   {stolen: excess - 1},
-		"only late":     {},
-		"always stolen": {usual: 10 * excess, stolen: 10 * excess},
-		"a failed put":  {stolen: excess, failedPuts: 1},
-	} {
-		r := healthyHour(t, func(*sample, int, int) {})
-		slow := result.Summary{P99: r.options.Plan.Objective.PutP99 + excess}
-		usual := result.Step{MetObjective: true, Usage: result.Usage{StolenCPU: c.usual}}
-		r.lives[0].steps = []result.Step{usual, usual, {
-			FailedPuts: c.failedPuts, Usage: result.Usage{StolenCPU: c.stolen},
-			Latency: map[result.Metric]result.Summary{result.Append: slow, result.Lateness: slow},
-		}}
-		if r.Failed() == c.excused {
-			t.Errorf("%s: got %v, want excused %v", name, r.objectiveVerdict(), c.excused)
-		}
 	}
 }

@@ -23,11 +23,11 @@ type checker struct {
 
 // Checks counts the verifications that the crash test performed.
 type Checks struct {
-	Records int64 `json:"records"` // records read by log offset and compared byte for byte
-	ByQueue int64 `json:"byQueue"` // messages read by topic, queue and queue offset
-	ByTag   int64 `json:"byTag"`
-	ByKey   int64 `json:"byKey"` // queries by key or unique key
-	Audits  int64 `json:"audits"`
+	Records int64 // records read by log offset and compared byte for byte
+	ByQueue int64 // messages read by topic, queue and queue offset
+	ByTag   int64
+	ByKey   int64 // queries by key or unique key
+	Audits  int64
 }
 
 // errLogLimitTooSmall means that retention deleted records before they could be checked. It

@@ -88,15 +88,15 @@ func (s Session) killsInBatch() bool {
 
 // A Round is the plan for the child processes that run between two checks of the store.
 type Round struct {
-	Number         int       `json:"round"`
-	OptionSet      string    `json:"set"`
-	Sessions       []Session `json:"sessions"`
-	CheckOverrides Overrides `json:"check"` // options used when the store is opened for the check
+	Number         int
+	OptionSet      string
+	Sessions       []Session
+	CheckOverrides Overrides // options used when the store is opened for the check
 	// Corruption, if not empty, is applied to old data after the check, and is then undone.
-	Corruption Corruption `json:"corruption,omitempty"`
+	Corruption Corruption
 	// Command names the store command to kill in this round of the crash test, if any. If it
 	// is set, the OptionSet, Sessions and CheckOverrides fields are unused.
-	Command string `json:"command,omitempty"`
+	Command string
 }
 
 // planRound returns the plan for one round of the crash test. The plan depends only on the

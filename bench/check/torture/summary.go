@@ -9,44 +9,39 @@ import (
 	"text/tabwriter"
 )
 
-// Schema identifies the version of the JSON encoding of a Summary.
-const Schema = "commitlab/torture/4"
-
 // A Summary holds the results of the crash test.
 type Summary struct {
-	Schema     string  `json:"schema"`
-	Dir        string  `json:"dir"`
-	Seed       uint64  `json:"seed"`
-	FirstRound int     `json:"from"`
-	Rounds     int     `json:"rounds"` // completed rounds, including one with a violation
-	NextRound  int     `json:"next"`   // round at which to resume
-	Seconds    float64 `json:"seconds"`
+	Seed       uint64
+	FirstRound int
+	Rounds     int // completed rounds, including one with a violation
+	NextRound  int // round at which to resume
+	Seconds    float64
 
-	Sessions   map[Ending]int   `json:"sessions"`
-	Acked      int64            `json:"acked"`
-	FailedPuts map[Ending]int64 `json:"failedPuts"` // by the session's ending, not by cause
-	Stored     int              `json:"stored"`     // records in the store at the end
-	LogBytes   int64            `json:"logBytes"`   // final size of the commit log
-	Deleted    int              `json:"deleted"`    // records deleted by retention
-	Delivered  int              `json:"delivered"`  // delayed messages delivered
-	Checks     Checks           `json:"checks"`
+	Sessions   map[Ending]int
+	Acked      int64
+	FailedPuts map[Ending]int64 // by the session's ending, not by cause
+	Stored     int              // records in the store at the end
+	LogBytes   int64            // final size of the commit log
+	Deleted    int              // records deleted by retention
+	Delivered  int              // delayed messages delivered
+	Checks     Checks
 	// Disturbances counts how often each additional adverse condition was tested, such as a deleted
 	// index file or a shortage of space.
-	Disturbances map[string]int `json:"disturbances"`
+	Disturbances map[string]int
 	// Kills counts the rounds by the moment of the kill. It is used only with
 	// Options.KillCommands.
-	Kills map[string]int `json:"kills,omitempty"`
+	Kills map[string]int
 	// Lost counts the unsynced messages that crashes lost, which is allowed. Each key is an option
 	// set, followed by ", power failure" if the page cache was lost.
-	Lost       map[string]int `json:"lost"`
-	Violations []Violation    `json:"violations"`
+	Lost       map[string]int
+	Violations []Violation
 }
 
 // A Violation describes a round of the crash test in which the store failed a check.
 type Violation struct {
-	Round Round    `json:"round"`
-	Texts []string `json:"texts"`
-	Store string   `json:"store"` // directory where the failed store is kept
+	Round Round
+	Texts []string
+	Store string // directory where the failed store is kept
 }
 
 // addSession adds the results of one child process, including the number of messages that its crash

@@ -84,15 +84,12 @@ func Run(ctx context.Context, o Options) (*Summary, error) {
 		return nil, err
 	}
 	summary := &Summary{
-		Schema:       Schema,
-		Dir:          o.Dir,
 		Seed:         o.Seed,
 		FirstRound:   firstRound,
 		NextRound:    firstRound,
 		Sessions:     make(map[Ending]int),
 		FailedPuts:   make(map[Ending]int64),
 		Disturbances: make(map[string]int),
-		Violations:   []Violation{}, // [] instead of null in JSON
 		Kills:        make(map[string]int),
 		Lost:         make(map[string]int),
 	}

@@ -1,5 +1,5 @@
-# The workload of loadgen soak. Every step must meet the objective, so it stays well below the limits of
-# the machine: its lagging group reads four times catchUp from the disk. production.yaml explains the fields.
+# The workload of "go run ./bench/check soak". It stays well below the limits of the machine. Its
+# lagging group reads four times catchUp from the disk. production.yaml explains the fields.
 name: soak
 
 topics: 16

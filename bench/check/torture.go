@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"strconv"
 	"time"
@@ -25,22 +26,19 @@ type tortureCommand struct {
 	Large    bool          `xor:"mode" help:"Write up to about 100 MiB to a new store in each round, to reach what a store does only with large files and at high rates. Ignores --acks."`
 	Expiry   bool          `xor:"mode" help:"Use a new store with many queues and a very short log in each round, so that records are deleted before their queue entries are synced."`
 	Commands bool          `xor:"mode" help:"Kill the command 'store repair' instead of a running store. Each round uses a new store."`
-	Format   string        `default:"text" enum:"text,json" help:"Output format: text or json."`
-	Quiet    bool          `short:"q" help:"Do not show progress."`
 	Fault    torture.Fault `hidden:"" default:"" enum:",lie,drop,abandon" help:"Inject a fault that the checks must detect."`
 }
 
-// Run repeatedly crashes and checks a store, and prints the report. It returns an error (exit code
-// 1) if data was lost or corrupted.
-func (c *tortureCommand) Run(ctx context.Context, con console) error {
+// Run repeatedly crashes and checks a store, and prints the report. It returns an error if data was
+// lost or corrupted.
+func (c *tortureCommand) Run(ctx context.Context, env environment) error {
 	if err := c.checkCounts(); err != nil {
-		return usageError(err)
+		return err
 	}
 	maxLogBytes, err := c.maxLogBytes()
 	if err != nil {
-		return usageError(fmt.Errorf("--max-log: %w", err))
+		return fmt.Errorf("--max-log: %w", err)
 	}
-	display := newProgress(con.stderr, c.Quiet, int64(c.Rounds), con.statusEvery)
 	outcome, err := torture.Run(ctx, torture.Options{
 		Dir:          c.Dir,
 		Seed:         c.Seed,
@@ -54,32 +52,17 @@ func (c *tortureCommand) Run(ctx context.Context, con console) error {
 		KillCommands: c.Commands,
 		Fault:        c.Fault,
 		ChildCommand: func(ctx context.Context) *exec.Cmd {
-			return exec.CommandContext(ctx, executablePath(), "torture-child")
+			return exec.CommandContext(ctx, env.executable, "torture-child")
 		},
 		Progress: func(done int, round torture.Round) {
-			display.setWorkDone(int64(done), "round %d (%d of %d): %s", round.Number, done+1, c.Rounds, round)
+			fmt.Fprintf(env.stderr, "round %d (%d of %d): %s\n", round.Number, done+1, c.Rounds, round)
 		},
 	})
-	display.close()
-	if errors.Is(err, torture.ErrDirectory) {
-		return usageError(err)
-	}
 	if outcome == nil { // the test could not start
 		return err
 	}
-	return c.reportOutcome(con, outcome, err)
-}
-
-// reportOutcome prints the summary, even if runErr ended the test early. After an error or a
-// violation, it returns an error that says how to resume the test or to repeat the failed round.
-func (c *tortureCommand) reportOutcome(con console, outcome *torture.Summary, runErr error) error {
-	var printErr error
-	if c.Format == "json" {
-		printErr = writeJSON(con.stdout, outcome)
-	} else {
-		printErr = con.printWrapped(outcome.Text)
-	}
-	if err := errors.Join(runErr, printErr); err != nil {
+	// Even after an error, outcome describes the completed rounds.
+	if err := errors.Join(err, outcome.Text(env.stdout)); err != nil {
 		return fmt.Errorf("%w; resume with: %s", err, report.Quote(c.commandForRounds(outcome.NextRound, c.Rounds)))
 	}
 	if len(outcome.Violations) > 0 {
@@ -122,8 +105,11 @@ func (c *tortureCommand) maxLogBytes() (int64, error) {
 // commandForRounds returns a command line with which the user can resume or repeat the test,
 // starting at round number from. It includes the flags of c that affect what a round does.
 func (c *tortureCommand) commandForRounds(from, rounds int) []string {
-	words := loadgenCommand("torture", c.Dir, "--seed", strconv.FormatUint(c.Seed, 10), "--acks", strconv.Itoa(c.Acks),
-		"--from", strconv.Itoa(from), "--rounds", strconv.Itoa(rounds))
+	words := []string{
+		"go", "run", "./bench/check", "torture", c.Dir,
+		"--seed", strconv.FormatUint(c.Seed, 10), "--acks", strconv.Itoa(c.Acks),
+		"--from", strconv.Itoa(from), "--rounds", strconv.Itoa(rounds),
+	}
 	if c.MaxLog != "" {
 		words = append(words, "--max-log", c.MaxLog)
 	}
@@ -146,4 +132,4 @@ func (c *tortureCommand) commandForRounds(from, rounds int) []string {
 type tortureChildCommand struct{}
 
 // Run operates a store as instructed on standard input, until the process is crashed.
-func (tortureChildCommand) Run(con console) error { return torture.Child(con.stdin, con.stdout) }
+func (tortureChildCommand) Run() error { return torture.Child(os.Stdin, os.Stdout) }
