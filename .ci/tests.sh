@@ -3,11 +3,13 @@
 
 # tests FLAG… PACKAGE… TESTFLAG…: runs go test, and records the results for no_test_was_left_out.
 # It fails if a test fails or if a -run pattern selects nothing. Write a FLAG as -name=value.
+# It leaves vet to the static checks.
 tests() {
   local shown='.Test == null and .Output != "PASS\n"' # a line for each package
   if [[ " $* " == *" -v "* ]]; then shown=true; fi
 
-  if ! go test -json "$@" | tee "$out/tests.json" | jq -j --unbuffered "select($shown) | .Output // empty"; then
+  if ! go test -json -vet=off -count=1 "$@" | tee "$out/tests.json" |
+    jq -j --unbuffered "select($shown) | .Output // empty"; then
     [ "$shown" = true ] || print_failed_tests
     rerun_failed_packages "$@"
     exit 1
@@ -37,6 +39,16 @@ rerun_failed_packages() {
       printf '\n== %s: fails again\n' "$package"
     fi
   done
+}
+
+# Prints the fuzz targets for which no input has passed. Without -fuzz, a target runs its seed
+# corpus, and passes if that is empty.
+fuzz_targets_without_inputs() {
+  jq -r --null-input '
+    [inputs | select(.Test // "" | startswith("Fuzz")) | .Target = (.Test | split("/")[0])]
+    | group_by([.Package, .Target])[]
+    | select(any(.Action == "pass" and .Test != .Target) | not)
+    | "\(.[0].Package): \(.[0].Target) ran no input"' "$out/all-tests.json"
 }
 
 # no_test_was_left_out NAME…: fails if a test or subtest skipped and passed in no other call of

@@ -2,6 +2,7 @@
 # Checks the store and the lab on a stock Debian 12 (Linux 6.1, systemd, cgroup v2), in QEMU.
 #
 #   scripts/guest/run.sh [SCRIPT]
+#   scripts/guest/run.sh --image     only builds the image
 #
 # SCRIPT runs as root in the guest; the default is checks.sh. It finds engine/ and bench/ in /opt,
 # and loadgen and the binaries of the tests that depend on the kernel in /opt/bin. The guest has no
@@ -13,7 +14,7 @@
 #
 # It needs root, an x86-64 machine, and the packages qemu-system-x86, debootstrap and e2fsprogs.
 set -euo pipefail
-script=$(realpath "${1:-$(dirname "$0")/checks.sh}")
+script=$(realpath -- "${1:-$(dirname "$0")/checks.sh}")
 cd "$(dirname "$0")/../.."
 dir=${GUEST_DIR:-/var/cache/commitlab-guest}
 silence_seconds=${GUEST_SILENCE_SECONDS:-600}
@@ -67,6 +68,7 @@ if [ "$(cat "$dir/recipe" 2> /dev/null)" != "$recipe" ]; then
   wait $! || { tail -n 20 "$dir/build.log" >&2; exit 1; }
   echo "$recipe" > "$dir/recipe"
 fi
+[ "${1-}" != --image ] || exit 0
 
 # One archive is read much faster through 9p than many files.
 export CGO_ENABLED=0 GOOS=linux GOARCH=amd64
