@@ -83,7 +83,8 @@ func TestSoak_ReportsLatenciesAndRemovesItsStore(t *testing.T) {
 		t.Fatal(err)
 	}
 	stdout, stderr, err := call(t, "soak --dir disk --workload slow.yaml --duration 1s --kill-every 1s "+
-		"--set maxBodyBytes=8KiB --set indexSlots=1000 --set indexItems=40000 --set appendStallTimeout=1m")
+		"--set maxBodyBytes=8KiB --set indexSlots=1000 --set indexItems=40000 "+
+		"--set appendStallTimeout=1m --set putTimeout=1m")
 	if err != nil || !strings.Contains(stdout, "append p99") {
 		t.Fatalf("error %v; stdout:\n%s\nstderr:\n%s", err, stdout, stderr)
 	}
