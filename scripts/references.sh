@@ -56,7 +56,7 @@ measure() {
     writer) loadgen study production --pressure page-writer=100MB/s --blocks 6 "${out[@]}" ;;
     journal) loadgen explain production --config plain --disk gp3 --disk gp3,fs=xfs "${out[@]}" ;;
     mlock) loadgen study production --config plain,locked --blocks 6 --memory 16GiB --log-size 20GiB "${out[@]}" ;;
-    capacity) loadgen study rocketmq --disk gp3 "${out[@]}" ;;
+    capacity) loadgen study capacity --config rocketmq,plain,tuned --disk gp3 "${out[@]}" ;;
     benchmarks | profiles) "measure_$1" ;;
     soak) check soak --dir results ;;
   esac | tee "results/$1.txt"

@@ -129,11 +129,8 @@ func (t *Table) comparesRateOf(row int) bool {
 // config returns the configuration with a name, which must exist.
 func (t *Table) config(name string) result.Config { return t.Study.Configs[t.Study.ConfigIndex(name)] }
 
-// compareConfigs adds the latency comparisons between the configurations to t.Comparisons. It skips
+// compareConfigs adds one latency comparison between the configurations to t.Comparisons. It skips
 // the configurations that test a single technique, because compareTechniques compares those.
-//
-// Normally, one comparison holds all configurations. In a condition (a variant of the study with
-// its own workload or pressure), the last configuration is compared with each other one separately.
 func (t *Table) compareConfigs() {
 	var sides []Side
 	for _, row := range t.Rows {
@@ -146,15 +143,7 @@ func (t *Table) compareConfigs() {
 		return // nothing to compare here; the study is about its techniques
 	}
 	var noTechnique *result.Technique
-	inCondition := t.Disk.Condition.Name != ""
-	if len(sides) <= 1 || !inCondition {
-		t.addComparison(noTechnique, sides)
-		return
-	}
-	last := len(sides) - 1
-	for _, other := range sides[:last] {
-		t.addComparison(noTechnique, []Side{other, sides[last]})
-	}
+	t.addComparison(noTechnique, sides)
 }
 
 // addComparison compares the latencies of the sides under a load that they all reached, and appends

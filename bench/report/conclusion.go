@@ -14,7 +14,7 @@ import (
 // configuration, and gives the losses next to the wins.
 func studyConclusion(tables []*compare.Table) string {
 	techniques := techniqueClauses(compare.Effects(tables))
-	if len(techniques) > 0 && tables[0].Disk.Condition.Name != "" {
+	if len(techniques) > 0 && hasConditions(tables) {
 		return sentence(techniques) // the overview shows nothing else
 	}
 	var rates, failed []string

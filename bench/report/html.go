@@ -121,6 +121,9 @@ func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) err
 
 		Conclusion: studyConclusion(tables),
 	}
+	if hasConditions(tables) {
+		p.Before = describeConditions(tables)
+	}
 	for _, t := range tables {
 		for _, c := range t.Comparisons {
 			p.addLatencies(c, configColors(t))

@@ -12,7 +12,7 @@ import (
 	"commitlab/bench/result"
 )
 
-// An overview is the answer of a study with conditions: one table for all of them.
+// An overview is the answer of a study that tests techniques in conditions: one table for all.
 type overview struct {
 	Title      string
 	Grid       *grid
@@ -20,25 +20,26 @@ type overview struct {
 	Conditions []string // say what each one is
 }
 
-// newOverview summarizes in one table a study that ran under several named conditions, such as
-// different workloads. If the study tests techniques (single changes, such as mlock), the table
-// shows their effects. Otherwise it compares the configurations in each condition. The result is
-// nil if the study has no conditions, or if there is nothing to show.
+// newOverview summarizes the effects of a study's techniques (single changes, such as mlock). The
+// result is nil if the study has no conditions, or if no technique was measured.
 func newOverview(tables []*compare.Table, withIntervals bool) *overview {
-	if tables[0].Disk.Condition.Name == "" {
+	if !hasConditions(tables) {
 		return nil
 	}
-	o := techniquesOverview(tables, withIntervals)
-	if len(o.Grid.Rows) == 0 {
-		o = matrixOverview(tables, withIntervals)
-	}
-	if len(o.Grid.Rows) == 0 {
+	g := techniquesGrid(tables, withIntervals)
+	if len(g.Rows) == 0 {
 		return nil
 	}
-	o.Notes = overviewNotes(tables)
-	o.Conditions = describeConditions(tables)
-	return o
+	return &overview{
+		Title:      "Latency with each technique vs without it",
+		Grid:       g,
+		Notes:      overviewNotes(tables),
+		Conditions: describeConditions(tables),
+	}
 }
+
+// hasConditions reports whether each table is a named variation of the study, rather than a disk.
+func hasConditions(tables []*compare.Table) bool { return tables[0].Disk.Condition.Name != "" }
 
 // overviewNotes returns the caveats of the comparisons in all conditions. Stolen CPU time and a
 // late generator get one note each, which lists the affected conditions.
@@ -81,11 +82,11 @@ func describeConditions(tables []*compare.Table) []string {
 	return slices.Concat(conditions, workloads, []string{machineLine}, describeEviction(tables))
 }
 
-// techniquesOverview returns a table with a row for each technique (a single change, such as
+// techniquesGrid returns a table with a row for each technique (a single change, such as
 // mlock). The row shows its gain and its cost. The gain is its effect on the latency that it should
 // improve, in the condition that it is intended for. The cost is its worst effect on any latency in
 // the study's first condition.
-func techniquesOverview(tables []*compare.Table, withIntervals bool) *overview {
+func techniquesGrid(tables []*compare.Table, withIntervals bool) *grid {
 	g := newGrid(
 		leftAligned+"technique", leftAligned+"condition",
 		leftAligned+"should help", leftAligned+"effect", // the gain
@@ -109,37 +110,7 @@ func techniquesOverview(tables []*compare.Table, withIntervals bool) *overview {
 			longestAppendsCell(effect.Intended),
 		})
 	}
-	return &overview{Title: "Latency with each technique vs without it", Grid: g}
-}
-
-// matrixOverview returns a table that compares one configuration with the others in each condition
-// of a study. A row stands for one condition and one baseline, and has a verdict for each latency
-// statistic. The table is empty unless all comparisons are about the same configuration.
-func matrixOverview(tables []*compare.Table, withIntervals bool) *overview {
-	names := []string{leftAligned + "condition"}
-	for _, s := range compare.Statistics {
-		names = append(names, leftAligned+statisticName(s))
-	}
-	g := newGrid(append(names, leftAligned+"longest append")...)
-	var comparedConfigs []string
-	for _, t := range tables {
-		for _, c := range t.Comparisons {
-			if len(c.Sides) < 2 || c.Technique != nil { // techniques have their own overview
-				continue
-			}
-			baseline, compared := c.Sides[0], c.Sides[1]
-			comparedConfigs = result.AppendNew(comparedConfigs, compared.Name)
-			cells := []cell{{Text: t.Disk.Condition.Name + ", vs " + baseline.Name, Legend: []fact{serviceLegend}}}
-			for i := range compare.Statistics {
-				cells = append(cells, verdictCell(c.Rows[i], withIntervals))
-			}
-			g.Rows = append(g.Rows, append(cells, longestAppendsCell(c)))
-		}
-	}
-	if len(comparedConfigs) != 1 { // one title would not describe all rows
-		return &overview{Grid: new(grid)}
-	}
-	return &overview{Title: "Latency of " + comparedConfigs[0] + " in each condition", Grid: g}
+	return g
 }
 
 // verdictCell formats the verdict of a row that compares one configuration with the baseline.

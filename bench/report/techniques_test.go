@@ -1,8 +1,8 @@
 package report
 
 import (
-	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"commitlab/bench/compare"
@@ -82,15 +82,15 @@ func TestOverview_ShowsACostThatIsInconclusive(t *testing.T) {
 	}
 }
 
-func TestOverview_ComparesTheLastConfigurationWithEachOther(t *testing.T) {
+func TestText_ShowsEachConditionIfThereAreNoTechniques(t *testing.T) {
 	r := inConditions(
 		oneLoad(synthetic(6, model{"plain", 20_000}, model{"other", 20_000}, model{"tuned", 400_000})),
 		oneLoad(synthetic(6, model{"plain", 400_000}, model{"tuned", 20_000})))
-	var got []string
-	for _, row := range newOverview(analyze(t, r), false).Grid.Rows {
-		got = append(got, row[1].Class)
-	}
-	if want := []string{"better", "better", "worse"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+	r.Study.Disks[1].Condition.Pressure = "cpu-hog=2"
+	text := render(t, wide.Text, analyze(t, r))
+	for _, want := range []string{"appends/s in condition 0", "appends/s in condition 1", "cpu-hog=2"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("%q is missing in:\n%s", want, text)
+		}
 	}
 }

@@ -37,9 +37,8 @@ func (a *answer) addLatencies(c *compare.Comparison) {
 }
 
 // Text writes the summary of a study for a terminal: the conclusion, the results, the warnings, the
-// legend and the setup. If the study ran under several named conditions (such as different
-// workloads), the results are one overview table. Otherwise they are the rates and latencies on each
-// disk.
+// legend and the setup. If the study tests techniques in several conditions, the results are one
+// overview table. Otherwise they are the rates and latencies on each disk or in each condition.
 func (out Terminal) Text(w io.Writer, tables []*compare.Table) error {
 	a := &answer{Terminal: out}
 	a.addProse(studyConclusion(tables))
@@ -73,6 +72,9 @@ func (a *answer) addDisks(tables []*compare.Table) (setup []string) {
 			inTitle = pressureSizes(c)
 		}
 	}
+	if hasConditions(tables) {
+		return describeConditions(tables)
+	}
 	method := describeMethod(tables)
 	if completeBlocks(tables) > 1 {
 		method = "Medians of " + method
@@ -104,7 +106,7 @@ func (a *answer) addRates(t *compare.Table) {
 }
 
 // Provisional writes the main values of a study that is still running: the overview if it has
-// conditions, the highest rates if it searches for them, and otherwise the latencies.
+// one, the highest rates if it searches for them, and otherwise the latencies.
 func (out Terminal) Provisional(w io.Writer, tables []*compare.Table) error {
 	a := &answer{Terminal: out}
 	blocks := human.Count(tables[0].Study.Blocks, "block")

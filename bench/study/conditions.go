@@ -15,7 +15,6 @@ import (
 // A condition is a variation of a study. Each field that is set replaces that of the study.
 type condition struct {
 	Name     string         `yaml:"name"`
-	Disk     string         `yaml:"disk"`
 	Workload workloadField  `yaml:"workload"`
 	Rate     workload.Rates `yaml:"rate"`
 	Pressure string         `yaml:"pressure"`
@@ -58,9 +57,6 @@ func (s *Spec) setConditions(conditions []condition, dir string) error {
 func (s Spec) withCondition(c condition) Spec {
 	s.conditions = nil // the copy is planned like a study without conditions
 	s.Pressure = cmp.Or(c.pressure, s.Pressure)
-	if c.Disk != "" {
-		s.Disks = []string{c.Disk}
-	}
 	if c.Workload != (workloadField{}) { // the condition has a workload of its own
 		if c.workload.NeedsLadder() { // it has no rates, so it inherits those of the study
 			c.workload.Rate = s.Workload.Rate
@@ -82,7 +78,7 @@ func (s Spec) withCondition(c condition) Spec {
 }
 
 // planConditions adds the conditions of s to its plan. A condition is a variation of the study,
-// such as a slower disk or another workload. Each is planned like a study of its own, and becomes
+// such as another workload or more pressure. Each is planned like a study of its own, and becomes
 // one entry of plan.Disks. These entries replace the study's own disks.
 //
 // A condition in which no configuration runs is left out.

@@ -31,9 +31,9 @@
 //	latencies: [end_to_end]                  # compared in addition to the usual ones
 //	objective: append=20ms,end-to-end=100ms
 //	pressure: page-writer=200MB/s
-//	conditions:                              # variations, each with one disk and one rate
+//	conditions:                              # variations; they need a single disk and rate
 //	  - {name: default}
-//	  - {name: slow, disk: gp3, workload: durable, rate: 5k, pressure: cpu-hog=1}
+//	  - {name: busy, workload: durable, rate: 5k, pressure: cpu-hog=1}
 //
 // Relative paths start at the directory of the study file.
 package study

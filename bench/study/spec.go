@@ -37,7 +37,6 @@ type Spec struct {
 
 	rates            workload.Rates // of the study itself, not of its workload; may be empty
 	conditions       []condition
-	randomWorkload   bool           // the workload follows from the seed
 	unfittedWorkload *workload.Spec // the workload of a study file that has fitDisks, or nil
 }
 
@@ -48,16 +47,6 @@ func CheckBlocks(n int) error {
 		return fmt.Errorf("got %d, want 1 to %d", n, most)
 	}
 	return nil
-}
-
-// SetSeed sets the random seed of the study. If the study file asks for a random workload
-// ("workload: drawn"), SetSeed also generates that workload from the seed; see [workload.Draw].
-func (s *Spec) SetSeed(seed uint64) (err error) {
-	s.Seed = seed
-	if s.randomWorkload {
-		s.Workload, err = workload.Draw(seed)
-	}
-	return err
 }
 
 // SetRates replaces the steps of the workload with one step for each rate. If rates is empty, the

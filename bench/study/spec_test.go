@@ -45,10 +45,29 @@ func TestBuiltin_StudiesAreValid(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		oneRate := slices.Contains([]string{"quick", "production", "techniques", "conditions"}, name)
+		oneRate := slices.Contains([]string{"quick", "production", "techniques"}, name)
 		p, err := s.plan(host.Facts{}, Options{})
 		if err != nil || p.Name != name || (p.Blocks == singleRateBlocks) != oneRate {
 			t.Errorf("%s: plan %+v, error %v", name, p, err)
+		}
+	}
+}
+
+func TestBuiltin_StudiesAcceptRocketMQ(t *testing.T) {
+	for _, name := range Builtin {
+		s, err := Load(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.SelectConfigs([]string{"rocketmq", "tuned"})
+		p, err := s.plan(host.Facts{}, Options{})
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+		for _, d := range p.Disks {
+			if !d.RunsConfig("rocketmq") {
+				t.Errorf("%s does not run rocketmq%s", name, d.LabelSuffix())
+			}
 		}
 	}
 }
@@ -97,11 +116,10 @@ func TestRun_RejectsAnInvalidStudyBeforeWriting(t *testing.T) {
 		"configs: [{name: a, base: tuned, conf: b}]":            "want broker",
 		"configs: [{name: a, base: tuned, set: {colour: red}}]": "colour",
 
-		one + "conditions: [{name: a}]":                         "one of each",
-		one + "conditions: [{name: a}, {name: a}]":              "twice",
-		one + "conditions: [{name: a, pressure: wind}]":         "wind",
-		one + "conditions: [{name: a, rate: 1k, disk: floppy}]": "floppy",
-		"configs: [{name: tuned, in: [nowhere]}]":               "nowhere",
+		one + "conditions: [{name: a}]":                 "one of each",
+		one + "conditions: [{name: a}, {name: a}]":      "twice",
+		one + "conditions: [{name: a, pressure: wind}]": "wind",
+		"configs: [{name: tuned, in: [nowhere]}]":       "nowhere",
 
 		"configs: [{name: tuned, technique: {helps: append}}]":                          "name is missing",
 		"configs: [{name: tuned, technique: {name: a, helps: put}}]":                    "helps",
@@ -166,8 +184,9 @@ func TestPlan_ConditionsReplaceOnlyWhatTheySet(t *testing.T) {
 configs: [{name: plain, in: [b]}, {name: tuned}]
 blocks: 1
 rate: 5k
+disks: [gp3]
 pressure: cpu-hog=1
-conditions: [{name: a, workload: {topics: 3}}, {name: b, disk: gp3, rate: 2k, pressure: cpu-hog=2}]
+conditions: [{name: a, workload: {topics: 3}}, {name: b, rate: 2k, pressure: cpu-hog=2}]
 `}), "ext4")}
 	var err error
 	if r.setups, err = setupsOf(r.plan); err != nil {
@@ -175,7 +194,7 @@ conditions: [{name: a, workload: {topics: 3}}, {name: b, disk: gp3, rate: 2k, pr
 	}
 	a := r.setups[0]
 	offered := a.workload.StepLoads(nil)[0].Offered
-	if a.workload.Topics != 3 || offered != 5000 || a.pressure.CPUHogs != 1 || a.Model != nil {
+	if a.workload.Topics != 3 || offered != 5000 || a.pressure.CPUHogs != 1 || a.Model == nil {
 		t.Errorf("the first condition is %#v", a)
 	}
 	b := r.setups[1]

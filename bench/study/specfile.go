@@ -72,7 +72,7 @@ func (w workloadField) load(dir string) (workload.Spec, error) {
 var builtin embed.FS
 
 // Builtin lists the names of the built-in studies, starting with the default.
-var Builtin = []string{"quick", "production", "capacity", "rocketmq", "techniques", "conditions", "drawn"}
+var Builtin = []string{"quick", "production", "techniques", "capacity"}
 
 // Load returns a built-in study, or reads a study file. The study's default name is that of its
 // file.
@@ -114,13 +114,12 @@ func parse(data []byte, dir string) (Spec, error) {
 		return Spec{}, err
 	}
 	s := Spec{
-		Name:           f.Name,
-		Doc:            f.Doc,
-		Seed:           f.Seed,
-		Configs:        f.Configs,
-		Disks:          f.Disks,
-		Latencies:      f.Latencies,
-		randomWorkload: f.Workload.source == "drawn",
+		Name:      f.Name,
+		Doc:       f.Doc,
+		Seed:      f.Seed,
+		Configs:   f.Configs,
+		Disks:     f.Disks,
+		Latencies: f.Latencies,
 	}
 	var errs []error
 	check := func(field string, err error) {
@@ -141,11 +140,7 @@ func parse(data []byte, dir string) (Spec, error) {
 		check("configs", s.Configs[i].resolvePaths(dir))
 	}
 	var workloadErr error
-	if s.randomWorkload {
-		workloadErr = s.SetSeed(f.Seed) // draws the workload
-	} else {
-		s.Workload, workloadErr = f.Workload.load(dir)
-	}
+	s.Workload, workloadErr = f.Workload.load(dir)
 	check("workload", workloadErr)
 	if f.Rate != nil {
 		s.SetRates(*f.Rate)

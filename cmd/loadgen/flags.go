@@ -22,7 +22,7 @@ type planFlags struct {
 	Duration  *workload.Duration `placeholder:"TIME" help:"The duration of each step, except the holds of a search. Default: the workload's, or 1.5s."`
 	Objective string             `placeholder:"LIMITS" help:"The p99 latencies that a step must meet. Default: the study's, or append=50ms,end-to-end=200ms."`
 	Pressure  string             `placeholder:"KINDS" help:"Interference during the runs, such as held-readers=8,page-writer=200MB/s; see loadgen list."`
-	Seed      *uint64            `placeholder:"N" help:"Seed for the messages, the order of the runs, and the workload of the study drawn."`
+	Seed      *uint64            `placeholder:"N" help:"Seed for the messages and the order of the runs."`
 
 	Memory      *workload.Bytes     `placeholder:"SIZE" help:"Limit the store's memory and page cache, such as 4GiB; 0 for no limit. Default: the workload's."`
 	LogSize     *workload.Bytes     `placeholder:"SIZE" help:"The size of the commit log, at least two files. Default: the workload's."`
@@ -45,7 +45,7 @@ func (f *planFlags) overrideSpec(s *study.Spec) error {
 		s.SetDisks(f.Disk)
 	}
 	if f.Seed != nil {
-		check("--seed", s.SetSeed(*f.Seed))
+		s.Seed = *f.Seed
 	}
 	if f.Workload != "" {
 		check("--workload", f.applyWorkload(s))
