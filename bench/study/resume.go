@@ -1,7 +1,6 @@
 package study
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,15 +14,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// Resume performs the missing runs of the study in the result directory at path, on the machine
-// that started it. It ignores o.Out, o.Shard and o.Resume, and otherwise behaves as [Run] does.
-func Resume(ctx context.Context, path string, o Options) (*result.Result, error) {
-	o.Dir = cmp.Or(o.Dir, filepath.Join(path, ".."))
-	return resume(ctx, path, o.prepareMachine(), o)
-}
-
-// resume performs the missing runs of the result at path, if the machine has not changed.
-func resume(ctx context.Context, path string, facts host.Facts, o Options) (*result.Result, error) {
+// resume performs the missing runs of the result at path, which findResumable has chosen.
+func resume(ctx context.Context, path string, o Options) (*result.Result, error) {
 	if err := checkLinks(path); err != nil {
 		return nil, InputError{fmt.Errorf("cannot resume %s: %w", path, err)}
 	}
@@ -32,9 +24,6 @@ func resume(ctx context.Context, path string, facts host.Facts, o Options) (*res
 		return nil, InputError{err}
 	}
 	defer dir.Close()
-	if err := checkSameMachine(saved.Study.Machine, facts); err != nil {
-		return nil, InputError{fmt.Errorf("cannot resume %s: %w; start a new study", path, err)}
-	}
 	r, err := newRunner(ctx, saved.Study, o)
 	if err != nil {
 		return nil, err
@@ -68,6 +57,7 @@ func (o Options) findResumable(plan result.Study) string {
 		}
 		return path
 	}
+	o.tellUser("%s has no result of this plan to resume, so a new study starts", o.Out)
 	return ""
 }
 

@@ -74,7 +74,7 @@ func Run(ctx context.Context, s Spec, o Options) (*result.Result, error) {
 	}
 	if o.Resume {
 		if path := o.findResumable(plan); path != "" {
-			return resume(ctx, path, plan.Machine, o)
+			return resume(ctx, path, o)
 		}
 	}
 	r, err := newRunner(ctx, plan, o)

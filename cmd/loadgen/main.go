@@ -5,7 +5,7 @@
 //	loadgen                      run the built-in study "quick" (about 2 minutes)
 //	loadgen --disk gp3           the same on an emulated cloud volume
 //	loadgen study FILE|NAME      run a study file or a built-in study
-//	loadgen study RESULT         resume an interrupted study
+//	loadgen study ... --resume   continue the study that the same command line started
 //	loadgen run --config NAME    find the highest rate of one configuration
 //	loadgen run --target ADDR    the same for a RocketMQ broker that is already running
 //	loadgen explain [STUDY]      name the causes of the stalls in a study, or in that of a result

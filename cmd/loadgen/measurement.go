@@ -29,8 +29,9 @@ var holdForTests time.Duration
 type measurement struct {
 	console
 	outputFlags
-	args        []string          // the command line
-	failIfWorse *commandline.Gate // nil without --fail-if-worse
+	args          []string          // the command line
+	failIfWorse   *commandline.Gate // nil without --fail-if-worse
+	resumeCommand []string          // nil for a single run, which has nothing to resume
 }
 
 // runAndReport calls runStudy while showing its progress, and prints the result. If the study ends
@@ -61,8 +62,11 @@ func (m measurement) runAndReport(ctx context.Context, runStudy func(study.Optio
 		return err
 	}
 	if err != nil {
-		printErr := m.showUnfinished(r)
-		return fmt.Errorf("%w; resume with: %s", errors.Join(err, printErr), m.resumeCommand(r))
+		err = errors.Join(err, m.showUnfinished(r))
+		if m.resumeCommand == nil {
+			return err
+		}
+		return fmt.Errorf("%w; resume with: %s", err, report.Quote(m.resumeCommand))
 	}
 	// Even if some runs failed, the result is printed and checked for regressions.
 	return errors.Join(runFailure(r), m.saveAndPrint(r), m.checkRegression(r))
@@ -77,18 +81,6 @@ func (m measurement) showUnfinished(r *result.Result) error {
 		printErr = out.Provisional(m.stderr, tables)
 	}
 	return errors.Join(printErr, out.Partial(m.stderr, r.PartialRuns()))
-}
-
-// resumeCommand returns the command line that continues an unfinished study.
-func (m measurement) resumeCommand(r *result.Result) string {
-	resume := loadgenCommand("study", r.Dirs[0])
-	if m.failIfWorse != nil {
-		resume = append(resume, "--fail-if-worse", fmt.Sprint(m.failIfWorse.Percent))
-	}
-	if m.Dir != "" {
-		resume = append(resume, "--dir", m.Dir)
-	}
-	return report.Quote(resume)
 }
 
 // checkPlan rejects a study in advance if --fail-if-worse is given but the study cannot detect a

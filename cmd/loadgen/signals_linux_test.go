@@ -121,12 +121,12 @@ func TestStudy_KeepsItsRunsAndResumesAfterASignal(t *testing.T) {
 			before := s.wantNothingLeft(t)
 			_, last, _ := strings.Cut(s.stderr.String(), "block 2 of 2")
 			hasTable := strings.Contains(strings.ToLower(last), "provisional")
-			if before.Runs[0].Status != result.OK || !hasTable || !strings.Contains(last, before.Dirs[0]) {
+			if before.Runs[0].Status != result.OK || !hasTable || !strings.Contains(last, " --resume\n") {
 				t.Errorf("the first run is %s; want it kept, a table, and how to resume:\n%s",
 					before.Runs[0].Status, last)
 			}
 
-			if output, err := process(t, "study", before.Dirs[0]).CombinedOutput(); err != nil {
+			if output, err := process(t, "study", s.file, "--out", s.out, "--resume").CombinedOutput(); err != nil {
 				t.Fatalf("%v:\n%s", err, output)
 			}
 			after := s.wantNothingLeft(t)

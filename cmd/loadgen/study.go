@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"reflect"
 	"strconv"
 	"strings"
 
@@ -19,7 +18,7 @@ import (
 
 // studyCommand runs a new study or resumes an existing one.
 type studyCommand struct {
-	Study string `arg:"" default:"quick" help:"A study file (YAML), the name of a built-in study, or the result directory of a study to resume."`
+	Study string `arg:"" default:"quick" help:"A study file (YAML), or the name of a built-in study."`
 	planFlags
 	Blocks *int   `placeholder:"N" help:"How often each configuration runs. A verdict needs at least 6. Default: 9 for one rate, and 6 for several."`
 	Shard  string `placeholder:"I/N" help:"Run only part I of N: every Nth block, starting with block I. All parts need the same --out, and the report command combines them. With auto/N, I is the task of a Slurm job array."`
@@ -28,20 +27,8 @@ type studyCommand struct {
 	outputFlags
 }
 
-// Run resumes the study if the argument is a result directory, and otherwise starts it with the
-// changes that the flags give. It prints the study's answer.
+// Run performs the study with the changes that the flags give, and prints its answer.
 func (c *studyCommand) Run(ctx context.Context, con console, parsed *kong.Context) error {
-	m := measurement{console: con, outputFlags: c.outputFlags, args: parsed.Args, failIfWorse: c.FailIfWorse}
-	if isResultDir(c.Study) {
-		changesPlan := c.Blocks != nil || c.Shard != "" || !reflect.ValueOf(c.planFlags).IsZero()
-		if changesPlan {
-			return usageError(fmt.Errorf("cannot change the plan of %s when resuming it; give only --dir, --format, --quiet and --yes, or start a new study",
-				c.Study))
-		}
-		return m.runAndReport(ctx, func(o study.Options) (*result.Result, error) {
-			return study.Resume(ctx, c.Study, o)
-		})
-	}
 	spec, err := study.Load(c.Study)
 	if err != nil {
 		return usageError(err)
@@ -57,6 +44,11 @@ func (c *studyCommand) Run(ctx context.Context, con console, parsed *kong.Contex
 	}
 	if err := errors.Join(c.overrideSpec(&spec), blocksErr, shardErr); err != nil {
 		return usageError(err)
+	}
+	m := measurement{console: con, outputFlags: c.outputFlags, args: parsed.Args, failIfWorse: c.FailIfWorse}
+	m.resumeCommand = loadgenCommand(parsed.Args...)
+	if !c.Resume {
+		m.resumeCommand = append(m.resumeCommand, "--resume")
 	}
 	return m.runAndReport(ctx, func(o study.Options) (*result.Result, error) {
 		o.Shard = shard

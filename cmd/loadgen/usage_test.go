@@ -72,21 +72,36 @@ func TestUsage_RejectsReadOnlyDirectories(t *testing.T) {
 
 func TestStudy_ResumesOnlyWithItsPlanAndBuildAndWithoutLinks(t *testing.T) {
 	out, victim := t.TempDir(), filepath.Join(t.TempDir(), "victim")
-	_, stderr, code := call(t, time.Hour, "study", writeStudy(t, "blocks: 1", targettest.Store{}), "--out", out)
+	file := writeStudy(t, "blocks: 1", targettest.Store{})
+	_, stderr, code := call(t, time.Hour, "study", file, "--out", out)
 	if code != exitOK {
 		t.Fatalf("exit code %d:\n%s", code, stderr)
 	}
 	dir := readResult(t, out).Dirs[0]
-	wantUsageError(t, "cannot change the plan", "study", dir, "--rate", "5k")
+	wantUsageError(t, "--resume", "study", dir)
 
-	_, err := study.Resume(t.Context(), dir, study.Options{Executable: tinyFile})
-	if exitCode(err) != exitUsage || !strings.Contains(err.Error(), "build was") {
-		t.Errorf("resuming with another build: got %v, want a usage error", err)
+	_, stderr, code = call(t, time.Hour, "study", file, "--out", out, "--resume", "--seed", "7")
+	if results, _ := os.ReadDir(out); code != exitOK || len(results) != 2 {
+		t.Errorf("with another plan: exit code %d and the results %v, want a new one:\n%s", code, results, stderr)
+	}
+
+	spec, err := study.Load(file)
+	must(t, err)
+	var notes string
+	r, err := study.Run(t.Context(), spec, study.Options{
+		Out:        out,
+		Resume:     true,
+		Executable: tinyFile,
+		Note:       func(line string) { notes += line + "\n" },
+	})
+	must(t, err)
+	if r.Dirs[0] == dir || !strings.Contains(notes, "build was") {
+		t.Errorf("with another build: got %s, want a new result and the reason:\n%s", r.Dirs[0], notes)
 	}
 
 	page := filepath.Join(dir, "report.html")
 	must(t, os.Remove(page), os.WriteFile(victim, []byte("precious"), 0o666), os.Symlink(victim, page))
-	wantUsageError(t, "symbolic link report.html", "study", dir)
+	wantUsageError(t, "symbolic link report.html", "study", file, "--out", out, "--resume")
 	if got, err := os.ReadFile(victim); string(got) != "precious" {
 		t.Errorf("the file outside holds %.20q, error %v", got, err)
 	}

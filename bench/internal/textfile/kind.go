@@ -44,7 +44,7 @@ var hints = map[Kind]string{
 	BrokerConf:      `"loadgen doctor" checks it, and --config runs it`,
 	Study:           `"loadgen study" runs it`,
 	Workload:        "give it to loadgen as --workload",
-	ResultDir:       `"report" shows it`,
+	ResultDir:       `"report" shows it, and its original command with --resume continues it`,
 	StoreDir:        `"loadgen store stat" and "loadgen workload" read it`,
 	percentileTable: `"report compare" needs the interval log (.hlog) from which the table was made`,
 	resultFile:      `"report" reads the whole directory, which contains study.json`,
