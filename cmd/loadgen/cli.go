@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"commitlab/bench/report"
-	"commitlab/bench/target/enginestore"
 	"commitlab/cmd/internal/commandline"
 	"commitlab/engine/audit"
 )
@@ -27,7 +26,7 @@ type commandLine struct {
 	Explain  explainCommand  `cmd:"" group:"Measuring:" help:"Name the causes of stalls: trace one run of each configuration of a study, or watch a running process. Needs root."`
 	List     listCommand     `cmd:"" group:"Measuring:" help:"List the built-in studies, workloads, configurations, disks and kinds of pressure."`
 	Doctor   doctorCommand   `cmd:"" group:"Measuring:" help:"Check a broker.conf for settings that RocketMQ ignores, misreads or does not start with, and exit with 1 unless all are harmless. Without a file, check this machine for conditions that distort measurements."`
-	Workload workloadCommand `cmd:"" group:"Measuring:" help:"Analyze the messages in a store directory and write a workload file that describes similar traffic. The file contains no topic names, message keys or payloads."`
+	Workload workloadCommand `cmd:"" group:"Measuring:" help:"Analyze the messages in a store directory and print a workload file that describes similar traffic. The file contains no topic names, message keys or payloads."`
 
 	Store storeCommand `cmd:"" group:"Store directories:" help:"Inspect or repair a store directory: stat, query, verify, dump, repair."`
 
@@ -75,11 +74,6 @@ func (c console) run(ctx context.Context, args []string) error {
 	parsed.BindTo(ctx, (*context.Context)(nil)) // kong passes ctx to the Run methods
 	err = parsed.Run(c)
 	if errors.Is(err, audit.ErrNoStore) && strings.HasPrefix(parsed.Command(), "store ") {
-		dir := parsed.Selected().Positional[0].Target.String() // the first argument of every store command
-		// If possible, say what dir is instead, and which command reads it.
-		if wrongKind := enginestore.ExplainNotStore(dir); wrongKind != nil {
-			return usageError(wrongKind)
-		}
 		return usageError(err)
 	}
 	return err

@@ -12,18 +12,22 @@ func TestCommands_NameAFileOfAnotherKind(t *testing.T) {
 	store, out := sampleStore(t), t.TempDir()
 	for _, command := range []string{
 		"study", "doctor", "run --out " + out + " --workload", "run --out " + out + " --config",
-		"workload", "store stat", "store verify", "store dump", "store repair",
 	} {
 		inputs := map[string]string{table: "percentiles", store: "store directory"}
-		if command == "workload" || strings.HasPrefix(command, "store") {
-			delete(inputs, store)
-		}
 		for path, want := range inputs {
 			cmd := process(t, append(strings.Fields(command), path)...)
 			stderr, _ := cmd.CombinedOutput()
 			if code := cmd.ProcessState.ExitCode(); code != exitUsage || !strings.Contains(string(stderr), want) {
 				t.Errorf("%s %s: got code %d and %q, want a usage error with %q", command, path, code, stderr, want)
 			}
+		}
+	}
+}
+
+func TestStoreCommands_RejectWhatIsNotAStore(t *testing.T) {
+	for _, command := range []string{"workload", "store stat", "store verify", "store dump", "store repair"} {
+		for _, path := range []string{tinyFile, t.TempDir()} {
+			wantUsageError(t, "not a store directory", append(strings.Fields(command), path)...)
 		}
 	}
 }

@@ -41,7 +41,7 @@ func readDocuments(t *testing.T) string {
 // RocketMQ finds an outdated Java, and so ends after it has checked its arguments and planned its runs.
 func TestReadme_CommandsWork(t *testing.T) {
 	skipIfShort(t)
-	pattern := regexp.MustCompile(`(?m)^ *(?:\$ )?(?:go run \./cmd/)?loadgen( [^#\n]*|$)`)
+	pattern := regexp.MustCompile(`(?m)^ *(?:\$ )?(?:go run \./cmd/)?loadgen( [^#>\n]*|$)`)
 	commands := pattern.FindAllStringSubmatch(readDocuments(t), -1)
 	if len(commands) == 0 {
 		t.Fatal("found no loadgen command in the documents")
@@ -133,13 +133,8 @@ func shortened(t *testing.T, args []string, files map[string]string) []string {
 			args[i] = "../../" + arg
 		}
 	}
-	switch args[0] {
-	case "run":
+	if args[0] == "run" {
 		return slices.Concat(args, []string{"--out", t.TempDir(), "--quiet", "--duration", "50ms"}, smallEngine)
-	case "workload": // it does not overwrite a file
-		if i := slices.Index(args, "-o"); i >= 0 {
-			args[i+1] = filepath.Join(t.TempDir(), "mine.yaml")
-		}
 	}
 	return args
 }
