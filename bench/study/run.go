@@ -50,10 +50,9 @@ type Options struct {
 
 // Progress says how far a study is.
 type Progress struct {
-	DoneRuns, TotalRuns int           // of this shard
-	Stage               string        // such as "pilot" or "block 2 of 6"
-	Activity            string        // such as "tuned: filling the log"
-	LastRunDuration     time.Duration // 0 during the first run
+	DoneRuns, TotalRuns int    // of this shard
+	Stage               string // such as "pilot" or "block 2 of 6"
+	Activity            string // such as "tuned: filling the log"
 
 	DoneShare float64            // of the runs' time that has passed, from 0 to 1
 	TimeLeft  time.Duration      // estimated; 0 if not known

@@ -29,9 +29,10 @@ type runner struct {
 	setups []setup // in the order of plan.Disks
 	stores []store // in the order of plan.Configs
 
-	progress       Progress
-	forecast       forecast
-	expectedRunEnd time.Time // as the current run last estimated; zero if it has not
+	progress        Progress
+	forecast        forecast
+	expectedRunEnd  time.Time     // as the current run last estimated; zero if it has not
+	lastRunDuration time.Duration // 0 during the first run
 }
 
 // A store is a configuration that is ready to run.
@@ -299,7 +300,7 @@ type driveFunc func(generator.Plan) *result.Run
 func (r *runner) execute(ctx context.Context, s store, setup setup, block int, drive driveFunc) (*result.Run, error) {
 	// A longer run disturbs the machine for longer, so wait for up to a fifth of the last run.
 	const shortestLimit, longestLimit = 200 * time.Millisecond, 20 * time.Second
-	maxWait := min(max(r.progress.LastRunDuration/5, shortestLimit), longestLimit)
+	maxWait := min(max(r.lastRunDuration/5, shortestLimit), longestLimit)
 	name := s.name + setup.LabelSuffix()
 	r.expectedRunEnd = time.Time{} // unknown until the new run reports its progress
 	r.setActivity(name, "waiting for a quiet machine")
@@ -321,7 +322,7 @@ func (r *runner) execute(ctx context.Context, s store, setup setup, block int, d
 	if run != nil && ctx.Err() == nil {
 		run.MachineBusy = !quiet || setup.pressure.Disturbed(run.Steps)
 	}
-	r.progress.LastRunDuration = time.Since(began)
+	r.lastRunDuration = time.Since(began)
 	return run, err
 }
 

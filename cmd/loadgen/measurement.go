@@ -15,9 +15,6 @@ import (
 	"commitlab/cmd/internal/commandline"
 )
 
-// firstTableWithin is the time by which a study should have shown a provisional table.
-const firstTableWithin = time.Minute
-
 // defaultBaseline makes compare.Analyze use the first configuration as the baseline.
 const defaultBaseline = ""
 
@@ -131,23 +128,16 @@ func (m measurement) confirm(ctx context.Context, description string) error {
 }
 
 // provisionalTablePrinter returns a callback that gives the user early results. The study calls it
-// after each run. It passes at most two provisional tables to printNote:
-//
-//   - one when the first block ends;
-//   - one before that, if the user would otherwise see none within firstTableWithin.
+// after each run. It passes one provisional table to printNote, when the first block ends.
 func provisionalTablePrinter(out report.Terminal, printNote func(string)) func(*result.Result, study.Progress) {
-	began := time.Now()
-	var tableShown, blockDone bool // kept between calls
+	var blockDone bool // kept between calls
 	return func(r *result.Result, progress study.Progress) {
 		studyDone := progress.DoneRuns == progress.TotalRuns // the final table follows anyway
 		if blockDone || studyDone {
 			return
 		}
 		blockDone = progress.DoneRuns%runsPerBlock(r) == 0
-		elapsedAfterNextRun := time.Since(began) + progress.LastRunDuration*5/4 // with a margin of 25 %
-		earlyTableDue := !tableShown && elapsedAfterNextRun >= firstTableWithin
-		tableDue := blockDone || earlyTableDue
-		if !tableDue {
+		if !blockDone {
 			return
 		}
 		tables, err := compare.Analyze(r, defaultBaseline)
@@ -159,7 +149,6 @@ func provisionalTablePrinter(out report.Terminal, printNote func(string)) func(*
 			return // the study can continue without this table
 		}
 		printNote(strings.TrimRight(text.String(), "\n"))
-		tableShown = true
 	}
 }
 
