@@ -93,8 +93,6 @@ func (p *Pressure) parseItem(name, argument string, earlierNames []string) error
 	}
 	i := slices.Index(validNames, name)
 	switch {
-	case name == "memory-limit": // a kind in version 0.2
-		return errors.New("memory-limit is no longer a pressure; use --memory, or memory in the workload")
 	case i < 0:
 		return fmt.Errorf("unknown kind of pressure %q; use one of %s", name, strings.Join(validNames, ", "))
 	case slices.Contains(earlierNames, name):

@@ -99,7 +99,6 @@ func ParseObjective(text string, o result.Objective) (result.Objective, error) {
 	}
 	limits := map[string]*time.Duration{
 		"append":     &o.PutP99,
-		"put":        &o.PutP99, // its name in the study files of version 0.2
 		"end-to-end": &o.EndToEndP99,
 	}
 	for part := range strings.SplitSeq(text, ",") {

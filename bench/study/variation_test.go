@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 
 	"commitlab/bench/target"
@@ -92,12 +91,5 @@ func TestBuiltinName_AlwaysMeansItsSettings(t *testing.T) {
 		if _, err := resolvedProgram(t, c); err == nil {
 			t.Errorf("%+v was accepted", c)
 		}
-	}
-}
-
-func TestRenamedOption_ErrorGivesTheNewName(t *testing.T) {
-	_, err := resolvedProgram(t, Config{Name: "a", Base: "tuned", Set: map[string]string{"syncFlushTimeout": "1s"}})
-	if err == nil || !strings.Contains(err.Error(), "putTimeout") {
-		t.Errorf("got %v", err)
 	}
 }

@@ -84,12 +84,6 @@ func (f field) invalidValue(got, want string) error {
 	return fmt.Errorf("option %s: got %q, want %s", f.name, got, want)
 }
 
-// renamedOptions maps the names that options had in version 0.2 to their current ones.
-var renamedOptions = map[string]string{
-	"syncFlushTimeout":     "putTimeout",
-	"pageCacheBusyTimeout": "appendStallTimeout",
-}
-
 // setOptions sets options in o from a map of names to values. The error lists every invalid
 // setting.
 func setOptions(o *engine.Options, settings map[string]string) error {
@@ -106,9 +100,6 @@ func setOption(o *engine.Options, name, value string) error {
 		if f.name == name {
 			return f.set(o, value)
 		}
-	}
-	if current, ok := renamedOptions[name]; ok {
-		return fmt.Errorf("option %s is now called %s", name, current)
 	}
 	if reason, ok := reservedReasons[name]; ok {
 		return fmt.Errorf("option %s cannot be set: %s", name, reason)
