@@ -37,15 +37,26 @@ type environment struct {
 
 func main() {
 	runtime.MemProfileRate = 0 // off, because its growing table of stacks would look like a leak
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop) // a second signal kills the process
-	if err := run(ctx, os.Args[1:], os.Stdout, os.Stderr); err != nil {
+	if err := run(signalContext(), os.Args[1:], os.Stdout, os.Stderr); err != nil {
 		fmt.Fprintln(os.Stderr, "check:", err)
 		if errors.Is(err, context.Canceled) {
 			os.Exit(130)
 		}
 		os.Exit(1)
 	}
+}
+
+// signalContext returns a context that SIGINT, SIGTERM and SIGHUP cancel. A second SIGINT kills the
+// process. The other two never do, because timeout(1) and a closing terminal send them twice.
+func signalContext() context.Context {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	context.AfterFunc(ctx, stop)
+	signals := []os.Signal{syscall.SIGTERM}
+	if !signal.Ignored(syscall.SIGHUP) { // ignored under nohup
+		signals = append(signals, syscall.SIGHUP)
+	}
+	ctx, _ = signal.NotifyContext(ctx, signals...)
+	return ctx
 }
 
 // run parses args and executes the subcommand.
