@@ -52,7 +52,7 @@ func (d setup) capacityBytes() int64 {
 func (r *runner) checkDisks() error {
 	for _, d := range r.setups {
 		if isRealDisk(*d.Disk) {
-			if err := CheckWritable(r.Dir); err != nil {
+			if err := checkWritable(r.Dir); err != nil {
 				return InputError{err}
 			}
 			continue

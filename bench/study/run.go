@@ -98,7 +98,7 @@ func Run(ctx context.Context, s Spec, o Options) (*result.Result, error) {
 
 // checkOutDir returns an error unless o.Out is writable. It creates the directory if necessary.
 func (o Options) checkOutDir() error {
-	if err := CheckWritable(o.Out); err != nil {
+	if err := checkWritable(o.Out); err != nil {
 		return InputError{fmt.Errorf("cannot write results to %s: %w", o.Out, err)}
 	}
 	return nil

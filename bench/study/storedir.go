@@ -56,9 +56,9 @@ func newStoreDir(root string) (*storeDir, error) {
 	return d, nil
 }
 
-// CheckWritable returns an error if a store cannot be created under root. It creates root if
+// checkWritable returns an error if a store cannot be created under root. It creates root if
 // necessary.
-func CheckWritable(root string) error {
+func checkWritable(root string) error {
 	d, err := newStoreDir(root)
 	if err != nil {
 		return err
