@@ -12,7 +12,16 @@
 // Idle and NewStore measure the resources that tuned uses when it has little to do. To write
 // another benchmark, copy one from append_test.go. REFERENCE.md explains the flags.
 //
-// # Packages
+// # Packages for other programs
+//
+// Two packages of the lab are meant for other programs:
+//
+//   - [commitlab/bench/target] connects a store of your own to the lab.
+//   - [commitlab/bench/result] reads the results of a study. Its subpackage hist has the histograms.
+//
+// The others serve this module's commands and tests, and may change in any release.
+//
+// # Layout
 //
 // The subdirectories follow the path of a measurement:
 //
@@ -30,10 +39,10 @@
 //
 //	check     tests correctness: crashes (torture), long runs (soak) and compatibility (interop)
 //	others    runs the benchmarks on other Go logs; it is a module of its own
-//	internal  has helpers for the benchmarks, for reading text files and for formatting numbers
+//	internal  has the engine's configurations, the adapters for RocketMQ, and helpers
 //
 // Imports run from cmd through study and generator to result, and from cmd through report and
 // compare to result. The generator knows neither the engine nor Java, and report does not know the
-// generator. A leaf that several packages need is a subpackage of its topic, such as machine/host
-// or result/hist.
+// generator. A leaf that several packages need is in internal. If code outside bench needs it too,
+// it is a subpackage of its topic, such as machine/host or result/hist.
 package bench

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"commitlab/bench/internal/benchtest"
-	"commitlab/bench/target/configs"
+	"commitlab/bench/internal/configs"
 	"commitlab/engine"
 	"commitlab/engine/message"
 )

@@ -10,7 +10,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"commitlab/bench/target/configs"
+	"commitlab/bench/internal/configs"
 )
 
 func TestBenchmarks_ReportTimesWriteLogsAndCleanUp(t *testing.T) {

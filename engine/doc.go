@@ -114,6 +114,15 @@
 // Close. After a crash, open and close the store before the last copy, or add --checksum. An atomic
 // snapshot of a file system that holds the whole store is a backup too, and opens as after a crash.
 //
+// # Packages for other programs
+//
+// This package and two others are meant for programs that embed the store:
+//
+//   - [commitlab/engine/message] defines a message and its encoding.
+//   - [commitlab/engine/audit] inspects and verifies a store directory without changing it.
+//
+// The other subpackages serve this module's store, lab and tests, and may change in any release.
+//
 // # Status
 //
 // The file format stays compatible with RocketMQ's. The API is not frozen yet.

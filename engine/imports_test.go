@@ -15,14 +15,19 @@ import (
 var forbidden = map[string][]string{
 	"engine":                  {"bench"},
 	"bench/workload":          {"bench/generator", "bench/study", "bench/compare"},
-	"bench/generator":         {"engine", "bench/target/rocketmq", "bench/study", "bench/compare"},
+	"bench/generator":         {"engine", "bench/internal/rocketmq", "bench/study", "bench/compare"},
 	"bench/target":            {"bench/study", "bench/compare"},
 	"bench/target/brokerconf": {"engine", "bench/result", "bench/generator", "bench/workload"},
 	"bench/machine":           {"bench/study", "bench/compare"},
 	"bench/study":             {"bench/report"},
-	"bench/result":            {"bench/compare", "bench/generator", "bench/target", "bench/workload"},
-	"bench/compare":           {"bench/report", "bench/generator", "bench/target", "bench/workload"},
-	"bench/report":            {"bench/generator", "bench/target", "bench/workload"},
+	"bench/result":            {"bench/compare", "bench/generator", "bench/target", "bench/internal/configs", "bench/workload"},
+	"bench/compare":           {"bench/report", "bench/generator", "bench/target", "bench/internal/configs", "bench/workload"},
+	"bench/report":            {"bench/generator", "bench/target", "bench/internal/configs", "bench/workload"},
+
+	"bench/internal/configs":       {"bench/study", "bench/compare"},
+	"bench/internal/remoting":      {"bench/study", "bench/compare"},
+	"bench/internal/rocketmq":      {"bench/study", "bench/compare"},
+	"bench/internal/generatortest": {"engine", "bench/internal/rocketmq", "bench/study", "bench/compare"},
 }
 
 // Only these packages may import unsafe, or make system calls through x/sys. Package enginestore
@@ -37,7 +42,7 @@ var (
 	mayUseSys = []string{
 		"commitlab/engine/mmap", "commitlab/engine/fsutil", "commitlab/bench/machine/host", "commitlab/bench/result",
 		"commitlab/bench/machine", "commitlab/bench/machine/disk", "commitlab/bench/target",
-		"commitlab/bench/explain", "commitlab/bench/explain/calltrace", "commitlab/bench/target/filestore",
+		"commitlab/bench/explain", "commitlab/bench/internal/calltrace", "commitlab/bench/target/filestore",
 	}
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"commitlab/bench/check/torture"
+	"commitlab/bench/check/internal/torture"
 )
 
 // The test binary also acts as the child processes.

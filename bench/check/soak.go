@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"commitlab/bench/check/soak"
+	"commitlab/bench/check/internal/soak"
 	"commitlab/bench/generator"
 	"commitlab/bench/machine/host"
 	"commitlab/bench/result"

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"commitlab/bench/check/torture"
+	"commitlab/bench/check/internal/torture"
 	"commitlab/bench/report"
 	"commitlab/bench/workload"
 )

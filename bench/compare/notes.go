@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"commitlab/bench/compare/stat"
+	"commitlab/bench/compare/internal/stat"
 	"commitlab/bench/result"
 )
 

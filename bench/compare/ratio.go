@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"commitlab/bench/compare/stat"
+	"commitlab/bench/compare/internal/stat"
 	"commitlab/bench/result/hist"
 )
 

@@ -3,7 +3,7 @@ package compare
 import (
 	"time"
 
-	"commitlab/bench/compare/stat"
+	"commitlab/bench/compare/internal/stat"
 	"commitlab/bench/result"
 	"commitlab/bench/result/hist"
 )

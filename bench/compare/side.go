@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"commitlab/bench/compare/stat"
+	"commitlab/bench/compare/internal/stat"
 	"commitlab/bench/result"
 	"commitlab/bench/result/hist"
 )

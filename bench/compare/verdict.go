@@ -3,7 +3,7 @@ package compare
 import (
 	"slices"
 
-	"commitlab/bench/compare/stat"
+	"commitlab/bench/compare/internal/stat"
 )
 
 // A Verdict says how a configuration compares with the baseline.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/pprof/profile"
 
-	"commitlab/bench/explain/calltrace"
+	"commitlab/bench/internal/calltrace"
 )
 
 // Threshold is the duration above which a call is slow and a wait is a stall. A trace may use a

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/exp/trace"
 
-	"commitlab/bench/explain/calltrace"
+	"commitlab/bench/internal/calltrace"
 )
 
 // spanLookaheadNs is how far the kernel's spans are read beyond the end of a call. The span in

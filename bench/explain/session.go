@@ -12,7 +12,7 @@ import (
 
 	"github.com/prometheus/procfs"
 
-	"commitlab/bench/explain/calltrace"
+	"commitlab/bench/internal/calltrace"
 	"commitlab/bench/result"
 )
 

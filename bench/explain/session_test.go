@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/bench/explain/calltrace"
+	"commitlab/bench/internal/calltrace"
 	"commitlab/bench/result"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"commitlab/bench/internal/rocketmq"
 	"commitlab/bench/target/brokerconf"
-	"commitlab/bench/target/rocketmq"
 	"commitlab/bench/workload"
 )
 

@@ -11,11 +11,11 @@ import (
 	"regexp"
 	"strings"
 
+	"commitlab/bench/internal/configs"
+	"commitlab/bench/internal/rocketmq"
 	"commitlab/bench/result"
 	"commitlab/bench/target"
-	"commitlab/bench/target/configs"
 	"commitlab/bench/target/enginestore"
-	"commitlab/bench/target/rocketmq"
 	"commitlab/bench/workload"
 )
 

@@ -5,6 +5,6 @@
 //	                     ◄══ replies and events ══
 //
 // [Frame] is the wire format, [Process] is the generator's end, and [Serve] is the store's end for
-// stores written in Go. The subdirectories hold the stores, and remoting translates the frames for
-// a whole RocketMQ broker.
+// stores written in Go. The subdirectories hold those stores. The adapters for RocketMQ are the
+// packages rocketmq and remoting in bench/internal.
 package target

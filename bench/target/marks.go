@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"commitlab/bench/explain/calltrace"
+	"commitlab/bench/internal/calltrace"
 )
 
 // marks finds the slow calls for "loadgen explain". It is used only during a trace, and is safe for

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"commitlab/bench/explain/calltrace"
+	"commitlab/bench/internal/calltrace"
 )
 
 // A Store handles the requests that Serve receives.

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"commitlab/bench/result"
-	"commitlab/bench/target/remoting"
 )
 
 // The server at the address closes each connection, so a confirmed run ends at once.
@@ -47,7 +46,7 @@ func TestRun_ContactsATargetOnlyAfterConfirmation(t *testing.T) {
 				t.Errorf("exit code %d, want %d; contacted: %t", exitCode(err), c.code, contacted.Load())
 			}
 			text := stderr.String()
-			if !strings.Contains(text, address) || !strings.Contains(text, remoting.NamePrefix) {
+			if !strings.Contains(text, address) || !strings.Contains(text, "commitlab-") {
 				t.Error("the description is missing the address or the names of the topics")
 			}
 			if c.name == "yes" {

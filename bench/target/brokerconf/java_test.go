@@ -26,7 +26,8 @@ func runJava(t *testing.T, v Version, args ...string) []byte {
 	if !*java {
 		t.Skip("needs a JVM, and Maven for the first build; run with -java")
 	}
-	cmd := exec.CommandContext(t.Context(), "../rocketmq/run.sh", append([]string{"v" + string(v[:1])}, args...)...)
+	const runScript = "../../internal/rocketmq/run.sh"
+	cmd := exec.CommandContext(t.Context(), runScript, append([]string{"v" + string(v[:1])}, args...)...)
 	options := "JAVA_OPTIONS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ActiveProcessorCount="
 	cmd.Env = append(os.Environ(), fmt.Sprint(options, runtime.NumCPU()))
 	var stderr bytes.Buffer

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"commitlab/bench/explain/calltrace"
+	"commitlab/bench/internal/calltrace"
 	"commitlab/engine"
 )
 

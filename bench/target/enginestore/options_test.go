@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/bench/target/configs"
+	"commitlab/bench/internal/configs"
 	"commitlab/engine"
 )
 

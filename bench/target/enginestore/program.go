@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"strings"
 
+	"commitlab/bench/internal/configs"
 	"commitlab/bench/target"
-	"commitlab/bench/target/configs"
 	"commitlab/engine"
 )
 

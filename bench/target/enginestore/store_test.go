@@ -10,9 +10,9 @@ import (
 
 	"commitlab/bench/explain/profile"
 	"commitlab/bench/generator"
-	"commitlab/bench/generator/generatortest"
+	"commitlab/bench/internal/configs"
+	"commitlab/bench/internal/generatortest"
 	"commitlab/bench/target"
-	"commitlab/bench/target/configs"
 	"commitlab/engine"
 	"commitlab/engine/audit"
 )

@@ -5,7 +5,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"commitlab/bench/generator/generatortest"
+	"commitlab/bench/internal/generatortest"
 	"commitlab/bench/study"
 	"commitlab/bench/target"
 )

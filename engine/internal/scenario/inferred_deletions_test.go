@@ -19,7 +19,7 @@ import (
 )
 
 // These are the queue bounds after opening an archive with deleted topics; see
-// bench/target/rocketmq/pack.sh.
+// bench/internal/rocketmq/pack.sh.
 const (
 	otherQueues = "fewer/0:[0,2) fewer/1:[0,3) fewer/2:[0,3) kept/0:[0,4) recreated/0:[0,3) twice/0:[0,1) twice/1:[0,3)"
 	allQueues   = "deleted/0:[0,5) deleted/1:[0,5) " + otherQueues

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"commitlab/bench/generator"
-	"commitlab/bench/generator/generatortest"
+	"commitlab/bench/internal/generatortest"
 	"commitlab/bench/result"
 	"commitlab/bench/target"
 )
