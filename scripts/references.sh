@@ -13,7 +13,7 @@
 # still 1. The checkout and the complete raw results are kept in results/raw/COMMIT, which Git
 # ignores; delete it when you no longer need them.
 #
-# All parts together take about six hours on an idle machine. They need root, JDK 17, Maven, jq,
+# All parts together take about six hours on an idle machine. They need root, JDK 17, Maven,
 # mkfs.xfs and flamegraph.pl. The part mlock needs 16 GiB of free memory and 50 GiB of free disk.
 # Afterwards, "go test ./bench/report -run Readme -update" writes the chart and the tables of the
 # READMEs.
@@ -99,7 +99,7 @@ save_summaries() {
   local raw
   raw=$(latest "$1")
   cp "$raw/study.json" "$2"
-  jq -c 'del(.steps[]?.backlog)' "$raw"/runs/*/*/run.json > "$2/runs.jsonl"
+  go run ./scripts/summarize "$raw" > "$2/runs.jsonl"
   report "$2" > /dev/null # fails if the reference cannot be read
 }
 

@@ -18,6 +18,9 @@ func worstTimelines(t *compare.Table) (timelines []*chart.Timeline) {
 		}
 		run := row.WorstRun()
 		timeline := newTimeline(run)
+		if len(timeline.Steps) == 0 { // a published result has only merged histograms
+			continue
+		}
 		timeline.Title = fmt.Sprintf("%s, run %d", Shorten(row.Config, 24), run.Block)
 		timeline.Class = configColors(t)[row.Config]
 		timelines = append(timelines, timeline)

@@ -15,7 +15,8 @@
 // After ten minutes, comments also hold sums of successive intervals. Read decodes only those.
 //
 // A large published result has the file runs.jsonl in place of the directory runs. Each line is one
-// run.json, and there are no logs. Such a result can be read, but not resumed.
+// run.json, with one merged histogram for each step and metric; see [WriteSummaries]. Such a result
+// can be read, but not resumed.
 //
 // The package draws no conclusion from several runs; package compare does.
 package result

@@ -5,14 +5,59 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
 )
 
-// summariesFile takes the place of the directory runs in a large published result. Each line is the
-// run.json of one run. scripts/references.sh writes it.
+// summariesFile takes the place of the directory runs in a published result. Each line is the
+// summarizedRun of one run.
 const summariesFile = "runs.jsonl"
+
+// A summarizedRun is a run without the data that grows with its duration.
+type summarizedRun struct {
+	Run
+	// Histograms has one line of an interval log for each step and metric. Their times are all 0.
+	// The results of version 0.3 have none.
+	Histograms string `json:"histograms,omitempty"`
+}
+
+// WriteSummaries writes runs in the format of runs.jsonl. It keeps one merged histogram for each
+// step and metric, and drops what changes over time. It does not modify the runs.
+func WriteSummaries(w io.Writer, runs []*Run) error {
+	for _, run := range runs {
+		summary := summarizedRun{Run: *run}
+		summary.Steps = slices.Clone(run.Steps)
+		var merged []Interval
+		for step := range run.Steps {
+			summary.Steps[step].Backlog = nil
+			for _, m := range Metrics {
+				merged = append(merged, Interval{Step: step, Metric: m, Values: run.MergedDist(step, m)})
+			}
+		}
+		summary.Histograms = string(new(intervalEncoder).encode(merged))
+		if err := json.NewEncoder(w).Encode(summary); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// parseSummary parses one line of the summariesFile.
+func parseSummary(line []byte) (*Run, error) {
+	var summary summarizedRun
+	if err := json.Unmarshal(line, &summary); err != nil {
+		return nil, fmt.Errorf("want one run as JSON: %w", err)
+	}
+	intervals, err := decodeLog([]byte(summary.Histograms))
+	if err != nil {
+		return nil, fmt.Errorf("histograms: %w", err)
+	}
+	summary.Intervals = intervals
+	summary.LogMissing = len(intervals) == 0 && len(summary.Steps) > 0
+	return &summary.Run, nil
+}
 
 func hasSummaries(dir string) bool { return exists(filepath.Join(dir, summariesFile)) }
 
@@ -44,9 +89,9 @@ func readSummaries(dir string, s *Study) (runs []*Run, err error) {
 // insertSummary parses one line of the summariesFile, and inserts its run into runs, which is
 // sorted by compareRuns. After an error, runs is returned unchanged.
 func (s *Study) insertSummary(runs []*Run, line []byte) ([]*Run, error) {
-	run := &Run{LogMissing: true}
-	if err := json.Unmarshal(line, run); err != nil {
-		return runs, fmt.Errorf("want one run as JSON: %w", err)
+	run, err := parseSummary(line)
+	if err != nil {
+		return runs, err
 	}
 	name := configDirName(run.Config, run.diskKey())
 	if s.ConfigIndex(run.Config) < 0 || s.DiskIndex(run) < 0 {

@@ -39,11 +39,28 @@ func TestRead_ReturnsSummariesAsRunsWithoutLogs(t *testing.T) {
 	}
 }
 
+func TestSummaries_KeepTheDistributionOfEachStepAndMetric(t *testing.T) {
+	run := testRun("a", 1)
+	var line strings.Builder
+	must(t, WriteSummaries(&line, []*Run{run}))
+	r, err := Read(summarized(t, strings.TrimSpace(line.String())))
+	must(t, err)
+	if r.Runs[0].LogMissing {
+		t.Error("the histograms count as missing")
+	}
+	for step := range run.Steps {
+		if diff := cmp.Diff(run.summarize(step), r.Runs[0].summarize(step)); diff != "" {
+			t.Errorf("step %d: -saved +read:\n%s", step, diff)
+		}
+	}
+}
+
 func TestRead_ReportsTheLineOfABadSummary(t *testing.T) {
 	good := summaryOf(t, testRun("a", 1))
 	for name, bad := range map[string]string{
 		"truncated":             good[:len(good)/2],
 		"repeated":              good,
+		"corrupt histogram":     `{"config": "b", "block": 1, "histograms": "Tag=step1.append,0,0,0,x"}`,
 		"null":                  "null",
 		"unknown configuration": summaryOf(t, testRun("c", 1)),
 		"unknown disk":          summaryOf(t, &Run{Config: "a", Disk: "gp3", Block: 1}),
