@@ -2,9 +2,11 @@ package commitlog
 
 import (
 	"math"
+	"slices"
 	"testing"
 
 	"commitlab/engine/internal/segment"
+	"commitlab/engine/mmap/mmaptest"
 )
 
 // Up to ColdAfterBytes of the log stay cached while there is free memory. Only what is missing is
@@ -38,6 +40,29 @@ func TestPageCache_DropsOnlyWhatFreeMemoryRequires(t *testing.T) {
 		if got := l.droppedOffset.Load(); got != c.dropped || !l.IsOld(got-1) {
 			t.Errorf("with %d bytes free, the log was dropped up to offset %d, want %d", c.free, got, c.dropped)
 		}
+	}
+}
+
+// The writer's own pages must stay writable, and readers must not be left with page faults.
+func TestPageCache_RemapsOnlyFinishedPagesForWriteback(t *testing.T) {
+	l, heap := newLog(t, func(o *Options) { o.Files.FileBytes = 2 * strideBytes })
+	plenty := func() int64 { return math.MaxInt64 }
+	cache := l.PageCache(plenty, plenty, func() int64 { return 0 })
+	for l.Committed() <= strideBytes {
+		mustAppend(t, l, 100_000)
+	}
+	before := len(heap.Trace())
+	if _, err := cache.Step(start); err != nil {
+		t.Fatal(err)
+	}
+	var calls []mmaptest.Op
+	for _, e := range heap.Trace()[before:] {
+		if e.Off == 0 && e.N == strideBytes {
+			calls = append(calls, e.Op)
+		}
+	}
+	if want := []mmaptest.Op{mmaptest.OpAdvise, mmaptest.OpPopulate}; !slices.Equal(calls, want) {
+		t.Errorf("got %v, want %v for the first stride", heap.Trace()[before:], want)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"commitlab/engine/mmap/mmaptest"
@@ -54,6 +55,45 @@ func TestFlusher_SyncsInBatchesThatFollowTheLog(t *testing.T) {
 				name, seen-first, largest, c.calls(mmaptest.OpSyncFS))
 		}
 	}
+}
+
+// With 2,000 queues on a hard disk, batches that tried to keep to LogBytesPerSync starved the log.
+func TestSyncPaced_LeavesHalfOfASlowDiskToTheLog(t *testing.T) {
+	const syncTime, logBytesPerSecond = 16 * time.Millisecond, 40e6
+	c := newCrowd(t, 64, 2, 100)
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		c.logEnd = func() int64 { return int64(time.Since(began).Seconds() * logBytesPerSecond) }
+		queues := make([]*NamedQueue, 2000)
+		disk := make(chan bool, 1) // serves one sync at a time
+		err := c.syncPaced(queues, func(**NamedQueue) error {
+			disk <- true
+			time.Sleep(syncTime)
+			<-disk
+			return nil
+		})
+		if busy := time.Duration(len(queues)) * syncTime; err != nil || busy > time.Since(began)/2 {
+			t.Errorf("the syncs took %v of %v; error %v", busy, time.Since(began), err)
+		}
+	})
+}
+
+// Pauses at full speed let the checkpoint lag by gigabytes.
+func TestSyncPaced_DoesNotPauseBehindItsSchedule(t *testing.T) {
+	c := newCrowd(t, 64, 2, 100)
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		var logEnd atomic.Int64
+		c.logEnd = logEnd.Load
+		err := c.syncPaced(make([]*NamedQueue, 2*minBatch), func(**NamedQueue) error {
+			logEnd.Add(1 << 30)
+			time.Sleep(time.Second)
+			return nil
+		})
+		if err != nil || time.Since(began) != 2*time.Second {
+			t.Errorf("two batches of 1s took %v of virtual time; error %v", time.Since(began), err)
+		}
+	})
 }
 
 // Each item takes as long as the log needs to grow by LogBytesPerSync, as on a saturated disk.
