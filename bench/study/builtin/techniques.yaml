@@ -1,9 +1,8 @@
-# When each technique helps, and what it costs otherwise. The row and the condition in which it should
-# help were chosen before the measurement. Five are taken away from tuned and four are added to plain,
-# one at a time. In tuned, those four would have little to act on: its pages are faulted in and
-# dropped by the store itself, and it reads old data without the mapping.
+# When each technique helps plain, and what it costs otherwise. The row and the condition in which it
+# should help were chosen before the measurement. The techniques of tuned need a real size, and are
+# in scripts/ablation.yaml.
 name: techniques
-doc: when mlock, each madvise hint and warm-up help, and when they hurt; 25 minutes
+doc: when mlock, warm-up and two madvise hints help plain, and when they hurt
 workload: &quick  # a heavier form of the built-in one
   name: quick
   topics: 16
@@ -26,15 +25,9 @@ conditions:
   - name: lookups  # are the only reads of old data
     workload: {<<: *quick, name: lookups, groups: [{name: tailing}]}
     rate: 20k
-  - name: sync
-    workload: {<<: *quick, name: sync, sync: true}
-    rate: 20k
-  - name: held
-    pressure: held-readers=8
-    rate: 20k
 
 configs:
-  - {name: plain, in: [default, ample, writer, lookups]}
+  - {name: plain}
   - name: plain-mlock
     base: plain
     set: {memoryLock: "on"}
@@ -55,31 +48,3 @@ configs:
     set: {advise: random}
     in: [default, lookups]
     technique: {name: MADV_RANDOM, helps: lookup, addedTo: plain}
-
-  - {name: tuned, in: [default, ample, sync, held]}
-  - name: tuned-no-window
-    base: tuned
-    set: {populate: none}
-    in: [default, ample]
-    technique: {name: MADV_POPULATE_WRITE, needs: prefaulting, helps: append.service, removedFrom: tuned}
-  # advise=hugepage also turns read-ahead off, so advise=normal would change two things.
-  - name: tuned-small-pages
-    base: tuned
-    set: {advise: random}
-    in: [default, ample]
-    technique: {name: MADV_HUGEPAGE, needs: huge pages, helps: append, removedFrom: tuned}
-  - name: tuned-cached
-    base: tuned
-    set: {coldRead: fault}
-    in: [default]
-    technique: {name: DONTNEED + O_DIRECT, needs: direct I/O, helps: append, removedFrom: tuned}
-  - name: tuned-sparse
-    base: tuned
-    set: {allocate: sparse}
-    in: [default, sync]
-    technique: {name: fallocate, needs: reserved blocks, helps: append, removedFrom: tuned}
-  - name: tuned-blocking
-    base: tuned
-    set: {destroy: blocking}
-    in: [default, held]
-    technique: {name: background destroy, helps: destroy, removedFrom: tuned}
