@@ -78,7 +78,7 @@ func (w *recordWriter) admitAndAppend(d *putwait.Deadline, appendRecords func() 
 		}
 		w.Admission.ReportNoSpace()
 		if waitErr := w.Gate.Wait(d); waitErr != nil {
-			return waitErr
+			return classify(waitErr)
 		}
 		if w.Reaper.FreedFiles() == freedBefore { // a retry would find no more space
 			return classify(err)
@@ -96,7 +96,7 @@ func (w *recordWriter) admit(d *putwait.Deadline) error {
 		return nil
 	}
 	if err := w.Gate.Wait(d); err != nil {
-		return err
+		return classify(err)
 	}
 	return w.Admission.Rejection() // retention may have found nothing to delete during the wait
 }

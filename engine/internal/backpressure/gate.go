@@ -5,6 +5,7 @@
 package backpressure
 
 import (
+	"fmt"
 	"math"
 	"sync/atomic"
 	"time"
@@ -36,6 +37,7 @@ type Log interface {
 // Dispatcher is what a Gate needs from the dispatcher.
 type Dispatcher interface {
 	BacklogBytes() int64
+	Err() error // why the last attempt failed, even if it is being retried
 	Failure() error
 }
 
@@ -88,6 +90,11 @@ func (g *Gate) Wait(d *putwait.Deadline) error {
 	d.RecordWait(g.lastCause(), began)
 	if failure := g.cfg.Dispatch.Failure(); failure != nil { // takes precedence over err
 		return failure
+	}
+	if err != nil && g.lastCause() == putwait.DispatchBacklog {
+		if reason := g.cfg.Dispatch.Err(); reason != nil { // such as a full disk
+			return fmt.Errorf("%w: %w", err, reason)
+		}
 	}
 	return err
 }

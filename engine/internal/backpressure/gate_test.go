@@ -28,6 +28,7 @@ func (s *fakeStore) MaxUnflushedBytes() int64 { return maxBacklog }
 func (s *fakeStore) BacklogBytes() int64      { return s.undispatched.Load() }
 func (s *fakeStore) MustWait(int64) bool      { return s.deleting.Load() }
 func (s *fakeStore) SyncFailure() error       { return errorIf(s.syncFailed.Load()) }
+func (s *fakeStore) Err() error               { return s.Failure() }
 func (s *fakeStore) Failure() error           { return errorIf(s.dispatchFailed.Load()) }
 
 func errorIf(failed bool) error {

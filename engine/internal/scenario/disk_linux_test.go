@@ -119,6 +119,7 @@ func TestFullDisk_FailsPutsUntilSpaceIsFreed(t *testing.T) {
 			t.Run(string(allocate)+" "+name, func(t *testing.T) {
 				dir := mountMemory(t, "8m")
 				o.Allocate, o.CommitLogFileBytes = allocate, 512<<10
+				o.AppendStallTimeout = 10 * time.Second
 				s := openStore(t, filepath.Join(dir, "store"), small(o))
 				first := newMessage("t", 0, "first")
 				p, err := s.Put(first)
@@ -155,6 +156,9 @@ func TestFullDisk_FailsPutsUntilSpaceIsFreed(t *testing.T) {
 					if !errors.Is(err, ErrDiskFull) {
 						t.Fatalf("put %d on a full disk: got %v, want ErrDiskFull", i, err)
 					}
+					if errors.Is(err, ErrOverloaded) { // dispatch ran out of space first; each put waits for it
+						break
+					}
 				}
 				for _, r := range all[:100] {
 					if got := read(t, s, r.offset); got != r {
@@ -186,6 +190,27 @@ func TestFullDisk_FailsPutsUntilSpaceIsFreed(t *testing.T) {
 			})
 		}
 	}
+}
+
+// The log has reserved its blocks, so only the new queue finds no space.
+func TestFullDisk_IsNamedByAPutThatWaitsForDispatch(t *testing.T) {
+	if !inNamespace(t) {
+		return
+	}
+	dir := mountMemory(t, "8m")
+	s := openStore(t, filepath.Join(dir, "store"), small(Options{CommitLogFileBytes: 512 << 10}))
+	put(t, s, newMessage("t", 0, "first"))
+	eventually(t, "the next file is prepared", func() bool { return s.Snapshot().CommitLog.Prepared })
+	fillerPath := fill(t, dir, 0)
+	put(t, s, newMessage("new", 0, text("more than the backlog may hold", 100_000)))
+	eventually(t, "a put says that the disk is full", func() bool {
+		_, err := putBriefly(s, newMessage("t", 0, "waiting"))
+		return errors.Is(err, ErrDiskFull) && errors.Is(err, ErrOverloaded)
+	})
+	if err := os.Remove(fillerPath); err != nil {
+		t.Fatal(err)
+	}
+	awaitQueueEnd(t, s, "new", 1)
 }
 
 // In prometheus/prometheus#10015 a store could not start on a full disk, so it could not free any
