@@ -13,13 +13,14 @@
 # still 1. The checkout and the complete raw results are kept in results/raw/COMMIT, which Git
 # ignores; delete it when you no longer need them.
 #
-# All parts together take about six hours on an idle machine. They need root, JDK 17, Maven,
+# All parts together take about eight hours on an idle machine. They need root, JDK 17, Maven,
 # mkfs.xfs and flamegraph.pl. The part mlock needs 16 GiB of free memory and 50 GiB of free disk.
 # Afterwards, "go test ./bench/report -run Readme -update" writes the chart and the tables of the
 # READMEs.
 set -euo pipefail
 
-all_parts="quick explanation production production-gp3 writer journal mlock techniques capacity benchmarks profiles soak"
+all_parts="quick explanation ablation ablation-fast ablation-gp3 production production-gp3"
+all_parts+=" writer journal mlock techniques capacity benchmarks profiles soak"
 flamegraph=${FLAMEGRAPH:-/usr/share/perl5/Devel/NYTProf/flamegraph.pl}
 
 # prepare makes the checkout and builds the commands in it. All parts run in that directory, so that
@@ -48,9 +49,13 @@ latest() {
 # measure PART runs the part, and keeps its standard output in results/PART.txt.
 measure() {
   local out=(--out "results/$1") stores=plain,random,tuned,rocketmq
+  local ablation=scripts/ablation.yaml doubtful=tuned,no-huge-pages,no-fallocate
   case $1 in
     quick | techniques) loadgen study "$1" "${out[@]}" ;;
     explanation) loadgen explain "${out[@]}" ;;
+    ablation) loadgen study $ablation "${out[@]}" ;;
+    ablation-fast) loadgen study $ablation --config $doubtful --rate 30k --duration 15s "${out[@]}" ;;
+    ablation-gp3) loadgen study $ablation --config file,$doubtful --disk gp3 "${out[@]}" ;;
     production) loadgen study production --config $stores --blocks 6 "${out[@]}" ;;
     production-gp3) loadgen study production --config $stores --blocks 6 --disk gp3 "${out[@]}" ;;
     writer) loadgen study production --pressure page-writer=100MB/s --blocks 6 "${out[@]}" ;;

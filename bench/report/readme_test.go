@@ -32,7 +32,12 @@ var readmes = map[string][]part{
 		{marker: "quick", reference: "quick", show: terminalOutput},
 	},
 	"../../results/README.md": {
-		{marker: "production", reference: "production", columns: []string{"plain", "tuned"}, show: detailedTable},
+		{marker: "file", reference: "ablation", columns: []string{"file", "tuned"}, show: detailedTable},
+		{marker: "file-gp3", reference: "ablation-gp3", columns: []string{"file", "tuned"}, show: detailedTable},
+		{marker: "ablation", reference: "ablation", show: ablationTable},
+		{marker: "ablation-fast", reference: "ablation-fast", show: ablationTable},
+		{marker: "ablation-gp3", reference: "ablation-gp3", show: ablationTable},
+		{marker: "production", reference: "ablation", columns: []string{"plain", "tuned"}, show: detailedTable},
 		{marker: "random", reference: "production", columns: []string{"plain", "random"}, show: detailedTable},
 		{marker: "rocketmq", reference: "production", columns: []string{"rocketmq", "tuned"}, show: detailedTable},
 		{marker: "gp3", reference: "production-gp3", columns: []string{"plain", "tuned"}, show: detailedTable},
@@ -49,6 +54,8 @@ var detailedTable, briefTable = mainTable(showIntervals), mainTable(hideInterval
 
 func TestReadme_ShowsTheReferences(t *testing.T) {
 	wantFile(t, references+"quick/latency.svg", export(t, "svg", part{reference: "quick"}.tables(t)))
+	production := part{reference: "ablation", columns: []string{"plain", "file", "tuned"}}
+	wantFile(t, references+"ablation/latency.svg", export(t, "svg", production.tables(t)))
 	for path, parts := range readmes {
 		text := readFile(t, path)
 		for _, p := range parts {
@@ -122,6 +129,31 @@ func mainTable(withIntervals bool) func(*testing.T, []*compare.Table) string {
 		}
 		return markdown(latencyGrid(tables[0].Comparisons[0], withIntervals))
 	}
+}
+
+// ablationTable shows the verdict on each latency, with a column for each technique.
+func ablationTable(_ *testing.T, tables []*compare.Table) string {
+	names := []string{unnamedColumn}
+	var rows [][]cell
+	for _, c := range tables[0].Comparisons {
+		if c.Technique == nil {
+			continue
+		}
+		names = append(names, c.Technique.Name)
+		for i, row := range latencyGrid(c, hideIntervals).Rows {
+			label, verdict := row[0], row[len(row)-1]
+			if verdict.Text == "" && label.Class != headingClass { // no later row has a verdict
+				break
+			}
+			if i == len(rows) {
+				rows = append(rows, []cell{label})
+			}
+			rows[i] = append(rows[i], verdict)
+		}
+	}
+	g := newGrid(names...)
+	g.Rows = rows
+	return markdown(g)
 }
 
 // markdown returns a table in which the losses are bold.
