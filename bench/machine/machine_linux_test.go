@@ -279,6 +279,15 @@ func TestCounters_IdleTimeRespectsAQuota(t *testing.T) {
 	}
 }
 
+func TestOtherProcessesCPU_IncludesABusyLoop(t *testing.T) {
+	loop := exec.Command("sh", "-c", "while :; do :; done")
+	must(t, loop.Start())
+	defer loop.Wait()
+	defer loop.Process.Kill()
+	before := OtherProcessesCPU()
+	eventually(t, "the CPU time has grown", func() bool { return OtherProcessesCPU()-before > 5*tick })
+}
+
 func TestQuiet_NeedsIdleCPUsAnIdleDeviceAndPunctualWakeUps(t *testing.T) {
 	calm := result.Usage{Elapsed: time.Second, TotalCPU: 2 * time.Second, IdleCPU: 1900 * time.Millisecond}
 	cpu, disk := calm, calm

@@ -8,6 +8,9 @@ import (
 	"commitlab/bench/result"
 )
 
+// tick is the unit of CPU time in /proc.
+const tick = 10 * time.Millisecond
+
 // A Meter reads the counters of the CPUs that this process may use and of the device under a
 // directory. It is safe for concurrent use.
 type Meter struct {

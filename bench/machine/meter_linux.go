@@ -104,7 +104,6 @@ func unusedCPU() (idle, stolen time.Duration) {
 	if err := unix.SchedGetaffinity(os.Getpid(), &affinity); err != nil {
 		return 0, 0
 	}
-	const tick = 10 * time.Millisecond
 	const idleField, ioWaitField, stealField = 4, 5, 8
 	for line := range strings.Lines(string(stat)) {
 		if !strings.HasPrefix(line, "cpu") { // the lines of the CPUs come first

@@ -2,7 +2,10 @@ package machine
 
 import (
 	"context"
+	"os"
 	"time"
+
+	"github.com/prometheus/procfs"
 
 	"commitlab/bench/result"
 )
@@ -59,21 +62,37 @@ func isQuiet(u result.Usage, overslept time.Duration) bool {
 	return cpusIdle && deviceIdle && onTime
 }
 
+// OtherProcessesCPU returns the CPU time that the other processes and their ended children have
+// used so far. It leaves out kernel threads, and processes that /proc does not show.
+func OtherProcessesCPU() time.Duration {
+	const kernelThread = 0x00200000   // PF_KTHREAD
+	processes, _ := procfs.AllProcs() // none without /proc
+	var ticks int
+	for _, process := range processes {
+		stat, err := process.Stat() // fails if the process has just ended
+		if err != nil || process.PID == os.Getpid() || stat.Flags&kernelThread != 0 {
+			continue
+		}
+		ticks += int(stat.UTime+stat.STime) + stat.CUTime + stat.CSTime
+	}
+	return time.Duration(ticks) * tick
+}
+
 // Disturbed reports whether unrelated programs used more than a fifth of the CPU time during steps.
-// The kernel's write-back and reclaim for a store stay well below that threshold.
+// otherProcesses is the growth of OtherProcessesCPU over the whole run.
 //
-// The result is always false if p starts competing processes, because their CPU time cannot be
-// distinguished from that of unrelated programs.
-func (p Pressure) Disturbed(steps []result.Step) bool {
-	var otherCPU, totalCPU time.Duration
+// Both the idle time and otherProcesses must show the disturbance. The kernel samples idle time at
+// its timer interrupts, and can be off by most of a CPU if the requests arrive in step with them.
+// otherProcesses has no such error, but includes work on other CPUs and outside the steps.
+func Disturbed(steps []result.Step, otherProcesses time.Duration) bool {
+	var unexplainedCPU, totalCPU time.Duration
 	for _, s := range steps {
 		u := s.Usage
 		// Time stolen by the hypervisor is excluded, because the store itself can cause it.
 		busyCPU := u.TotalCPU - u.IdleCPU - u.StolenCPU
 		benchmarkCPU := u.StoreCPU + u.GeneratorCPU + u.Emulated.CPU
-		otherCPU += busyCPU - benchmarkCPU
+		unexplainedCPU += busyCPU - benchmarkCPU
 		totalCPU += u.TotalCPU
 	}
-	hasProcesses := p.CPUHogs != 0 || p.PageWriteRate != 0 || p.PageReadRate != 0
-	return !hasProcesses && totalCPU > 0 && otherCPU > totalCPU/5
+	return totalCPU > 0 && min(unexplainedCPU, otherProcesses) > totalCPU/5
 }

@@ -2,24 +2,26 @@ package machine
 
 import (
 	"testing"
+	"time"
 
 	"commitlab/bench/result"
 )
 
 func TestDisturbed_CountsOnlyOtherWork(t *testing.T) {
+	explained := result.Usage{TotalCPU: 200, StoreCPU: 100, GeneratorCPU: 30, StolenCPU: 50, IdleCPU: 10}
+	unexplained := result.Usage{TotalCPU: 200, StoreCPU: 80, GeneratorCPU: 30}
 	for name, c := range map[string]struct {
-		pressure Pressure
-		usage    result.Usage
-		want     bool
+		usage          result.Usage
+		otherProcesses time.Duration
+		want           bool
 	}{
-		"the lab alone": {
-			Pressure{}, result.Usage{TotalCPU: 200, StoreCPU: 100, GeneratorCPU: 30, StolenCPU: 50, IdleCPU: 10}, false,
-		},
-		"a busy loop":     {Pressure{}, result.Usage{TotalCPU: 200, StoreCPU: 80, GeneratorCPU: 30}, true},
-		"planned by flag": {Pressure{CPUHogs: 1}, result.Usage{TotalCPU: 200, StoreCPU: 80, GeneratorCPU: 30}, false},
-		"no counters":     {Pressure{}, result.Usage{GeneratorCPU: 30}, false},
+		"the lab alone":              {explained, 0, false},
+		"a busy loop":                {unexplained, 90, true},
+		"a busy loop on another CPU": {explained, 90, false},
+		"wrong idle time":            {unexplained, 1, false},
+		"no counters":                {result.Usage{GeneratorCPU: 30}, 90, false},
 	} {
-		if got := c.pressure.Disturbed([]result.Step{{Usage: c.usage}}); got != c.want {
+		if got := Disturbed([]result.Step{{Usage: c.usage}}, c.otherProcesses); got != c.want {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}

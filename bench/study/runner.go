@@ -317,10 +317,11 @@ func (r *runner) execute(ctx context.Context, s store, setup setup, block int, d
 		Progress:  func(doing string) { r.setActivity(name, doing) },
 		Watch:     r.reportProgress,
 	}
+	othersBefore := machine.OtherProcessesCPU()
 	run, err := r.runOnDisk(ctx, setup, plan, drive)
 	// Unless the run was interrupted, record whether other activity may have disturbed it.
 	if run != nil && ctx.Err() == nil {
-		run.MachineBusy = !quiet || setup.pressure.Disturbed(run.Steps)
+		run.MachineBusy = !quiet || machine.Disturbed(run.Steps, machine.OtherProcessesCPU()-othersBefore)
 	}
 	r.lastRunDuration = time.Since(began)
 	return run, err
