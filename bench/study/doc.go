@@ -31,7 +31,10 @@
 //	latencies: [end_to_end]                  # compared in addition to the usual ones
 //	objective: append=20ms,end-to-end=100ms
 //	pressure: page-writer=200MB/s
-//	conditions:                              # variations; they need a single disk and rate
+//
+// A study with a single disk and rate can also list variations:
+//
+//	conditions:
 //	  - {name: default}
 //	  - {name: busy, workload: durable, rate: 5k, pressure: cpu-hog=1}
 //

@@ -14,7 +14,7 @@ import (
 // planFlags override what a study measures. The commands study, run and explain share them.
 type planFlags struct {
 	Workload  string             `placeholder:"FILE|NAME" help:"A workload file, an OpenMessaging Benchmark file, or a built-in workload; see loadgen list. Default: the study's, or small."`
-	Config    []string           `placeholder:"NAME|FILE" help:"The configurations, baseline first: names from loadgen list or the study file, or the path of a broker.conf, with which a whole RocketMQ 5.5.1 broker is started."`
+	Config    []string           `placeholder:"NAME|FILE" help:"The configurations, baseline first: names from loadgen list or the study file, the path of a store's program, or that of a broker.conf, with which a whole RocketMQ 5.5.1 broker is started."`
 	Target    string             `placeholder:"HOST:PORT" help:"Load a RocketMQ broker that is already running, in place of --config. Describes the load and asks for confirmation first."`
 	Set       []string           `sep:"none" placeholder:"KEY=VALUE" help:"Change a setting of the last configuration. May be repeated. In a study, KEY=a,b,c compares those values."`
 	Disk      []string           `sep:"none" placeholder:"DISK" help:"Run on an emulated disk, which needs root: gp3, hdd or iops=6000,rate=250MiB/s,latency=1ms; see loadgen list. May be repeated, to compare disks. Default: the study's, or real, the disk under --dir."`
