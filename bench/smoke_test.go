@@ -18,7 +18,7 @@ func TestBenchmarks_ReportTimesWriteLogsAndCleanUp(t *testing.T) {
 		t.Skip("runs every benchmark; not with -short")
 	}
 	dir, logs := t.TempDir(), t.TempDir()
-	out, err := exec.Command(os.Args[0], "-test.run=^$", "-test.bench=.", "-test.benchtime=2x",
+	out, err := exec.Command(os.Args[0], "-test.run=^$", "-test.bench=.", "-test.benchtime=2x", "-test.short",
 		"-messages=100", "-dir", dir, "-hlog", logs).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)

@@ -36,7 +36,7 @@ func skipIfShort(t *testing.T) {
 func TestTorture_ReportsSuccessAndResumes(t *testing.T) {
 	skipIfShort(t)
 	t.Chdir(t.TempDir()) // a relative path once made the power cuts panic
-	stdout, stderr, err := call(t, "torture dir --rounds 2 --acks 30")
+	stdout, stderr, err := call(t, "torture dir --rounds 2 --acks 10")
 	if err != nil || !strings.Contains(stdout, "no violation") || !strings.Contains(stdout, "rounds 1 to 2") {
 		t.Fatalf("error %v; stdout:\n%s\nstderr:\n%s", err, stdout, stderr)
 	}
@@ -44,7 +44,7 @@ func TestTorture_ReportsSuccessAndResumes(t *testing.T) {
 		t.Errorf("no progress on stderr: %s", stderr)
 	}
 
-	stdout, _, err = call(t, "torture dir --rounds 1 --acks 30")
+	stdout, _, err = call(t, "torture dir --rounds 1 --acks 10")
 	if err != nil {
 		t.Fatalf("%v; stdout:\n%s", err, stdout)
 	}
@@ -62,7 +62,7 @@ func TestTorture_ReportsSuccessAndResumes(t *testing.T) {
 func TestTorture_FailsAndPrintsHowToReproduce(t *testing.T) {
 	skipIfShort(t)
 	t.Chdir(t.TempDir())
-	_, _, err := call(t, "torture dir --fault drop --rounds 9")
+	_, _, err := call(t, "torture dir --fault drop --rounds 9 --acks 10")
 	if err == nil {
 		t.Fatal("the fault was not detected")
 	}

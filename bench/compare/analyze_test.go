@@ -34,6 +34,9 @@ func analyze(t *testing.T, r *result.Result, baseline string) *Table {
 }
 
 func TestVerdict_HoldsForEveryRateWithinTheBounds(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	type steps = []result.Step
 	for name, c := range map[string]struct {
 		blocks        int

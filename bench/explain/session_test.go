@@ -12,6 +12,9 @@ import (
 
 // Only Go's trace shows the first half of the call, and only the kernel's explains the second.
 func TestSession_JoinsBothTracesOfASlowCall(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	const half = 100 * time.Millisecond
 	if err := Check(); err != nil {
 		t.Skipf("needs the privilege to trace: %v", err)

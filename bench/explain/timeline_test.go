@@ -224,6 +224,9 @@ func TestTally_CountsConcurrentStallsOfTheMachineOnce(t *testing.T) {
 }
 
 func TestTally_KeepsAllTimeInBoundedMemory(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	const count = maxSamples + maxSites
 	stalls, sites := newTally(), newSiteTable()
 	for i := range int64(count) {

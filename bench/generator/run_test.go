@@ -2,6 +2,7 @@ package generator
 
 import (
 	"context"
+	"flag"
 	"os"
 	"slices"
 	"testing"
@@ -16,6 +17,10 @@ import (
 
 func TestMain(m *testing.M) {
 	targettest.Main()
+	// The tests mostly wait for timers, so several can share a CPU.
+	if err := flag.Set("test.parallel", "4"); err != nil {
+		panic(err)
+	}
 	os.Exit(m.Run())
 }
 

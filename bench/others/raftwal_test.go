@@ -14,7 +14,7 @@ type raftLog struct {
 }
 
 func openRaftWAL(dir string, _ bool) (log, error) {
-	w, err := wal.Open(dir, wal.WithSegmentSize(benchtest.FileBytes))
+	w, err := wal.Open(dir, wal.WithSegmentSize(int(benchtest.FileBytes)))
 	return &raftLog{WAL: w}, err
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 func TestAnswer_OpensWithTheWinsAndLossesOfEachConfiguration(t *testing.T) {
-	tables := analyze(t, oneLoad(synthetic(6, model{"base", 1e5}, model{"loser", 15e3}, model{"winner", 2e6})))
+	tables := analyze(t, oneLoad(6, model{"base", 1e5}, model{"loser", 15e3}, model{"winner", 2e6}))
 	first, _, _ := strings.Cut(render(t, wide.Text, tables), "\n")
 	if !regexp.MustCompile(`loser\D+0\D+8\D+8\D+winner\D+8\D+8\D+0`).MatchString(first) {
 		t.Errorf("got %q, want 8 losses and 8 wins", first)
@@ -36,7 +36,7 @@ func TestAnswer_SeparatesTheStoreFromTheClient(t *testing.T) {
 }
 
 func TestAnswer_HasATableThatIsLongerThanItsFooter(t *testing.T) {
-	r := oneLoad(synthetic(6, threeStores...))
+	r := oneLoad(6, threeStores...)
 	for i := range r.Study.Configs {
 		r.Study.Configs[i].Doc = "a store"
 	}
@@ -50,7 +50,7 @@ func TestAnswer_HasATableThatIsLongerThanItsFooter(t *testing.T) {
 
 func TestAnswer_SaysIfMemoryWasLimitedByEviction(t *testing.T) {
 	for _, want := range []bool{false, true} {
-		r := oneLoad(synthetic(1, threeStores[0]))
+		r := oneLoad(1, threeStores[0])
 		r.Runs[0].LimitedByEviction = want
 		tables := analyze(t, r)
 		for _, text := range []string{render(t, wide.Text, tables), html(t, tables)} {
@@ -62,7 +62,7 @@ func TestAnswer_SaysIfMemoryWasLimitedByEviction(t *testing.T) {
 }
 
 func TestAnswer_OmitsWhatTheWorkloadOrABrokerDoesNotHave(t *testing.T) {
-	r := oneLoad(synthetic(1, threeStores[0]))
+	r := oneLoad(1, threeStores[0])
 	r.Study.ExtraMetrics = []result.Metric{result.LookupDeleting}
 	run := r.Runs[0]
 	run.Store.Unmeasured = []result.Metric{result.AppendService, result.LookupService}

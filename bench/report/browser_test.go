@@ -34,7 +34,7 @@ func TestHTML_RendersInBrowser(t *testing.T) {
 	must(t, err)
 	pages := map[string]string{}
 	for name, r := range map[string]*result.Result{
-		"quick": oneLoad(synthetic(9, threeStores...)), "study": synthetic(6, threeStores...), "troubled": troubled(),
+		"quick": oneLoad(9, threeStores...), "study": synthetic(6, threeStores...), "troubled": troubled(),
 		"disks": withDisk(synthetic(2, threeStores...)), "techniques": withDisk(techniques()), "long": long,
 		"production": production,
 	} {

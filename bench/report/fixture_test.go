@@ -23,6 +23,11 @@ var threeStores = []model{{"plain", 31_000}, {"locked", 52_000}, {"tuned", 400_0
 
 // synthetic returns a study of the models on a ladder of seven steps, followed by two holds.
 func synthetic(blocks int, models ...model) *result.Result {
+	return atRates([]float64{10e3, 16e3, 25e3, 40e3, 63e3, 100e3, 160e3}, blocks, models)
+}
+
+// atRates returns a study of the models with a step at each rate, followed by two holds.
+func atRates(rates []float64, blocks int, models []model) *result.Result {
 	r := &result.Result{Study: result.Study{
 		Name:         "quick",
 		Command:      "loadgen",
@@ -44,7 +49,7 @@ func synthetic(blocks int, models ...model) *result.Result {
 			FileBytes: 16 << 20,
 		},
 	}}
-	for _, rate := range []float64{10e3, 16e3, 25e3, 40e3, 63e3, 100e3, 160e3} {
+	for _, rate := range rates {
 		r.Study.Disks[0].Steps = append(r.Study.Disks[0].Steps, result.Load{
 			Duration: 1500 * time.Millisecond,
 			Offered:  rate,
@@ -62,8 +67,13 @@ func synthetic(blocks int, models ...model) *result.Result {
 	return r
 }
 
-// oneLoad keeps only the first step of a study.
-func oneLoad(r *result.Result) *result.Result {
+// oneLoad returns a study of the models with one step and no holds.
+func oneLoad(blocks int, models ...model) *result.Result {
+	return firstStep(atRates([]float64{10e3}, blocks, models))
+}
+
+// firstStep keeps only the first step of a study.
+func firstStep(r *result.Result) *result.Result {
 	r.Study.Disks[0].Steps, r.Study.HoldDuration = r.Study.Disks[0].Steps[:1], 0
 	for _, run := range r.Runs {
 		run.Steps = run.Steps[:1]

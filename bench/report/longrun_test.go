@@ -72,7 +72,7 @@ func longRunSeconds(stallAt time.Duration) func(start time.Duration) result.Peri
 
 // saveLongRun returns the directory of a result with one run, and the number of its values.
 func saveLongRun(t *testing.T, length, stallAt time.Duration) (string, map[result.Metric]int64) {
-	r := oneLoad(synthetic(1, threeStores[2]))
+	r := oneLoad(1, threeStores[2])
 	run := r.Runs[0]
 	addOperations(run, result.Lookup, longRunStall, 1)
 	run.Intervals, run.Deletions = nil, nil
@@ -96,6 +96,9 @@ func saveLongRun(t *testing.T, length, stallAt time.Duration) (string, map[resul
 
 // CI runs this test with -run-length 24h.
 func TestReport_OfALongRunIsSmallAndShowsOneStall(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	stallAt := (*runLength * 6 / 11).Truncate(time.Second)
 	dir, counts := saveLongRun(t, *runLength, stallAt)
 

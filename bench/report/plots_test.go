@@ -11,7 +11,7 @@ import (
 )
 
 func TestPlots_MarkTheValuesOfTheTable(t *testing.T) {
-	r := oneLoad(synthetic(3, threeStores[:2]...))
+	r := oneLoad(3, threeStores[:2]...)
 	addOperations(r.Runs[0], result.Lookup, time.Second, 1000) // would decide the p99 of the merged runs
 	for _, logs := range []string{"with logs", "without logs"} {
 		c := analyze(t, r)[0].Comparisons[0]
@@ -28,7 +28,7 @@ func TestPlots_MarkTheValuesOfTheTable(t *testing.T) {
 }
 
 func TestPlots_ShowBothPartsFromOneMicrosecondEvenWithoutLogs(t *testing.T) {
-	r := oneLoad(synthetic(1, threeStores[0]))
+	r := oneLoad(1, threeStores[0])
 	r.Runs[0].DropLog()
 	tables := analyze(t, r)
 	label := ">" + chart.RoundDuration(float64(time.Microsecond)) + "<"

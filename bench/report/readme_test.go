@@ -53,6 +53,9 @@ var readmes = map[string][]part{
 var detailedTable, briefTable = mainTable(showIntervals), mainTable(hideIntervals)
 
 func TestReadme_ShowsTheReferences(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	wantFile(t, references+"quick/latency.svg", export(t, "svg", part{reference: "quick"}.tables(t)))
 	production := part{reference: "ablation", columns: []string{"plain", "file", "tuned"}}
 	wantFile(t, references+"ablation/latency.svg", export(t, "svg", production.tables(t)))
@@ -72,6 +75,9 @@ func TestReadme_ShowsTheReferences(t *testing.T) {
 }
 
 func TestReferences_CanBeOpened(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	plans, _ := filepath.Glob(references + "*/" + result.StudyFile)
 	if len(plans) == 0 {
 		t.Error("found no reference")

@@ -58,7 +58,7 @@ func TestReport_AnswersOneLoadWithLatenciesAlone(t *testing.T) {
 	if testing.Short() {
 		t.Skip("renders a large study; run without -short")
 	}
-	r := oneLoad(synthetic(9, threeStores...))
+	r := oneLoad(9, threeStores...)
 	r.Runs[0].MachineBusy, r.Runs[1].MachineBusy = true, true
 	tables := analyze(t, r)
 	text, encoded := render(t, wide.Text, tables), export(t, "json", tables)
@@ -111,7 +111,7 @@ func TestReport_ComparesTheHighestRateWithThePeak(t *testing.T) {
 }
 
 func TestText_SaysWhatWouldProvideEnoughValues(t *testing.T) {
-	text := render(t, wide.Text, analyze(t, oneLoad(synthetic(1, threeStores[0]))))
+	text := render(t, wide.Text, analyze(t, oneLoad(1, threeStores[0])))
 	if !strings.Contains(text, "--duration") {
 		t.Errorf("two deletions are too few, but got:\n%s", text)
 	}
@@ -129,7 +129,7 @@ func TestColors_DependOnTheNameAndAreDistinct(t *testing.T) {
 }
 
 func TestPercentileTables_EndAtTheMaximum(t *testing.T) {
-	tables := analyze(t, oneLoad(synthetic(1, threeStores[0])))
+	tables := analyze(t, oneLoad(1, threeStores[0]))
 	paths, err := WritePercentileTables(t.TempDir(), tables)
 	must(t, err)
 	for i, d := range tables[0].Comparisons[0].Distributions {
@@ -168,6 +168,9 @@ func TestReport_ShowsFailuresAndEscapesNames(t *testing.T) {
 }
 
 func TestReport_GivesEachStatisticOneValue(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	tables := analyze(t, synthetic(2, threeStores...))
 	text, page, svg := render(t, wide.Text, tables), html(t, tables), export(t, "svg", tables)
 	records, err := csv.NewReader(strings.NewReader(export(t, "csv", tables))).ReadAll()
@@ -192,6 +195,9 @@ func TestReport_GivesEachStatisticOneValue(t *testing.T) {
 }
 
 func TestReport_ShowsEveryDisk(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	tables := analyze(t, withDisk(synthetic(1, threeStores...)))
 	text, page := render(t, wide.Text, tables), html(t, tables)
 	share := formatPercent(tables[1].Rows[0].HighestRate.Value / tables[1].DiskRateLimit)
@@ -257,6 +263,9 @@ func TestExport_JSONOfOneRunHasItsRateAndSteps(t *testing.T) {
 }
 
 func TestExport_BenchHasOneSampleForEachRun(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	r, samples := synthetic(2, threeStores...), 0
 	for reader := benchfmt.NewReader(strings.NewReader(export(t, "bench", analyze(t, r))), "bench"); reader.Scan(); {
 		switch record := reader.Result().(type) {
@@ -277,7 +286,7 @@ func TestReport_SaysOnceWhatWasNotInEffect(t *testing.T) {
 	if testing.Short() {
 		t.Skip("renders a large study; run without -short")
 	}
-	r := oneLoad(synthetic(9, threeStores...))
+	r := oneLoad(9, threeStores...)
 	r.Study.Configs[1].RequiredFeatures = []string{"mlock"}
 	for _, run := range r.Runs {
 		run.Steps[0].Usage.Unknown.Stalls, run.MemoryLimitBytes = true, 0

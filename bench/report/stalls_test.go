@@ -31,7 +31,7 @@ func addStalls(e *explain.Explanation, operation string, cause explain.Cause, fu
 }
 
 func tracedRuns() (traced []Traced) {
-	for i, run := range oneLoad(synthetic(1, threeStores...)).Runs {
+	for i, run := range oneLoad(1, threeStores...).Runs {
 		e := &explain.Explanation{Start: run.Started, Duration: run.Steps[0].Duration}
 		addStalls(e, explain.Append, explain.Journal, "", 30/(i+1), 9)
 		addStalls(e, explain.Append, explain.NotExplained, "", 4, 2)

@@ -12,7 +12,7 @@ import (
 // techniques returns a study with one technique that raises the capacity, and one that lowers it.
 func techniques() *result.Result {
 	models := []model{{"tuned", 400_000}, {"removed", 60_000}, {"plain", 200_000}, {"added", 20_000}}
-	r := oneLoad(synthetic(1, models...))
+	r := oneLoad(1, models...)
 	r.Study.Configs[1].Technique = &result.Technique{
 		Name:            "huge pages",
 		RequiredFeature: "huge pages",
@@ -56,8 +56,8 @@ func inConditions(parts ...*result.Result) *result.Result {
 
 func TestOverview_ShowsTheGainOfATechniqueNextToItsCost(t *testing.T) {
 	r := inConditions(
-		oneLoad(synthetic(6, model{"plain", 400_000}, model{"added", 20_000})),
-		oneLoad(synthetic(6, model{"plain", 20_000}, model{"added", 400_000})))
+		oneLoad(6, model{"plain", 400_000}, model{"added", 20_000}),
+		oneLoad(6, model{"plain", 20_000}, model{"added", 400_000}))
 	r.Study.Configs[1].Technique = &result.Technique{Name: "mlock", TargetMetric: result.Append, AddedTo: "plain"}
 	rows := newOverview(analyze(t, r), false).Grid.Rows
 	if len(rows) != 1 || rows[0][1].Text != "1" || rows[0][3].Class != "better" || rows[0][5].Class != "worse" {
@@ -66,7 +66,7 @@ func TestOverview_ShowsTheGainOfATechniqueNextToItsCost(t *testing.T) {
 }
 
 func TestOverview_ShowsACostThatIsInconclusive(t *testing.T) {
-	r := inConditions(oneLoad(synthetic(6, model{"plain", 400_000}, model{"added", 400_000})))
+	r := inConditions(oneLoad(6, model{"plain", 400_000}, model{"added", 400_000}))
 	r.Study.Configs[1].Technique = &result.Technique{Name: "mlock", TargetMetric: result.Append, AddedTo: "plain"}
 	tables := analyze(t, r)
 	rows := compare.Effects(tables)[0].Intended.Rows
@@ -84,8 +84,8 @@ func TestOverview_ShowsACostThatIsInconclusive(t *testing.T) {
 
 func TestText_ShowsEachConditionIfThereAreNoTechniques(t *testing.T) {
 	r := inConditions(
-		oneLoad(synthetic(6, model{"plain", 20_000}, model{"other", 20_000}, model{"tuned", 400_000})),
-		oneLoad(synthetic(6, model{"plain", 400_000}, model{"tuned", 20_000})))
+		oneLoad(6, model{"plain", 20_000}, model{"other", 20_000}, model{"tuned", 400_000}),
+		oneLoad(6, model{"plain", 400_000}, model{"tuned", 20_000}))
 	r.Study.Disks[1].Condition.Pressure = "cpu-hog=2"
 	text := render(t, wide.Text, analyze(t, r))
 	for _, want := range []string{"appends/s in condition 0", "appends/s in condition 1", "cpu-hog=2"} {

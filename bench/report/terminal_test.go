@@ -19,9 +19,9 @@ func TestText_FitsTheTerminalAndKeepsEveryValue(t *testing.T) {
 		t.Skip("renders a large study; run without -short")
 	}
 	for name, r := range map[string]*result.Result{
-		"one load":   oneLoad(troubled()),
-		"verdicts":   oneLoad(synthetic(6, threeStores...)),
-		"four":       oneLoad(synthetic(6, append(slices.Clone(threeStores), model{"rocketmq", 2e4})...)),
+		"one load":   firstStep(troubled()),
+		"verdicts":   oneLoad(6, threeStores...),
+		"four":       oneLoad(6, append(slices.Clone(threeStores), model{"rocketmq", 2e4})...),
 		"run":        synthetic(1, threeStores[1]),
 		"troubled":   troubled(),
 		"disks":      withDisk(synthetic(2, threeStores...)),
@@ -47,7 +47,7 @@ func TestText_FitsTheTerminalAndKeepsEveryValue(t *testing.T) {
 }
 
 func TestText_ShowsThreeConfigurationsSideBySideIn80Columns(t *testing.T) {
-	text := render(t, Terminal{Columns: 80}.Text, analyze(t, oneLoad(synthetic(6, threeStores...))))
+	text := render(t, Terminal{Columns: 80}.Text, analyze(t, oneLoad(6, threeStores...)))
 	if !regexp.MustCompile(`plain +locked +tuned`).MatchString(text) {
 		t.Errorf("got\n%s", text)
 	}
@@ -65,7 +65,7 @@ func TestText_KeepsAVerdictNextToItsValueDespiteALongName(t *testing.T) {
 }
 
 func TestText_ColorKeepsTheLayout(t *testing.T) {
-	tables := analyze(t, oneLoad(synthetic(6, threeStores...)))
+	tables := analyze(t, oneLoad(6, threeStores...))
 	for _, width := range []int{50, 80} {
 		plain := render(t, Terminal{Columns: width}.Text, tables)
 		colored := render(t, Terminal{Columns: width, Color: true}.Text, tables)
@@ -78,7 +78,7 @@ func TestText_ColorKeepsTheLayout(t *testing.T) {
 func TestReport_ShowsAStallThatThePercentilesHide(t *testing.T) {
 	const length = 512 * time.Millisecond
 	for _, m := range compare.Operations {
-		r := oneLoad(synthetic(3, threeStores[2]))
+		r := oneLoad(3, threeStores[2])
 		run := r.Runs[1]
 		late := slices.IndexFunc(run.Intervals, func(in result.Interval) bool { return in.Metric == m && in.Start > 0 })
 		in := run.Intervals[late]
@@ -102,7 +102,7 @@ func TestText_ReportsALateGeneratorWithOrWithoutStolenTime(t *testing.T) {
 		late   bool
 		want   string
 	}{{0.02, false, ""}, {0.2, true, lateNote}, {0.2, false, stolenNote}, {0, true, lateNote}} {
-		r := oneLoad(synthetic(1, threeStores[0]))
+		r := oneLoad(1, threeStores[0])
 		step := &r.Runs[0].Steps[0]
 		step.Usage.StolenCPU = time.Duration(c.stolen * float64(step.Usage.TotalCPU))
 		if c.late {
@@ -122,7 +122,7 @@ func TestText_ReportsALateGeneratorWithOrWithoutStolenTime(t *testing.T) {
 }
 
 func TestReport_DescribesConfigurationsAndMissedLimits(t *testing.T) {
-	r := oneLoad(synthetic(1, model{"slow", 4000}))
+	r := oneLoad(1, model{"slow", 4000})
 	r.Study.Configs[0].Doc = "a slow store"
 	r.Study.Objective.PutP99 = 43 * time.Millisecond
 	tables := analyze(t, r)

@@ -29,7 +29,7 @@ func drawnOverTime(t *testing.T, path string) string {
 func TestHTML_DrawsOnlyTheRunWithTheLongestStall(t *testing.T) {
 	const short, long = 511 * time.Millisecond, 733 * time.Millisecond
 	for _, m := range compare.Operations {
-		r := oneLoad(synthetic(3, threeStores[2]))
+		r := oneLoad(3, threeStores[2])
 		addOperations(r.Runs[0], m, short, 1)
 		addOperations(r.Runs[1], m, long, 1)
 		path := filepath.Join(t.TempDir(), PageFile)
@@ -43,7 +43,7 @@ func TestHTML_DrawsOnlyTheRunWithTheLongestStall(t *testing.T) {
 
 func TestWorstRun_IsNotDecidedByDeletionsThatAreAlwaysSlow(t *testing.T) {
 	for m, length := range map[result.Metric]time.Duration{result.Lookup: time.Second, result.Destroy: time.Minute} {
-		r := oneLoad(synthetic(3, threeStores[2]))
+		r := oneLoad(3, threeStores[2])
 		for i, run := range r.Runs {
 			addOperations(run, result.Destroy, time.Duration(5+2*i)*time.Second, 5)
 		}

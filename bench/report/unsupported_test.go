@@ -7,7 +7,7 @@ import (
 )
 
 func TestLatencies_ShowWhatAStoreDoesNotSupport(t *testing.T) {
-	r := oneLoad(synthetic(1, threeStores[:2]...))
+	r := oneLoad(1, threeStores[:2]...)
 	for i, wantNotes := range []int{1, 0} { // the work is equal again once both lack lookups
 		r.Runs[i].Store.Unsupported = []result.Metric{result.Lookup}
 		delete(r.Runs[i].Steps[0].Latency, result.Lookup)

@@ -94,6 +94,9 @@ configs:
 }
 
 func TestRun_RejectsAnInvalidStudyBeforeWriting(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	const one = "configs: [{name: tuned}]\n"
 	for text, want := range map[string]string{
 		"name: empty":                                           "configs",

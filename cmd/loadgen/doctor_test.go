@@ -8,6 +8,7 @@ import (
 
 func TestDoctor_ExplainsEachFinding(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	stdout, _, code := call(t, time.Hour, "doctor", "--dir", t.TempDir(), "--format", "json")
 	var findings []struct{ Severity, What, Why string }
 	if err := json.Unmarshal([]byte(stdout), &findings); err != nil {

@@ -130,6 +130,7 @@ func TestExplain_AnswersHoweverTheWatchEnds(t *testing.T) {
 
 func TestExplain_AppliesTheThresholdAndNamesUnwatchedChildren(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	needTracer(t)
 	shell := exec.Command("sh", "-c", "sleep 600 & echo $!; wait")
 	shell.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

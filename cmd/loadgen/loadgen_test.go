@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -30,6 +31,10 @@ func TestMain(m *testing.M) {
 	// The process of a store or a disk must never run the tests.
 	if os.Getenv(asProgram) != "" || slices.Index(os.Args, "serve") == 1 || slices.Index(os.Args, "emulate-disk") == 1 {
 		main()
+	}
+	// The tests mostly wait for timers, so several can share a CPU.
+	if err := flag.Set("test.parallel", "4"); err != nil {
+		panic(err)
 	}
 	testscript.Main(m, map[string]func(){"loadgen": main})
 }
@@ -133,6 +138,6 @@ func readResult(t *testing.T, out string) *result.Result {
 func skipIfShort(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("runs whole commands for a second or more; not with -short")
+		t.Skip("too slow for -short")
 	}
 }

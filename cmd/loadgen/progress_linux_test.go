@@ -82,6 +82,7 @@ func TestProgress_DrawsABarOnATerminal(t *testing.T) {
 
 // A status of several lines once scrolled the terminal with every frame.
 func TestProgress_ErasesEveryLineOfAFrame(t *testing.T) {
+	skipIfShort(t)
 	t.Setenv("TERM", "xterm")
 	program, user := terminal(t)
 	p := newProgress(program, false, 100, time.Hour)

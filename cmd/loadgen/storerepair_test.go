@@ -114,6 +114,7 @@ func TestStoreRepair_RejectsTheDirectoryOfAnotherUser(t *testing.T) {
 }
 
 func TestStoreRepair_KeepsSymbolicLinks(t *testing.T) {
+	skipIfShort(t)
 	for _, name := range []string{"commitlog/" + firstFile, "commitlog", "consumequeue", "consumequeue/orders", "index"} {
 		t.Run(name, func(t *testing.T) {
 			dir, disk := sampleStore(t), t.TempDir()

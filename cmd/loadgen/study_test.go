@@ -79,6 +79,7 @@ func TestStudy_FlagsOverrideTheFile(t *testing.T) {
 }
 
 func TestStudy_MeasuresTheOthersIfAStoreIsUnavailable(t *testing.T) {
+	skipIfShort(t)
 	hideJava(t)
 	out := t.TempDir()
 	file := writeStudy(t, "blocks: 1", targettest.Store{})

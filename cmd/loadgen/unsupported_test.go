@@ -16,6 +16,7 @@ import (
 // after which RocketMQ could not load the store (apache/rocketmq#7764). See also
 // apache/rocketmq#3900, #1231 and #8589.
 func TestStore_OnlyReadsAnUnsupportedDirectory(t *testing.T) {
+	skipIfShort(t)
 	for _, pack := range []string{"batch-queue", "log-in-two-directories", "log-elsewhere", "rocksdb-queues"} {
 		t.Run(pack, func(t *testing.T) {
 			dir := brokerStore(t, pack)

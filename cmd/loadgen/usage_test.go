@@ -13,6 +13,7 @@ import (
 )
 
 func TestUsage_RejectsInvalidFlagsBeforeWriting(t *testing.T) {
+	skipIfShort(t)
 	const most = "9223372036854775807"
 	t.Chdir(t.TempDir())
 	t.Setenv("SLURM_ARRAY_TASK_ID", "")
@@ -71,6 +72,7 @@ func TestUsage_RejectsReadOnlyDirectories(t *testing.T) {
 }
 
 func TestStudy_ResumesOnlyWithItsPlanAndBuildAndWithoutLinks(t *testing.T) {
+	skipIfShort(t)
 	out, victim := t.TempDir(), filepath.Join(t.TempDir(), "victim")
 	file := writeStudy(t, "blocks: 1", targettest.Store{})
 	_, stderr, code := call(t, time.Hour, "study", file, "--out", out)

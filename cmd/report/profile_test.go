@@ -59,6 +59,9 @@ func top(t *testing.T, args ...string) string {
 }
 
 func TestProfile_ShowsOneRunOrDifference(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	a, b := profiled(t, "old.copy", 30*time.Second), profiled(t, "new.copy", 60*time.Second)
 	got := top(t, a)
 	scaled := regexp.MustCompile(`(?m)^ +100s +100% .* old.copy$`)

@@ -14,6 +14,9 @@ import (
 // Every report command in a code block of the documents is run, with generated results in place
 // of the paths in the example.
 func TestReadme_CommandsWork(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	var text []byte
 	for _, path := range []string{
 		"../../README.md",

@@ -14,6 +14,9 @@ import (
 
 // A deleted file can still be opened through /proc, even in the middle of a truncation.
 func TestTruncateUnshared_ToleratesConcurrentOpens(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	f, err := os.CreateTemp(t.TempDir(), "")
 	if err != nil {
 		t.Fatal(err)

@@ -25,6 +25,9 @@ func TestCompareBytes_AcceptsStoresFromSameScript(t *testing.T) {
 
 // A single flipped bit is detected in message records, blank records and queue entries.
 func TestCompareBytes_DetectsFlippedBit(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	script := Generate(Spec{Seed: 9, Operations: 300, NoDelayed: true})
 	original, _ := writeStore(t, script)
 	c, err := readContents(original)

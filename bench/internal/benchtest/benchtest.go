@@ -20,10 +20,11 @@ const (
 	BatchMessages = 32
 	// MaxMessages limits disk use. A single writer replaces a log that has this many messages.
 	MaxMessages = 500_000
-	// FileBytes is the size of a log's files. It is small, so that preparing them takes less time
-	// than the measurement.
-	FileBytes = 64 << 20
 )
+
+// FileBytes is the size of a log's files. It is small, so that preparing them takes less time than
+// the measurement. Setup lowers it with -short, which only checks that the benchmarks run.
+var FileBytes int64 = 64 << 20
 
 var (
 	dir      = flag.String("dir", os.TempDir(), "`directory` for the logs, which selects the disk")
@@ -39,6 +40,9 @@ func Setup() (benchmarking bool) {
 		log.Fatal(err)
 	}
 	flag.Parse()
+	if testing.Short() {
+		FileBytes = 8 << 20
+	}
 	if flag.Lookup("test.bench").Value.String() == "" {
 		return false
 	}

@@ -384,6 +384,9 @@ func checkInvariants(t *testing.T, data []byte) {
 }
 
 func TestGeneratedFiles_CanBeCheckedAndEdited(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	for _, data := range generate(300) {
 		checkInvariants(t, data)
 	}

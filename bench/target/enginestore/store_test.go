@@ -125,6 +125,9 @@ func TestPut_DoesNotAllocate(t *testing.T) {
 }
 
 func TestServe_GetsNoLookupsWithoutAnIndex(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	plan := tinyPlan(t, "tuned", "async")
 	plan.Program.Settings["index"] = "off"
 	if run := generatortest.MustRun(t, plan); run.Store.Supports("lookup") {

@@ -23,6 +23,9 @@ func TestMain(m *testing.M) {
 }
 
 func TestStore_ServesEveryOperationButDispatch(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	program := target.Program{Command: []string{os.Args[0], "serve"}}
 	for _, name := range []string{"async", "sync", "batches"} {
 		t.Run(name, func(t *testing.T) {

@@ -41,6 +41,9 @@ func damaged(random *rand.Rand, b []byte) []byte {
 // For any file contents, Open must either fail or return a consistent queue that reopens
 // identically and accepts the next entry.
 func FuzzRecover(f *testing.F) {
+	if testing.Short() {
+		f.Skip("too slow for -short")
+	}
 	image := func(entries ...Entry) []byte {
 		var b []byte
 		for _, u := range entries {
@@ -147,6 +150,9 @@ func FuzzRecover(f *testing.F) {
 // For any file contents, openExtFiles must find the same end each time, every entry before that end
 // must be readable, and Put must succeed.
 func FuzzExtRecover(f *testing.F) {
+	if testing.Short() {
+		f.Skip("too slow for -short")
+	}
 	encode := func(lengths ...int) (b []byte) {
 		for i, n := range lengths {
 			u := ExtEntry{TagsCode: int64(i), Filter: make([]byte, n)}

@@ -93,6 +93,9 @@ func TestQueue_ConcurrentReadersSeeCompleteEntries(t *testing.T) {
 // apache/rocketmq#8405: repeatedly deleting and creating a topic crashed RocketMQ, because dispatch
 // wrote to a file that had just been unmapped.
 func TestTable_ConcurrentDeleteCreateAndPut(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	o, _ := onHeap(16)
 	table := openTable(t, t.TempDir(), o)
 	read := func() {

@@ -355,6 +355,9 @@ func (truncateAfterMap) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region,
 // Synced entries must survive, and all others must match the log after it has been dispatched
 // again.
 func TestQueue_SurvivesPowerFailures(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			rng := rand.New(rand.NewPCG(seed, 1))

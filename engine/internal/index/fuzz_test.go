@@ -15,6 +15,9 @@ import (
 // there are items, and added keys must be found. After an unclean shutdown the recovered file must
 // also pass Audit.
 func FuzzFile(f *testing.F) {
+	if testing.Short() {
+		f.Skip("too slow for -short")
+	}
 	l := Layout{Slots: 5, Items: 40}
 	b := newFixture(f)
 	s := b.open(l)

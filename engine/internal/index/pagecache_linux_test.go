@@ -7,6 +7,9 @@ import (
 )
 
 func TestSearch_DoesNotGrowThePageCacheBeyondItsBudget(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	const files, perFile, budget = 4, 50_000, 256 << 10
 	b := newRealBed(t)
 	o := b.options(Layout{Slots: perFile, Items: perFile + 1})

@@ -137,6 +137,9 @@ func (m *simulation) backlog() int {
 
 // Volumes, limits, file sizes and rates each span at least four orders of magnitude.
 func TestDecide_NeverRejectsAPutOrDeletesTooMuch(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	for seed := range uint64(500) {
 		m := drawSimulation(seed)
 		limit, file := m.policy.MaxLogBytes, m.policy.FileBytes

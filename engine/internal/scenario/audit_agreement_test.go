@@ -74,6 +74,7 @@ func TestVerify_AgreesWithOpenOnGoldenStores(t *testing.T) {
 }
 
 func TestVerify_AgreesWithOpenOnBrokerStores(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	packs, err := filepath.Glob(filepath.Join(archives, "rocketmq-broker", "*.tar.gz"))
 	if err != nil || len(packs) == 0 {
@@ -97,6 +98,7 @@ func TestVerify_AgreesWithOpenOnBrokerStores(t *testing.T) {
 // A torn record after the durable offset is normal after a crash and needs no operator. The same
 // bytes before the durable offset are corruption.
 func TestVerify_AgreesWithOpenOnATornTail(t *testing.T) {
+	t.Parallel()
 	for durable, want := range map[bool]audit.Severity{false: audit.Recoverable, true: audit.Fatal} {
 		o := small(Options{})
 		tornMessage := keyedMessage("t", "", "b", text("torn", 900))

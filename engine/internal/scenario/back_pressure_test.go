@@ -86,6 +86,7 @@ func TestPut_WaitsWhileTheBacklogIsAtItsBound(t *testing.T) {
 }
 
 func TestPut_DoesNotWaitForUnconfirmedMessages(t *testing.T) {
+	t.Parallel()
 	s := openUnaudited(t, scratch(t), overloadable(Options{Replicated: true}), "the log is large")
 	m := keyedMessage("t", "", "key", text("large", 1<<20))
 	for logOf(s).Appended() < logOf(s).MaxUnflushedBytes()+4<<20 {
@@ -96,6 +97,8 @@ func TestPut_DoesNotWaitForUnconfirmedMessages(t *testing.T) {
 // In apache/rocketmq#721, puts outlasted their timeout on a stalled disk. Here they wait for the
 // flush, then for a buffer or the next file, and meanwhile for each other.
 func TestPut_StopsWaitingForAStalledDisk(t *testing.T) {
+	skipIfShort(t)
+	t.Parallel()
 	for name, o := range map[string]Options{
 		"buffer": {TransientBuffers: 2, CommitLogFileBytes: 32 << 20, MaxBodyBytes: 1 << 20},
 		"file":   {TransientBuffers: 8, CommitLogFileBytes: 256 << 10, MaxBodyBytes: 32 << 10},

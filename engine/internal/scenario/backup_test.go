@@ -65,6 +65,8 @@ func putKeyed(t *testing.T, s *Store, n int) {
 }
 
 func TestClose_LetsABackupSeeEveryChange(t *testing.T) {
+	skipIfShort(t)
+	t.Parallel()
 	for name, o := range map[string]Options{
 		"mapped queues with extensions": {ConsumeQueueExt: true},
 		"buffered queues":               {MaxMappedQueues: 1},
@@ -111,6 +113,7 @@ func TestClose_LetsABackupSeeTheChangesBeforeACrash(t *testing.T) {
 
 // The second pass of a backup needs a closed store, so it should have little to copy.
 func TestClose_LetsABackupPassOverCompleteFiles(t *testing.T) {
+	t.Parallel()
 	dir := scratch(t)
 	b := backup{}
 	s := openStore(t, dir, small(Options{}))

@@ -53,6 +53,7 @@ func TestRetention_AppliesThresholdsOnARealDisk(t *testing.T) {
 	}
 	for _, way := range []DestroyMode{DestroyBackground, DestroyBlocking} {
 		t.Run(string(way), func(t *testing.T) {
+			t.Parallel()
 			dir := mountMemory(t, "64m")
 			log := &lines{}
 			const size = 1 << 20
@@ -167,6 +168,7 @@ func TestRetention_ReclaimsExpiredFilesOnARealDisk(t *testing.T) {
 // In prometheus/prometheus#10015 a store whose disk was full of expired data could never start
 // again, because it wrote before it deleted.
 func TestOpen_DeletesExpiredFilesOnAFullDisk(t *testing.T) {
+	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}

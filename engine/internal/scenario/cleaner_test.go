@@ -21,6 +21,7 @@ import (
 // With MaxLogBytes, the oldest log files are deleted during writing regardless of their age,
 // together with the queue and index files that point to them.
 func TestRetention_EnforcesMaxLogBytes(t *testing.T) {
+	t.Parallel()
 	const size = 16 << 10
 	for _, way := range []DestroyMode{DestroyBackground, DestroyBlocking} {
 		for _, flush := range []FlushMode{FlushAsync, FlushSync} {
@@ -97,6 +98,7 @@ func nextPassAtFour() time.Time { return at(int(never/(24*time.Hour))+2, 4) }
 // index files that point to them. The last file of each kind is kept, and all remaining messages
 // are readable.
 func TestRetention_DeletesInBatchesDuringTheDeletionHour(t *testing.T) {
+	t.Parallel()
 	s, all := storeForRetention(t, Options{ConsumeQueueFileBytes: 20 * 20, IndexSlots: 10, IndexItems: 40}, 16)
 	queue := partsOf(s).Queues.Get("t", 0).Dir()
 	queueFiles, indexFiles := len(names(t, queue)), len(names(t, layoutOf(s).IndexDir()))
@@ -256,6 +258,7 @@ func TestRetention_ContinuesAfterAFailedUnmap(t *testing.T) {
 // forced deletion starts with the oldest file, stops once usage is low enough, can be disabled, and
 // logs each file with the reason.
 func TestForcedDeletion_IsBoundedAndLogged(t *testing.T) {
+	t.Parallel()
 	disk := &fakeDisk{percent: 88}
 	log := &lines{}
 	o := Options{
@@ -482,6 +485,7 @@ func TestRetention_DeletesQueueFilesInBatches(t *testing.T) {
 // In apache/rocketmq#1400 one task both checked disk usage and slowly deleted files, so a full disk
 // was noticed too late. Here puts are stopped even while the removal of a file hangs.
 func TestDiskWatch_IsNotDelayedBySlowDeletion(t *testing.T) {
+	t.Parallel()
 	disk := &fakeDisk{percent: 80}
 	seam := newSeam()
 	const size = 16 << 10
@@ -622,6 +626,7 @@ func TestRetention_IsNotBlockedByAHeldFile(t *testing.T) {
 // With DestroyBlocking, a file that a reader holds blocks deletion, as in RocketMQ. The file and
 // all later files are kept until the reader releases it or the grace period expires.
 func TestDestroyBlocking_WaitsForReaders(t *testing.T) {
+	t.Parallel()
 	for _, patient := range []bool{true, false} {
 		s, all := storeForRetention(t, Options{DestroyForceAfter: 2 * time.Minute, Destroy: DestroyBlocking}, 6)
 		held, err := s.At(0)
@@ -664,6 +669,7 @@ func TestDestroyBlocking_WaitsForReaders(t *testing.T) {
 // If a store was closed while readers held its first log file, the file used to stay on disk,
 // although the queues no longer pointed to its messages.
 func TestClose_DeletesAFileHeldByReaders(t *testing.T) {
+	t.Parallel()
 	o := Options{ConsumeQueueFileBytes: 20, DestroyForceAfter: 2 * time.Minute, Destroy: DestroyBlocking}
 	s, _ := storeForRetention(t, o, 6)
 	held, err := s.At(0)
@@ -729,6 +735,7 @@ func TestRetention_ReportsDelayedMessagesInAHeldFile(t *testing.T) {
 // In apache/rocketmq#8753 the minimum offset of a queue did not advance when all its log files had
 // been deleted.
 func TestRetention_LeavesAnExpiredQueueEmpty(t *testing.T) {
+	t.Parallel()
 	const size = 100 << 10
 	o := small(Options{CommitLogFileBytes: size, CleanInterval: never, DeleteFileInterval: time.Millisecond})
 	s := openStore(t, scratch(t), o)

@@ -226,6 +226,7 @@ func TestColdRead_WorksWithoutDescriptors(t *testing.T) {
 // Cold reads that run concurrently with puts and syncs cause no data race and return correct bytes.
 // The heap mapper makes the log's memory visible to the race detector.
 func TestColdRead_IsSafeWithConcurrentWriters(t *testing.T) {
+	skipIfShort(t)
 	for _, how := range coldReads {
 		for _, path := range syncPaths {
 			t.Run(string(how)+" "+string(path), func(t *testing.T) {

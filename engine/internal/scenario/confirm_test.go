@@ -15,6 +15,7 @@ import (
 // every recovery rule. Unconfirmed messages keep their log and queue offsets, and become visible
 // when they are confirmed or the option is turned off.
 func TestConfirm_LimitsWhatReadersSee(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	for _, rule := range []RecoveryStart{RecoverDurable, RecoverFirst} {
 		for _, end := range []string{"closed", "killed", "queues lost"} {
@@ -111,6 +112,7 @@ func TestConfirm_HidesAPartlyConfirmedMessage(t *testing.T) {
 // The dispatcher also finds nothing to read if the writer is just finishing a file. It must not keep
 // a reference then, because the file's space would not be freed when it is deleted.
 func TestDispatch_HoldsNoFileWhileItWaitsForARecord(t *testing.T) {
+	t.Parallel()
 	o := small(Options{Replicated: true, CommitLogFileBytes: fileBytes, FileReserved: time.Millisecond})
 	o.DeleteWhen = fmt.Sprint((time.Now().Hour() + 12) % 24)
 	s := openUnaudited(t, scratch(t), o, "the audit does not confirm messages")

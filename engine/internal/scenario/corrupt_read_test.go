@@ -139,6 +139,7 @@ func (u *oldStore) checkGet(t *testing.T, s *Store, from int64, corrupt []int64)
 // A zeroed block used to be taken for deleted messages, and a changed body was delivered. Compare
 // nats-io/nats-server#8632.
 func TestRead_ReportsCorruptRecords(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	for name, o := range map[string]Options{
 		"recent, mapped": {ColdRead: ColdFault},

@@ -47,6 +47,7 @@ func TestDispatch_WorksWithMoreLogFilesThanDescriptors(t *testing.T) {
 
 // A log file holds a descriptor until it is flushed.
 func TestPut_WaitsBeforeUnflushedFilesUseUpTheDescriptors(t *testing.T) {
+	skipIfShort(t)
 	_, restoreLimit := leaveFewDescriptors(t)
 	defer restoreLimit()
 

@@ -42,6 +42,7 @@ func putMiB(t *testing.T, s *Store, mib int64) (all []stored) {
 
 // The log is larger than the block cache, so blocks are replaced while other readers use theirs.
 func TestDirectRead_ConcurrentScansAndLookupsReturnWhatWasPut(t *testing.T) {
+	skipIfShort(t)
 	s := openStore(t, scratch(t), newSeam().options(directOptions(Options{})))
 	all := putMiB(t, s, 6)
 	var readers sync.WaitGroup

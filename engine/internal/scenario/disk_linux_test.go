@@ -300,6 +300,7 @@ func TestFullDisk_AcknowledgesAPutWithoutACheckpoint(t *testing.T) {
 // With CorruptionSkip, a store opens on a full disk even if its log is corrupt or a file is
 // missing. The skipped range is saved once there is space.
 func TestFullDisk_AllowsSkippingCorruption(t *testing.T) {
+	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}

@@ -91,6 +91,7 @@ func TestDiskWatch_LogsTheEffectiveLimits(t *testing.T) {
 // a disk that could not be measured counted as full. Here all kinds of put are rejected and
 // accepted again based on measured disk usage alone.
 func TestDiskWatch_RecoversAndIgnoresFailedMeasurements(t *testing.T) {
+	t.Parallel()
 	disk := &fakeDisk{err: errNoDisk}
 	log := &warnings{}
 	const size = 16 << 10

@@ -25,6 +25,7 @@ func isSync(op mmaptest.Op) bool { return op == mmaptest.OpSync || op == mmaptes
 // blocks, length and name of a log file, and the name of the log directory, must be durable before
 // the file's first message is acknowledged.
 func TestPut_SyncsANewFileBeforeAcknowledging(t *testing.T) {
+	t.Parallel()
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {
 			m := newSeam()
@@ -84,6 +85,7 @@ func TestPut_SyncsANewFileBeforeAcknowledging(t *testing.T) {
 // abort marker claimed that the data was durable. Close must sync the log, save the checkpoint,
 // remove the marker and release the lock, in that order.
 func TestClose_SyncsTheLogBeforeTheCheckpoint(t *testing.T) {
+	t.Parallel()
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {
 			m := newSeam()
@@ -264,6 +266,8 @@ func TestFailedSync_IsNotRetriedByClose(t *testing.T) {
 // In apache/rocketmq#3408 the first message of a new file was wrongly reported as not synced,
 // because the flush checked only one file.
 func TestPut_AcknowledgesTheFirstMessageOfAFile(t *testing.T) {
+	skipIfShort(t)
+	t.Parallel()
 	for _, path := range syncPaths {
 		o := newSeam().options(Options{
 			Flush:              FlushSync,
@@ -288,6 +292,7 @@ func TestPut_AcknowledgesTheFirstMessageOfAFile(t *testing.T) {
 // In apache/rocketmq#574 a put that raced with shutdown was acknowledged and then lost.
 func TestPut_RacingWithCloseIsRejectedOrKept(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	const writers = 8
 	for round := range cases(192) { // every 4 rounds cover all option combinations
 		o := newSeam().options(Options{SyncPath: syncPaths[round/2%2]})
@@ -350,6 +355,7 @@ func TestPut_RacingWithCloseIsRejectedOrKept(t *testing.T) {
 // transient buffers forever. In apache/rocketmq#7233 the durable position never advanced in one
 // flush mode.
 func TestFlushSync_FlushesMessagesThatDoNotWait(t *testing.T) {
+	t.Parallel()
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {
 			o := small(Options{Flush: FlushSync, SyncPath: path, FlushThoroughInterval: 20 * time.Millisecond})

@@ -82,6 +82,7 @@ func TestFollow_SkipsDeletedMessages(t *testing.T) {
 }
 
 func TestFollow_EndsWithOneError(t *testing.T) {
+	t.Parallel()
 	const backlog = 100
 	for _, want := range []error{context.Canceled, ErrClosing} {
 		s := openStore(t, scratch(t), small(Options{}))

@@ -92,6 +92,7 @@ func TestForcedDeletion_StopsIfHardLinksKeepTheSpace(t *testing.T) {
 }
 
 func TestForcedDeletion_KeepsTheNewestFullFile(t *testing.T) {
+	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}

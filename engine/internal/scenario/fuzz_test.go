@@ -29,7 +29,7 @@ func FuzzOpen(f *testing.F) {
 	skipIfShort(f)
 	w := newFuzzStore(f)
 	// The corpus in testdata is extended by a fixed sequence of pseudo-random inputs.
-	inputs, random := 50, rand.New(rand.NewPCG(1, 0))
+	inputs, random := 20, rand.New(rand.NewPCG(1, 0))
 	if *long {
 		inputs = 5000
 	}

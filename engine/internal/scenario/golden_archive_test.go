@@ -53,8 +53,9 @@ type goldenRecord struct {
 
 // has reports whether the record has the given key.
 func (r *goldenRecord) has(key string) bool {
-	keys := strings.Split(r.Properties["KEYS"], " ")
-	return key != "" && (r.Properties["UNIQ_KEY"] == key || slices.Contains(keys, key))
+	keys := r.Properties["KEYS"]
+	listed := strings.Contains(keys, key) && slices.Contains(strings.Split(keys, " "), key) // Split is slow
+	return key != "" && (r.Properties["UNIQ_KEY"] == key || listed)
 }
 
 type goldenQueue struct {

@@ -64,6 +64,7 @@ func freeLargeFile(t *testing.T, dir string, mode DestroyMode) time.Duration {
 
 // The store's own reads with direct I/O do not count as another user of the file.
 func TestDeleteOldest_FreesALargeFileGraduallyUnlessBlocking(t *testing.T) {
+	skipIfShort(t)
 	probe, err := os.CreateTemp(t.TempDir(), "")
 	noErrors(t, err)
 	defer probe.Close()

@@ -161,6 +161,7 @@ func TestClosedStore_FailsEveryCall(t *testing.T) {
 }
 
 func TestPut_FailsFromTheStartOnAFullDisk(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	disk := &fakeDisk{percent: 95}
 	for range 20 { // the first put used to race with the first check
@@ -175,6 +176,7 @@ func TestPut_FailsFromTheStartOnAFullDisk(t *testing.T) {
 
 // Neither this store nor RocketMQ writes such a file, but a shortened copy of one ends like that.
 func TestPut_RollsAFileThatHasNoRoomForABlankRecord(t *testing.T) {
+	t.Parallel()
 	for _, free := range []int64{0, 1, 4, 7} {
 		t.Run(fmt.Sprint(free, " free bytes"), func(t *testing.T) {
 			dir, records := written(t, small(Options{}), false, newMessage("t", 0, text("first", 5000)))

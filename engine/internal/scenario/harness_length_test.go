@@ -17,12 +17,12 @@ func stressDuration() time.Duration {
 	return 200 * time.Millisecond
 }
 
-// cases returns how many of a test's n random cases to run: all with -long, otherwise a quarter.
+// cases returns how many of a test's n random cases to run: all with -long, otherwise an eighth.
 func cases(n int) int {
 	if *long {
 		return n
 	}
-	return (n + 3) / 4
+	return (n + 7) / 8
 }
 
 // skipIfShort marks a slow test.

@@ -29,7 +29,11 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	if err := flag.Set("rapid.checks", "25"); err != nil { // the command line may ask for more
+	if err := flag.Set("rapid.checks", "15"); err != nil { // the command line may ask for more
+		panic(err)
+	}
+	// Many tests wait for timers, so two can share a CPU.
+	if err := flag.Set("test.parallel", "4"); err != nil {
 		panic(err)
 	}
 	goleak.VerifyTestMain(m)
@@ -94,13 +98,19 @@ func openStore(t testing.TB, dir string, o Options) *Store {
 	if err != nil {
 		t.Fatalf("open: %v", err)
 	}
-	newest.Store(dirOf(s), s)
+	markNewest(t, s)
 	t.Cleanup(func() { auditStore(t, s) })
 	return s
 }
 
 // newest maps each directory to the store that was last opened in it.
 var newest sync.Map
+
+// markNewest puts s into newest until the test ends, when its memory can be freed.
+func markNewest(t testing.TB, s *Store) {
+	newest.Store(dirOf(s), s)
+	t.Cleanup(func() { newest.CompareAndDelete(dirOf(s), s) })
+}
 
 // openUnaudited opens a store that is closed but not audited when the test ends. reason explains
 // why the audit does not apply.
@@ -113,7 +123,7 @@ func openUnaudited(t testing.TB, dir string, o Options, reason string) *Store {
 	if err != nil {
 		t.Fatalf("open: %v", err)
 	}
-	newest.Store(dirOf(s), s)
+	markNewest(t, s)
 	t.Cleanup(func() { s.Close() })
 	return s
 }

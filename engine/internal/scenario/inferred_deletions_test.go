@@ -229,6 +229,7 @@ func TestPeerDeletedTopics_SurviveEveryWayToOpen(t *testing.T) {
 }
 
 func TestPeerLostQueues_AreRebuilt(t *testing.T) {
+	skipIfShort(t)
 	t.Run("all of them", func(t *testing.T) {
 		eachDeletedPack(t, shutDown, func(t *testing.T, p *peerPack) {
 			p.remove(t, "consumequeue")

@@ -32,6 +32,7 @@ func TestPut_RejectsLightQueues(t *testing.T) {
 }
 
 func TestOpen_RejectsLightQueues(t *testing.T) {
+	t.Parallel()
 	p := unpackPeer(t, "v5.3.0-padded-killed")
 	o := p.script.Header.Options(Options{Logger: discard})
 	mustBeUnsupported(t, p.dir, o, storedir.LightQueues, "consumequeue/%LMQ%light")

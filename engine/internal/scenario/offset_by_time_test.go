@@ -17,6 +17,7 @@ import (
 // In apache/rocketmq#4890 a search by time failed when several messages had the same store time and
 // spanned two queue files.
 func TestOffsetByTime_HandlesEqualStoreTimes(t *testing.T) {
+	t.Parallel()
 	const t1, t2, t3 = 1_700_000_000_001, 1_700_000_000_002, 1_700_000_000_003
 	for _, perFile := range []int64{1, 2, 3, 4, 100} {
 		t.Run(fmt.Sprintf("entries per file=%d", perFile), func(t *testing.T) {
@@ -72,6 +73,7 @@ const epochMs = 1_700_000_000_000
 
 // The test stores one message per second and sets the clock back by 30 s after the 60th.
 func TestOffsetByTime_FindsEitherMatchAfterTheClockWasSetBack(t *testing.T) {
+	t.Parallel()
 	var times []int64
 	for i := range int64(100) {
 		times = append(times, epochMs+1000*(i-i/60*30))
@@ -116,6 +118,7 @@ func TestOffsetByTime_MatchesALinearScan(t *testing.T) {
 }
 
 func TestOffsetByTime_FailsIfACandidateCannotBeRead(t *testing.T) {
+	t.Parallel()
 	var times []int64
 	for i := range int64(100) {
 		times = append(times, epochMs+i)

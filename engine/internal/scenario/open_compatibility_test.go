@@ -148,6 +148,7 @@ func TestOpen_RejectsUnsupportedFeaturesOfABroker(t *testing.T) {
 }
 
 func TestOpen_RejectsWhatIsNotListedAsSupported(t *testing.T) {
+	t.Parallel()
 	o := small(Options{})
 	for path, feature := range map[string]storedir.Feature{
 		"future/queue/0":                  storedir.Unknown,
@@ -246,6 +247,7 @@ func TestOpen_DetectsFileSizes(t *testing.T) {
 
 // See apache/rocketmq#1560.
 func TestOpen_RejectsOtherFileSizes(t *testing.T) {
+	t.Parallel()
 	dir := brokerStore(t, "other-sizes")
 	remove(t, filepath.Join(dir, "timerwheel")) // large, and of no interest here
 	for name, set := range map[string]func(*Options){
@@ -270,6 +272,7 @@ func TestOpen_RejectsOtherFileSizes(t *testing.T) {
 
 // The directory is missing files that Open would create, and has a file that Open would remove.
 func TestOpen_RejectionChangesNothing(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	for name, change := range map[string]func(t *testing.T, dir string, o *Options){
 		"bad option":  func(t *testing.T, dir string, o *Options) { o.Flush = "never" },
@@ -327,6 +330,7 @@ func moveAndLink(t testing.TB, path string) (target string) {
 
 // RocketMQ follows links, and operators use them to move files to another disk.
 func TestOpen_FollowsSymbolicLinks(t *testing.T) {
+	skipIfShort(t)
 	for _, pattern := range []string{
 		"commitlog", "commitlog/" + firstFile, "consumequeue", "consumequeue/T", "consumequeue/T/0",
 		"consumequeue/T/0/*", "index", "index/*",
@@ -401,6 +405,7 @@ func TestOpen_RejectionLeavesAShortQueueFileAlone(t *testing.T) {
 
 // After a crash Open truncates the queues, and the index even if the options do not use it.
 func TestOpen_RejectsUnusedFilesBeforeItChangesAnything(t *testing.T) {
+	t.Parallel()
 	o := small(Options{})
 	for name, path := range map[string]string{
 		"queue": "consumequeue/z/0/" + firstFile,

@@ -203,6 +203,7 @@ func largeFile(t *testing.T) (dir string, o Options, first, last PutResult) {
 // Corruption at the end of a large file is found by Open, and elsewhere by the read that meets it.
 func TestOpen_VerifiesOnlyTheEndOfALargeFile(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	dir, o, old, last := largeFile(t)
 	flip := func(b []byte) { b[1000] ^= 1 }
 	patch(t, dir, o.CommitLogFileBytes, old.PhysicalOffset, flip)

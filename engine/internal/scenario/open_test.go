@@ -54,6 +54,7 @@ func mustReject(t testing.TB, dir string, o Options, words ...string) (err error
 // the store could not start. Here Open removes an empty last file, but treats an empty file in the
 // middle as corruption.
 func TestOpen_AcceptsAnEmptyLogFileOnlyAtTheEnd(t *testing.T) {
+	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes})
 	empty := func(dir string, index int64) string {
 		path := filepath.Join(storedir.Layout(dir).CommitLogDir(), segment.FileName(index*fileBytes))
@@ -132,6 +133,7 @@ func TestOpen_IgnoresForeignFilesWithAWarning(t *testing.T) {
 // In apache/rocketmq#3257 the error for a file of the wrong size gave only a length. Here it
 // reports the file, its size and the expected size.
 func TestOpen_ReportsBothSizesOfAWrongSizedFile(t *testing.T) {
+	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes})
 	for _, index := range []int64{0, 2, 4} {
 		dir, _ := written(t, o, false, fiveFiles()...)
@@ -176,6 +178,7 @@ func checkContinues(t *testing.T, dir string, o Options, want []stored) {
 // message was lost. Open truncates such a record if it was not yet durable. Otherwise it is
 // corruption, and is truncated only if OnCorruption allows it.
 func TestOpen_TruncatesAnInvalidLastRecord(t *testing.T) {
+	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes})
 	for _, killed := range []bool{true, false} {
 		for _, durable := range []bool{true, false} {
@@ -200,6 +203,7 @@ func TestOpen_TruncatesAnInvalidLastRecord(t *testing.T) {
 // In apache/rocketmq#10017 a valid record that had been copied into the unused end of a file was
 // replayed. Open detects this because each record stores its own offset.
 func TestOpen_IgnoresARecordAtTheWrongOffset(t *testing.T) {
+	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes})
 	dir, records := written(t, o, true, fiveFiles()[:14]...)
 	var stale []byte
@@ -325,6 +329,7 @@ func TestOpen_RejectsAndLocatesCorruptionInTheMiddle(t *testing.T) {
 // A corrupt length or blank record hides where the next record starts (nats-io/nats-server#7549).
 // Open rejects and locates it like any other corruption.
 func TestOpen_RejectsACorruptLengthOrBlankRecord(t *testing.T) {
+	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes, RecoverFrom: RecoverFirst})
 	dir, records := written(t, o, false, fiveFiles()...)
 	for name, at := range map[string]int64{
@@ -398,6 +403,7 @@ func openInChild(t *testing.T, dir string) {
 // In Graylog2/graylog2-server#1449 a lock file left by a crash prevented the start. Here the kernel
 // holds the lock, so the mere existence of the file means nothing.
 func TestOpen_IgnoresAStaleLockFile(t *testing.T) {
+	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes})
 	dir, records := written(t, o, true, fiveFiles()...)
 	if err := os.WriteFile(storedir.Layout(dir).LockPath(), []byte("4711"), 0o644); err != nil {

@@ -81,6 +81,7 @@ func (p *peerPack) open(t *testing.T) *Store {
 // This store reads RocketMQ's files as RocketMQ does, after a clean shutdown and after a kill, and
 // the files stay valid when it appends to them.
 func TestPeerPacks_MatchRocketMQ(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	for _, name := range []string{"v4.9.8-clean", "v4.9.8-killed", "v5.5.1-clean", "v5.5.1-killed"} {
 		t.Run(name, func(t *testing.T) {

@@ -444,6 +444,7 @@ func TestReads_FailWhenClosedOrNotIndexed(t *testing.T) {
 // With IndexTags the index has the items that RocketMQ 5.4 uses to search by tag. Key queries
 // return the same results as without it, even for a key that looks like such an item.
 func TestIndexTags_DoesNotAffectKeyQueries(t *testing.T) {
+	t.Parallel()
 	for _, setting := range []bool{false, true} {
 		s := openStore(t, scratch(t), small(Options{IndexTags: setting}))
 		m := keyedMessage("t", "", "k", "body")
@@ -473,6 +474,7 @@ func TestIndexTags_DoesNotAffectKeyQueries(t *testing.T) {
 // Found by FuzzOpen. Index items copied over others made a query return a message twice, and an
 // index file copied over another hid the keys of the overwritten file.
 func TestQuery_ReturnsNoDuplicatesFromACorruptIndex(t *testing.T) {
+	t.Parallel()
 	o := small(Options{IndexSlots: 1, IndexItems: 12})
 	for name, change := range map[string]struct {
 		do   func(files []string) error

@@ -73,6 +73,7 @@ func TestRecovery_RebuiltEntriesCountTowardTheNextSync(t *testing.T) {
 
 func TestPut_ContinuesWhileASyncOfTheQueuesHangs(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 	o := overloadable(withMapper(Options{}, disk))
 	o.FlushIntervalConsumeQueue, o.FlushConsumeQueueThoroughInterval = never, never

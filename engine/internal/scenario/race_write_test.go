@@ -15,6 +15,7 @@ import (
 // Concurrent puts, reads, flushes, snapshots and Close cause no data race and return correct bytes.
 // The heap mapper makes the log's memory visible to the race detector.
 func TestStore_IsSafeForConcurrentPutFlushAndClose(t *testing.T) {
+	skipIfShort(t)
 	for _, path := range syncPaths {
 		for _, o := range []Options{
 			{SyncPath: path}, {SyncPath: path, Flush: FlushSync},

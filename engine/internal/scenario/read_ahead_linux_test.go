@@ -83,6 +83,7 @@ func scanned(o Options) Options {
 // A dispatcher that took one fault for each page never caught up with 3 MB/s of puts. Here the
 // confirmed offset holds it back until the log has been evicted.
 func TestReadAhead_DispatcherThatIsBehind(t *testing.T) {
+	skipIfShort(t)
 	for name, o := range map[string]Options{
 		"default":       {ColdAfterBytes: 1},
 		"random, fault": {Advise: AdviseRandom, ColdRead: ColdFault},

@@ -149,6 +149,7 @@ func TestOpen_DispatchesTheMissingEntriesOfEveryQueue(t *testing.T) {
 // RocketMQ forgets a file that recovery could not remove, and the file reappears at the next start,
 // possibly after a gap. Here Open fails until the file is removed, and nothing is lost.
 func TestOpen_FailsUntilTruncatedFilesAreRemoved(t *testing.T) {
+	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes})
 	dir, records := written(t, o, true, fiveFiles()...)
 	cut := records[4] // in the second file
@@ -244,6 +245,7 @@ func TestClose_SyncsQueuesAndIndexBeforeRemovingTheAbortMarker(t *testing.T) {
 // CorruptionSkip only that record is lost from the log, queue and index, and the next Open knows
 // the skipped range.
 func TestOnCorruption_SkipLosesOnlyTheCorruptRecord(t *testing.T) {
+	t.Parallel()
 	for _, killed := range []bool{false, true} {
 		t.Run(fmt.Sprintf("killed=%v", killed), func(t *testing.T) {
 			o := small(Options{CommitLogFileBytes: fileBytes, IndexSlots: 10, IndexItems: 20})

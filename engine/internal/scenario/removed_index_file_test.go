@@ -28,6 +28,7 @@ func sparseKeys(t *testing.T) (*Store, Options) {
 }
 
 func TestOpen_RebuildsRemovedIndexFilesAfterManyRecordsWithoutKeys(t *testing.T) {
+	skipIfShort(t)
 	s, o := sparseKeys(t)
 	for _, state := range []string{"killed", "closed", "no checkpoint"} {
 		if state != "killed" {

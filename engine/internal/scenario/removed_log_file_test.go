@@ -12,6 +12,7 @@ import (
 )
 
 func TestPut_FailsAfterItsLogFileWasRemoved(t *testing.T) {
+	t.Parallel()
 	for name, lose := range map[string]func(path, other string) error{
 		"removed": func(path, _ string) error { return os.Remove(path) },
 		"moved":   os.Rename, // keeps a link, like a removal after a backup with hard links

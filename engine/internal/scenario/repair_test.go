@@ -145,6 +145,7 @@ func TestRepair_LeavesAStoreThatOpensAfterAFailure(t *testing.T) {
 }
 
 func TestOpen_IgnoresTheFilesOfARepairByAnOlderRelease(t *testing.T) {
+	t.Parallel()
 	f := toRepair(t)
 	old := filepath.Join(f.Dir, "commitlab-repair")
 	noErrors(t, os.Mkdir(old, 0o755), os.WriteFile(filepath.Join(old, "commit.json"), []byte("{}"), 0o644))

@@ -101,6 +101,7 @@ func wantNoBytes(t *testing.T, messages ...StoredMessage) {
 
 // Releasing a result and its copies repeatedly must not unmap the file under another reader.
 func TestRelease_OfCopiesKeepsOtherReadersReferences(t *testing.T) {
+	t.Parallel()
 	forEachRead(t, func(t *testing.T, read func(*Store) heldRead) {
 		s, _ := storeForRetention(t, Options{}, 2)
 		careless, other := read(s), read(s)
@@ -217,6 +218,7 @@ func TestRelease_IsSafeConcurrently(t *testing.T) {
 }
 
 func TestCopyAndRelease_MessagesOutliveTheirFile(t *testing.T) {
+	t.Parallel()
 	forEachRead(t, func(t *testing.T, read func(*Store) heldRead) {
 		s, _ := storeForRetention(t, Options{}, 2)
 		r := read(s)
@@ -238,6 +240,7 @@ func TestCopyAndRelease_MessagesOutliveTheirFile(t *testing.T) {
 }
 
 func TestCopyAndRelease_ReportsRevokedFile(t *testing.T) {
+	t.Parallel()
 	forEachRead(t, func(t *testing.T, read func(*Store) heldRead) {
 		s, _ := storeForRetention(t, Options{DestroyForceAfter: time.Second}, 2)
 		r := read(s)
@@ -251,6 +254,7 @@ func TestCopyAndRelease_ReportsRevokedFile(t *testing.T) {
 }
 
 func TestCopyAndRelease_ReportsFault(t *testing.T) {
+	t.Parallel()
 	forEachRead(t, func(t *testing.T, read func(*Store) heldRead) {
 		s, _ := storeForRetention(t, Options{}, 2)
 		r := read(s)

@@ -66,6 +66,8 @@ func TestOpen_KeepsDelayedMessagesOnAFullDisk(t *testing.T) {
 }
 
 func TestPowerCut_KeepsDeliveredMessagesWhoseOriginalsWereDeleted(t *testing.T) {
+	skipIfShort(t)
+	t.Parallel()
 	m := newSeam()
 	o := m.options(Options{FlushInterval: never, Populate: PopulateNone})
 	s, want := withDelayedInOldestFile(t, o)

@@ -103,6 +103,7 @@ func TestRoundTrip_WorksWithEveryOption(t *testing.T) {
 }
 
 func TestOpen_ContinuesTheLogWithOtherOptions(t *testing.T) {
+	t.Parallel()
 	dir := scratch(t)
 	const each = 10
 	for i, name := range []string{

@@ -120,6 +120,7 @@ func exhaust(t *testing.T, dir string) {
 }
 
 func TestDeletion_NeedsNoFreeBlocksOrInodes(t *testing.T) {
+	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}

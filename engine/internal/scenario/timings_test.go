@@ -43,6 +43,7 @@ func putUntilCounted(t *testing.T, s *Store, m *message.Message, choose func(Put
 // TestPut_WaitsWhileTheBacklogIsAtItsBound covers the two backlogs.
 func TestSnapshot_SaysWhyPutsWait(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	only := func(want mmaptest.Op) func(mmaptest.Op) bool {
 		return func(op mmaptest.Op) bool { return op == want }
 	}

@@ -119,6 +119,9 @@ func TestRun_FailsIfMessagesAreLostAtTheLastKill(t *testing.T) {
 }
 
 func TestRun_CancellationIsNotAFailure(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	ctx, cancel := context.WithCancel(t.Context())
 	o := tinyRun(t)
 	o.Progress = func(time.Duration, int, result.Step) { cancel() }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -22,6 +23,10 @@ func TestMain(m *testing.M) {
 			panic(err)
 		}
 		os.Exit(0)
+	}
+	// The tests mostly wait for timers, so several can share a CPU.
+	if err := flag.Set("test.parallel", "8"); err != nil {
+		panic(err)
 	}
 	os.Exit(m.Run())
 }
@@ -80,14 +85,28 @@ func text(t *testing.T, r *Summary) string {
 }
 
 // Twenty rounds cover every option set and every ending. The counters in the summary must show that
-// the run really exercised the store.
+// the run really exercised the store. A round mostly waits, so two stores take ten rounds each.
 func TestRun_FindsNoViolationInTwentyRounds(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	const rounds = 20
-	r := torture(t, Options{Dir: scratch(t), Seed: 1, Rounds: rounds})
-	mustPass(t, r)
-	t.Log(text(t, r))
+	var halves [2]*Summary
+	passed := t.Run("from round", func(t *testing.T) {
+		for i := range halves {
+			first := 1 + i*rounds/2
+			t.Run(fmt.Sprint(first), func(t *testing.T) {
+				t.Parallel()
+				halves[i] = torture(t, Options{Dir: scratch(t), Seed: 1, FirstRound: first, Rounds: rounds / 2})
+				mustPass(t, halves[i])
+				t.Log(text(t, halves[i]))
+			})
+		}
+	})
+	if !passed {
+		return
+	}
+	r := halves[0]
+	addCounters(r, halves[1])
 	for _, d := range endings {
 		if r.Sessions[d] < rounds/len(endings) {
 			t.Errorf("ending %s occurred %d times, want at least %d", d, r.Sessions[d], rounds/len(endings))
@@ -128,10 +147,33 @@ func TestRun_FindsNoViolationInTwentyRounds(t *testing.T) {
 	}
 }
 
+// addCounters adds the counters of other to those of r.
+func addCounters(r, other *Summary) {
+	r.Acked += other.Acked
+	r.Stored += other.Stored
+	r.Delivered += other.Delivered
+	r.Checks.Records += other.Checks.Records
+	r.Checks.ByQueue += other.Checks.ByQueue
+	r.Checks.ByKey += other.Checks.ByKey
+	r.Checks.ByTag += other.Checks.ByTag
+	r.Checks.Audits += other.Checks.Audits
+	addCounts(r.Sessions, other.Sessions)
+	addCounts(r.FailedPuts, other.FailedPuts)
+	addCounts(r.Disturbances, other.Disturbances)
+	addCounts(r.Lost, other.Lost)
+}
+
+func addCounts[K comparable, N int | int64](sums, counts map[K]N) {
+	for key, n := range counts {
+		sums[key] += n
+	}
+}
+
 // A round with an injected fault must report a violation, and the same round must pass without the
 // fault.
 func TestRun_DetectsInjectedFaults(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for _, c := range []struct {
 		fault Fault
 		// The rounds are sync-pwrite with a power failure, sync-msync-blocking with a kill, and
