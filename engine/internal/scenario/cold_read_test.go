@@ -165,6 +165,7 @@ func TestColdRead_AppliesOnlyToOldRecords(t *testing.T) {
 			for logOf(s).Committed()-long.End() <= 10_000 {
 				recent = put(t, s, newMessage("t", 0, text("more", 500)))
 			}
+			dispatched(t, s) // a dispatcher that is behind also loads old pages
 			for _, c := range []struct {
 				name  string
 				at    PutResult
