@@ -16,8 +16,12 @@ import (
 // These benchmarks measure resources instead of time, and count those of the whole process. They
 // use the default options, including the files of 1 GiB that locked would fill and lock.
 
-// settleTime is long enough for the background jobs of a store to react to the last put.
-const settleTime = time.Second
+// settle gives the background jobs of a store time to react to the last put, except with -short.
+func settle() {
+	if !testing.Short() {
+		time.Sleep(time.Second)
+	}
+}
 
 // BenchmarkIdle measures the CPU time and the wake-ups of a store that has been used and now has
 // nothing to do. A wake-up is a voluntary context switch of any thread. The store's timers fire
@@ -25,7 +29,7 @@ const settleTime = time.Second
 func BenchmarkIdle(b *testing.B) {
 	newStore(b, engine.Options{}).fill()
 	debug.FreeOSMemory() // or else the runtime does that in the background
-	time.Sleep(settleTime)
+	settle()
 
 	b.Run("config=tuned", func(b *testing.B) {
 		before := usage(b)
@@ -50,7 +54,7 @@ func BenchmarkNewStore(b *testing.B) {
 			store := newStore(b, engine.Options{})
 			store.putFirst()
 			benchtest.Check(b, store.Flush())
-			time.Sleep(settleTime)
+			settle()
 
 			resident += residentBytes(b) - residentBefore
 			bytes, err := fsutil.Allocated(store.dir)

@@ -149,6 +149,9 @@ func TestVerify_AgreesWithOpenOnStrayFiles(t *testing.T) {
 			"copy":  content,
 		} {
 			for way, state := range []string{"closed", "killed"} {
+				if state == "closed" && kind != "copy" && !*long {
+					continue
+				}
 				t.Run(name+","+kind+","+state, func(t *testing.T) {
 					m := mutate(w.state(byte(way)), nil)
 					m.files[name], m.names[part] = content, true

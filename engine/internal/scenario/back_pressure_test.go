@@ -86,6 +86,7 @@ func TestPut_WaitsWhileTheBacklogIsAtItsBound(t *testing.T) {
 }
 
 func TestPut_DoesNotWaitForUnconfirmedMessages(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	s := openUnaudited(t, scratch(t), overloadable(Options{Replicated: true}), "the log is large")
 	m := keyedMessage("t", "", "key", text("large", 1<<20))

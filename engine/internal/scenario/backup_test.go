@@ -93,6 +93,7 @@ func TestClose_LetsABackupSeeEveryChange(t *testing.T) {
 // Recovery has no reason to write a file that was synced before the crash, but a backup may have
 // copied that file before its last change.
 func TestClose_LetsABackupSeeTheChangesBeforeACrash(t *testing.T) {
+	skipIfShort(t)
 	o := small(Options{ConsumeQueueExt: true})
 	dir := scratch(t)
 	b := backup{}

@@ -21,6 +21,7 @@ import (
 // With MaxLogBytes, the oldest log files are deleted during writing regardless of their age,
 // together with the queue and index files that point to them.
 func TestRetention_EnforcesMaxLogBytes(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	const size = 16 << 10
 	for _, way := range []DestroyMode{DestroyBackground, DestroyBlocking} {

@@ -22,6 +22,7 @@ var coldReads = []ColdRead{ColdFault, ColdDirect}
 // A cold read returns the record unchanged, whether it is shorter or longer than the initial read,
 // at the start or end of a file, and cached or not.
 func TestColdRead_ReturnsWhatWasPut(t *testing.T) {
+	skipIfShort(t)
 	for _, how := range coldReads {
 		t.Run(string(how), func(t *testing.T) {
 			o := small(Options{CommitLogFileBytes: 64 << 10, ColdRead: how, ColdAfterBytes: 1})

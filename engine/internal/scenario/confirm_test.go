@@ -112,6 +112,7 @@ func TestConfirm_HidesAPartlyConfirmedMessage(t *testing.T) {
 // The dispatcher also finds nothing to read if the writer is just finishing a file. It must not keep
 // a reference then, because the file's space would not be freed when it is deleted.
 func TestDispatch_HoldsNoFileWhileItWaitsForARecord(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	o := small(Options{Replicated: true, CommitLogFileBytes: fileBytes, FileReserved: time.Millisecond})
 	o.DeleteWhen = fmt.Sprint((time.Now().Hour() + 12) % 24)

@@ -268,6 +268,7 @@ func TestOpen_RebuildsLostEntriesPastASkippedRecord(t *testing.T) {
 }
 
 func TestQuery_ReportsCorruptIndexItems(t *testing.T) {
+	skipIfShort(t)
 	const item = 2*7 + 2 // the second key of message 7
 	for name, change := range map[string]struct {
 		at    int64

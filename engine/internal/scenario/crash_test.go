@@ -189,6 +189,7 @@ func TestPowerCut_UnderLoadKeepsAcknowledgedMessages(t *testing.T) {
 // With FlushAsync, a power cut loses only messages put after the last sync, and the store opens
 // whatever remains of them.
 func TestPowerCut_LosesOnlyUnsyncedMessages(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {

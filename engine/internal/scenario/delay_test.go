@@ -327,6 +327,7 @@ func longestPause() (stop func() time.Duration) {
 
 // Each message is delivered by the first step at or after its due time, and never earlier.
 func TestDelay_DeliversInTheFirstStepAfterTheDueTime(t *testing.T) {
+	skipIfShort(t)
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1s 2s"})
 	dues := make(map[int64]int) // number of messages by due time
 	first, last := int64(1<<62), int64(0)

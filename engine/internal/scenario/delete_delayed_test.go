@@ -59,6 +59,7 @@ func TestDeleteTopic_DeletesWaitingDelayedMessages(t *testing.T) {
 }
 
 func TestDeleteTopic_IsNotUndoneByAConcurrentDelivery(t *testing.T) {
+	skipIfShort(t)
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1h"})
 	for range 5 {
 		for i := range 300 {

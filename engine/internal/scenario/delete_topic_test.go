@@ -209,6 +209,7 @@ func TestDeleteTopic_SparesMessagesPutAfterAPowerCut(t *testing.T) {
 // After any deletion, even of an unknown topic, every later Open used to read the whole log. Now it
 // reads no more than without the deletion, and the queue offsets still continue.
 func TestDeleteTopic_DoesNotMakeOpenReadMore(t *testing.T) {
+	skipIfShort(t)
 	for _, killed := range []bool{false, true} {
 		t.Run(fmt.Sprint("killed=", killed), func(t *testing.T) {
 			o := small(Options{
@@ -366,6 +367,7 @@ func TestOpen_RemovesDeletedMessagesThatRocketMQRestored(t *testing.T) {
 }
 
 func TestOpen_DoesNotRecreateQueuesOfADeletedTopic(t *testing.T) {
+	skipIfShort(t)
 	for _, rule := range []RecoveryStart{RecoverDurable, RecoverFirst} {
 		for _, killed := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s killed=%v", rule, killed), func(t *testing.T) {

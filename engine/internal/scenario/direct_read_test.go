@@ -66,6 +66,7 @@ func TestDirectRead_ConcurrentScansAndLookupsReturnWhatWasPut(t *testing.T) {
 }
 
 func TestDirectRead_DoesNotReadAsMuchAsACorruptSizeSays(t *testing.T) {
+	skipIfShort(t)
 	dir := scratch(t)
 	s := openStore(t, dir, small(directOptions(withMapper(Options{}, new(reading)))))
 	putMiB(t, s, 3)
@@ -91,6 +92,7 @@ func TestDirectRead_DoesNotReadAsMuchAsACorruptSizeSays(t *testing.T) {
 
 // A scan reads each block once, and a single lookup reads only a few pages.
 func TestDirectRead_ReadsBlocksOnlyForScans(t *testing.T) {
+	skipIfShort(t)
 	s := openStore(t, scratch(t), small(directOptions(withMapper(Options{}, new(reading)))))
 	all := putMiB(t, s, 3)
 	read(t, s, all[len(all)/2].offset)
@@ -112,6 +114,7 @@ func TestDirectRead_ReadsBlocksOnlyForScans(t *testing.T) {
 // A Get reads its old records with one call, whether they share pages or lie far apart. If that call
 // fails, it reads them one by one.
 func TestDirectRead_GetReadsItsRecordsTogether(t *testing.T) {
+	skipIfShort(t)
 	for _, refuse := range []error{nil, syscall.EMFILE} {
 		counted := &reading{refuse: refuse}
 		s := openStore(t, scratch(t), directOptions(withMapper(Options{IndexSlots: 10, IndexItems: 100}, counted)))

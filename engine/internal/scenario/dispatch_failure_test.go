@@ -25,6 +25,7 @@ func reopenStopped(t *testing.T, s *Store) *Store {
 
 // Another program corrupts a file of an open store. Compare apache/rocketmq#8041.
 func TestDispatch_StopsAtALostFileUntilTheNextOpen(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	truncate := func(path string) error { return os.Truncate(path, 30) }
 	for pattern, lose := range map[string]func(string) error{

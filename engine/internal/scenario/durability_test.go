@@ -189,6 +189,7 @@ func TestFailedSync_FailsEveryWaitingPut(t *testing.T) {
 // dropped the dirty pages. After a failed sync this store accepts no messages and reports nothing
 // more as durable.
 func TestFailedSync_IsPermanent(t *testing.T) {
+	skipIfShort(t)
 	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		for _, path := range syncPaths {
 			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
@@ -355,6 +356,7 @@ func TestPut_RacingWithCloseIsRejectedOrKept(t *testing.T) {
 // transient buffers forever. In apache/rocketmq#7233 the durable position never advanced in one
 // flush mode.
 func TestFlushSync_FlushesMessagesThatDoNotWait(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {
@@ -390,6 +392,7 @@ func TestAbortMarker_ExistsWhileTheStoreIsOpen(t *testing.T) {
 // In apache/rocketmq#7539 each retry after a failed mmap left another large file, until the disk
 // was full. Here puts fail without leaving files, and succeed again once mmap works.
 func TestPut_LeavesNoFilesWhenMappingFails(t *testing.T) {
+	skipIfShort(t)
 	m := newSeam()
 	m.Fail(syscall.ENOMEM, 1<<30, mmaptest.OpMap)
 	s := openStore(t, scratch(t), m.options(Options{}))

@@ -23,6 +23,7 @@ func TestGet_ReadsRecordsTogetherDespiteASkippedRange(t *testing.T) {
 }
 
 func TestScan_OmitsDurableDataDespiteASkippedRange(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: 10 << 20}))
 	var last PutResult

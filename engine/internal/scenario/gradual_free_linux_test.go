@@ -81,6 +81,7 @@ func TestDeleteOldest_FreesALargeFileGraduallyUnlessBlocking(t *testing.T) {
 }
 
 func TestDeleteOldest_LetsACopyInProgressFinish(t *testing.T) {
+	skipIfShort(t)
 	dir := scratch(t)
 	noErrors(t, fillLargeFile(t, dir).Close())
 	source, err := os.Open(filepath.Join(dir, "commitlog", segment.FileName(0)))
@@ -93,6 +94,7 @@ func TestDeleteOldest_LetsACopyInProgressFinish(t *testing.T) {
 }
 
 func TestDeleteOldest_KeepsAResultOfAClosedStoreValid(t *testing.T) {
+	skipIfShort(t)
 	checkResultOutlivesItsFile(t, scratch(t))
 }
 

@@ -176,6 +176,7 @@ func TestPut_FailsFromTheStartOnAFullDisk(t *testing.T) {
 
 // Neither this store nor RocketMQ writes such a file, but a shortened copy of one ends like that.
 func TestPut_RollsAFileThatHasNoRoomForABlankRecord(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	for _, free := range []int64{0, 1, 4, 7} {
 		t.Run(fmt.Sprint(free, " free bytes"), func(t *testing.T) {

@@ -207,6 +207,7 @@ func TestPeerDeletedTopics_ContinueAfterTheirLastRecord(t *testing.T) {
 }
 
 func TestPeerDeletedTopics_SurviveEveryWayToOpen(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	for name, o := range map[string]Options{
 		"without index": {DisableIndex: true},

@@ -118,6 +118,7 @@ func withUnsyncedQueues(t *testing.T, o Options, synced int) *Store {
 }
 
 func TestBufferedQueues_KeepTheirOffsetsIfOpenNeedsRoom(t *testing.T) {
+	skipIfShort(t)
 	for synced := range 2 {
 		s := withUnsyncedQueues(t, oneMapped(Options{}), synced)
 		for percent, deletes := range map[int]bool{80: false, 88: true} {
@@ -172,6 +173,7 @@ func failQueueWrites(err error) mmaptest.Rule {
 // However full the disk is, a queue whose end can be neither saved nor synced needs its last record,
 // and only that one.
 func TestRetention_KeepsTheLastRecordOfAQueueThatCannotBeSynced(t *testing.T) {
+	skipIfShort(t)
 	for _, c := range []struct {
 		err     error
 		percent int
@@ -203,6 +205,7 @@ func TestRetention_KeepsTheLastRecordOfAQueueThatCannotBeSynced(t *testing.T) {
 
 // With 100,000 queues, a sync of all of them takes minutes; compare apache/rocketmq#10007.
 func TestRetention_DoesNotWaitForTheQueues(t *testing.T) {
+	skipIfShort(t)
 	for synced := range 2 {
 		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 		s := withUnsyncedQueues(t, oneMapped(withDisk(Options{FileReserved: time.Millisecond}, disk)), synced)

@@ -16,6 +16,7 @@ import (
 // any prior warning. Open logs one warning, with the required count and the limit, if the store
 // needs at least four fifths of the limit.
 func TestOpen_WarnsNearTheMappingLimit(t *testing.T) {
+	skipIfShort(t)
 	o := small(Options{CommitLogFileBytes: 4 << 10, IndexSlots: 10, IndexItems: 30})
 	dir := scratch(t)
 	s := openStore(t, dir, o)

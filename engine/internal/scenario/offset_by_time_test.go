@@ -17,6 +17,7 @@ import (
 // In apache/rocketmq#4890 a search by time failed when several messages had the same store time and
 // spanned two queue files.
 func TestOffsetByTime_HandlesEqualStoreTimes(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	const t1, t2, t3 = 1_700_000_000_001, 1_700_000_000_002, 1_700_000_000_003
 	for _, perFile := range []int64{1, 2, 3, 4, 100} {

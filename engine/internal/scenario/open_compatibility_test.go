@@ -148,6 +148,7 @@ func TestOpen_RejectsUnsupportedFeaturesOfABroker(t *testing.T) {
 }
 
 func TestOpen_RejectsWhatIsNotListedAsSupported(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	o := small(Options{})
 	for path, feature := range map[string]storedir.Feature{

@@ -157,6 +157,7 @@ func checkpointAll(t *testing.T, s *Store) {
 
 // The keys are followed by an idle queue, a waiting delayed message and many other records.
 func TestOpen_AfterAKillOmitsTheRecordsAfterOldKeys(t *testing.T) {
+	skipIfShort(t)
 	for name, keys := range map[string]int{
 		"one key":                         1,
 		"the last item spans two sectors": 3,

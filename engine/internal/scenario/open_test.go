@@ -133,6 +133,7 @@ func TestOpen_IgnoresForeignFilesWithAWarning(t *testing.T) {
 // In apache/rocketmq#3257 the error for a file of the wrong size gave only a length. Here it
 // reports the file, its size and the expected size.
 func TestOpen_ReportsBothSizesOfAWrongSizedFile(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes})
 	for _, index := range []int64{0, 2, 4} {
@@ -178,6 +179,7 @@ func checkContinues(t *testing.T, dir string, o Options, want []stored) {
 // message was lost. Open truncates such a record if it was not yet durable. Otherwise it is
 // corruption, and is truncated only if OnCorruption allows it.
 func TestOpen_TruncatesAnInvalidLastRecord(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes})
 	for _, killed := range []bool{true, false} {
@@ -237,6 +239,7 @@ func TestOpen_ErasesTheTruncatedTail(t *testing.T) {
 // In etcd-io/etcd#5230 half of the last record was zeros, and the store could not start. Open
 // truncates the log at that record, whichever sector is missing.
 func TestOpen_TruncatesATornLastRecord(t *testing.T) {
+	skipIfShort(t)
 	o := small(Options{CommitLogFileBytes: fileBytes})
 	for name, last := range map[string]*message.Message{
 		"body": newMessage("t", 0, text("torn", 600)),

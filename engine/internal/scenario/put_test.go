@@ -46,6 +46,7 @@ func TestPut_RejectsARecordLargerThanAFile(t *testing.T) {
 // A batch that fits a file but not a transient buffer can never be appended, so it is rejected as
 // too large.
 func TestPutBatch_RejectsABatchLargerThanATransientBuffer(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	o := small(Options{
 		SyncPath:           "pwrite",

@@ -145,6 +145,7 @@ func TestOpen_AfterAKillOmitsDurableQueueEntries(t *testing.T) {
 }
 
 func TestRepairAndAudit_ReadNoHoles(t *testing.T) {
+	skipIfShort(t)
 	const size = 40_000_000 // of each kind of file
 	o := small(Options{
 		CommitLogFileBytes: 40 << 20, ConsumeQueueFileBytes: size, IndexSlots: size / 80, IndexItems: size / 20,
@@ -196,6 +197,7 @@ func TestOpen_ReadsLittleOfEachOldFile(t *testing.T) {
 }
 
 func TestDump_StartsNearTheRequestedOffset(t *testing.T) {
+	skipIfShort(t)
 	dir, _, _, last := largeFile(t)
 	var lines []fmt.Stringer
 	n := bytesRead(t, bySystemCalls, func() {

@@ -115,9 +115,11 @@ func TestRebuild_ProducesIdenticalFiles(t *testing.T) {
 			if len(live) < 8 {
 				t.Fatalf("only %d files", len(live))
 			}
-			for i, lost := range [][]string{
-				{"consumequeue", "index"}, {"consumequeue"}, {"index"}, {"consumequeue/t/1"}, {},
-			} {
+			losses := [][]string{{"consumequeue", "index"}, {"consumequeue"}, {"index"}, {"consumequeue/t/1"}, {}}
+			if o.CommitLogFileBytes > 1<<20 && !*long { // the smaller stores cover the other losses
+				losses = losses[:1]
+			}
+			for i, lost := range losses {
 				for j, dir := range []string{clean, killed} {
 					o = withRecoveryWorkers(o, 1+(i+j)%2)
 					for _, path := range lost {
@@ -145,6 +147,7 @@ func TestRebuild_ProducesIdenticalFiles(t *testing.T) {
 // A queue that cannot be rebuilt must not prevent Open (apache/rocketmq#8041). The failure is
 // reported, and new messages get unused offsets. The rebuild resumes once the cause is removed.
 func TestRebuild_ResumesAfterAFailedWrite(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 	o := small(withSystem(Options{RecoverFrom: RecoverFirst, IndexSlots: 100, IndexItems: 5000}, disk))
@@ -276,6 +279,7 @@ func TestOpen_KeepsTheKeysBeforeALostRecord(t *testing.T) {
 // used to stop at the corruption. It also found unindexed keys in skipped records, so every Open
 // rebuilt the index.
 func TestRebuild_RestoresAnIndexFileAfterASkippedRange(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	o := small(Options{IndexSlots: 10, IndexItems: 5}) // 4 keys per index file
 	o.OnCorruption = CorruptionSkip
@@ -388,6 +392,7 @@ func TestRebuild_RunsWhenTheIndexIsEnabledLater(t *testing.T) {
 // Version 0.3 could run without dispatch. It then advanced only the log and its part of the
 // checkpoint.
 func TestOpen_DispatchesALogThatGrewWithoutItsQueues(t *testing.T) {
+	skipIfShort(t)
 	for _, dispatchedEarlier := range []int{0, 30} {
 		dir, o := storedir.Layout(scratch(t)), small(Options{IndexSlots: 10, IndexItems: 20})
 		s := openStore(t, string(dir), o)
@@ -512,6 +517,7 @@ func TestOpen_DispatchesMessagesOfEarlierFiles(t *testing.T) {
 
 // In apache/rocketmq#495 queue entries pointed to the wrong records after two crashes.
 func TestOpen_KeepsQueuesConsistentAfterTwoTruncations(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	o := small(Options{
 		CommitLogFileBytes:    8 << 10,
@@ -688,6 +694,7 @@ func TestDispatch_ResumesAfterADiskError(t *testing.T) {
 // Queues that Open cannot rebuild on a full disk are completed once there is space, and the next
 // message gets the queue offset that follows from the log.
 func TestPartialQueue_IsCompletedAfterAFullDisk(t *testing.T) {
+	skipIfShort(t)
 	for _, rule := range []RecoveryStart{RecoverDurable, RecoverFirst} {
 		for _, killed := range []bool{false, true} {
 			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)

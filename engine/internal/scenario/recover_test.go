@@ -46,6 +46,7 @@ func TestOpen_SecondAttemptKeepsThePreallocatedFile(t *testing.T) {
 // When the log is lost, RocketMQ deletes the queues but keeps the index. Old index items then point
 // to new records, and new records before the old end of the log are not indexed.
 func TestOpen_ClearsQueuesAndIndexOfALostLog(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	for _, killed := range []bool{false, true} {
 		t.Run(fmt.Sprintf("killed=%v", killed), func(t *testing.T) {

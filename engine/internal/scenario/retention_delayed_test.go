@@ -51,6 +51,7 @@ func TestDeleteOldest_KeepsDelayedMessagesOnAFullDiskWithoutForcedDeletion(t *te
 }
 
 func TestOpen_KeepsDelayedMessagesOnAFullDisk(t *testing.T) {
+	skipIfShort(t)
 	for _, queuesLost := range []bool{false, true} {
 		s, want := withDelayedInOldestFile(t, Options{DisableCleanFileForcibly: true})
 		put(t, s, delayedMessage("later", 0, 1, "the last message of the delay level"))

@@ -33,6 +33,7 @@ func aged(t testing.TB, o Options) (dir string) {
 // A clock that was years ahead at Open used to make all files expire. Files that expired only while
 // the store was closed are now kept for an hour, unless the disk is so full that Open might fail.
 func TestRetention_DistrustsTheClockForAnHourAfterOpen(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	disk := &fakeDisk{percent: 80}
 	o := small(withDiskUsage(Options{
@@ -66,6 +67,7 @@ func TestRetention_DistrustsTheClockForAnHourAfterOpen(t *testing.T) {
 // A store that was closed for a while is no sign of a wrong clock. The hour of distrust is logged
 // only if it keeps a file.
 func TestRetention_MentionsTheClockOnlyIfItKeepsAFile(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	for reserved, want := range map[time.Duration]int{72 * time.Hour: 1, 200 * time.Hour: 0} {
 		var log lines

@@ -50,6 +50,7 @@ func TestOpen_RejectsATooSmallLimitOnlyForANewStore(t *testing.T) {
 
 // Inspecting a file allocates, so allocations measure the work without a clock.
 func TestDeleteOldest_CostsNoMoreInALongLog(t *testing.T) {
+	skipIfShort(t)
 	cost := func(files int64) float64 {
 		s, _ := storeForRetention(t, Options{CommitLogFileBytes: 4 << 10}, files)
 		return testing.AllocsPerRun(10, func() {

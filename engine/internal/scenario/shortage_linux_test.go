@@ -161,6 +161,7 @@ func TestWriteErrorOfAnotherProgram_DoesNotAffectTheStore(t *testing.T) {
 
 // The kernel forgets a write error when it evicts a file that is not open. Only syncfs reports it.
 func TestWriteErrorOfAClosedQueueFile_IsRepairedByTheNextOpen(t *testing.T) {
+	skipIfShort(t)
 	t.Run("unexpired", func(t *testing.T) { loseClosedQueueFile(t, func(*Store) {}) })
 	t.Run("during retention", func(t *testing.T) { loseClosedQueueFile(t, func(s *Store) { wantRetention(t, s) }) })
 	t.Run("expired", func(t *testing.T) {

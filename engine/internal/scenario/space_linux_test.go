@@ -166,6 +166,7 @@ func TestFullDisk_DoesNotDeadlockDispatchAndRetention(t *testing.T) {
 }
 
 func TestDispatch_ResumesAfterADescriptorShortage(t *testing.T) {
+	skipIfShort(t)
 	s := openStore(t, scratch(t), small(Options{Replicated: true}))
 	p := put(t, s, keyedMessage("t", "", "key", body(0)))
 	noErrors(t, s.Flush())

@@ -21,6 +21,7 @@ func techniquesOf(s *Store) map[string]Technique {
 
 // madvise succeeds on any file system, so the answer is compared with what the kernel has mapped.
 func TestTechniques_AgreeWithTheKernelAboutHugePages(t *testing.T) {
+	skipIfShort(t)
 	dir := t.TempDir()
 	s := openStore(t, dir, small(Options{CommitLogFileBytes: 16 << 20, WarmUp: true}))
 	put(t, s, newMessage("t", 0, "body"))

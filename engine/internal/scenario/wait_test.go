@@ -67,6 +67,7 @@ func TestWait_ReturnsWhenTheMessageIsReadable(t *testing.T) {
 }
 
 func TestWait_EndsOnCancelOrClose(t *testing.T) {
+	skipIfShort(t)
 	s := openStore(t, scratch(t), small(Options{}))
 	put(t, s, newMessage("t", 0, "body"))
 	reason := errors.New("cancelled by the test")
@@ -130,6 +131,7 @@ func TestWait_ReturnsForTheMessagesOfADeletedTopic(t *testing.T) {
 // Readers follow their queues with Wait and Get while writers put. Every reader must see every
 // message once, in order.
 func TestWait_LosesNoWakeUp(t *testing.T) {
+	skipIfShort(t)
 	const queues, readersEach, messages = 2, 3, 300
 	for _, o := range []Options{{}, {Flush: FlushSync}, {SyncPath: "pwrite"}} {
 		m := newSeam() // makes the log's memory visible to the race detector
