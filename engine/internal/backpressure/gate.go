@@ -41,9 +41,11 @@ type Dispatcher interface {
 	Failure() error
 }
 
-// Retention says whether a put at the end of the log must wait for a deletion.
+// Retention says whether a put at the end of the log must wait for a deletion, and whether
+// puts are rejected because a disk is full.
 type Retention interface {
 	MustWait(logEnd int64) bool
+	Rejection() error
 }
 
 // Config lists the parts of a store whose progress a Gate watches. Their methods must not block.
@@ -134,13 +136,14 @@ func (g *Gate) pause(interval time.Duration, d *putwait.Deadline) error {
 }
 
 // mustWait reports whether puts must wait for background work, and records the cause for lastCause.
-// If the log or dispatch has failed, it returns false, so that the put proceeds and gets the error.
+// If the log or dispatch has failed, or a disk is full, it returns false, so that the put proceeds
+// and gets the error.
 func (g *Gate) mustWait() bool {
 	cause := g.waitCause()
 	if cause == putwait.None || g.cfg.Log.SyncFailure() != nil {
 		return false
 	}
-	if g.cfg.Dispatch.Failure() != nil {
+	if g.cfg.Dispatch.Failure() != nil || g.cfg.Retention.Rejection() != nil {
 		return false
 	}
 	g.cause.Store(int64(cause))

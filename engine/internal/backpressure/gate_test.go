@@ -17,9 +17,9 @@ var errInjected = errors.New("injected")
 
 // A fakeStore has the backlogs and the failures that a test sets.
 type fakeStore struct {
-	appended, unflushed, undispatched    atomic.Int64
-	deleting, syncFailed, dispatchFailed atomic.Bool
-	closing                              chan struct{}
+	appended, unflushed, undispatched              atomic.Int64
+	deleting, diskFull, syncFailed, dispatchFailed atomic.Bool
+	closing                                        chan struct{}
 }
 
 func (s *fakeStore) Appended() int64          { return s.appended.Load() }
@@ -27,6 +27,7 @@ func (s *fakeStore) FlushRoom(int64) int64    { return maxBacklog - s.unflushed.
 func (s *fakeStore) MaxUnflushedBytes() int64 { return maxBacklog }
 func (s *fakeStore) BacklogBytes() int64      { return s.undispatched.Load() }
 func (s *fakeStore) MustWait(int64) bool      { return s.deleting.Load() }
+func (s *fakeStore) Rejection() error         { return errorIf(s.diskFull.Load()) }
 func (s *fakeStore) SyncFailure() error       { return errorIf(s.syncFailed.Load()) }
 func (s *fakeStore) Err() error               { return s.Failure() }
 func (s *fakeStore) Failure() error           { return errorIf(s.dispatchFailed.Load()) }
@@ -97,6 +98,7 @@ func TestGate_ReleasesAWaitingPut(t *testing.T) {
 	}{
 		"the flush catches up": {func(s *fakeStore) { s.unflushed.Store(0) }, nil},
 		"a sync fails":         {func(s *fakeStore) { s.syncFailed.Store(true) }, nil}, // the append reports it
+		"a disk fills up":      {func(s *fakeStore) { s.diskFull.Store(true) }, nil},   // the caller reports it
 		"dispatch stops":       {func(s *fakeStore) { s.dispatchFailed.Store(true) }, errInjected},
 		"the store closes":     {func(s *fakeStore) { close(s.closing) }, commitlog.ErrClosing},
 	} {
