@@ -56,7 +56,6 @@ func TestReadme_ShowsTheReferences(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for -short")
 	}
-	t.Parallel()
 	wantFile(t, references+"quick/latency.svg", export(t, "svg", part{reference: "quick"}.tables(t)))
 	production := part{reference: "ablation", columns: []string{"plain", "file", "tuned"}}
 	wantFile(t, references+"ablation/latency.svg", export(t, "svg", production.tables(t)))
@@ -79,7 +78,6 @@ func TestReferences_CanBeOpened(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for -short")
 	}
-	t.Parallel()
 	plans, _ := filepath.Glob(references + "*/" + result.StudyFile)
 	if len(plans) == 0 {
 		t.Error("found no reference")
