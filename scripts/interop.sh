@@ -55,7 +55,7 @@ put() {
     esac
   } 2> /dev/null
   [ "$code" = "$want" ] || fail "$side $verb exited with code $code, want $want" log
-  [ "$end" = close ] || remove_empty_queue_files
+  [ "$end" = close ] || remove_empty_files
   puts+=("$script")
   last_put="$side $end"
   # The function same checks these results against what both sides read later.
@@ -65,11 +65,13 @@ put() {
 # A kill may come between the creation of a queue file and its first entry. RocketMQ then reads an
 # entry of zeros, and this engine does not (a known difference; see engine/DESIGN.md). Without the
 # file, ./store is as if the kill had come a moment earlier.
-remove_empty_queue_files() {
+remove_empty_files() {
   local file
   for file in store/consumequeue/*/*/*; do
     [ ! -f "$file" ] || [ "$(tr -d '\0' < "$file" | wc -c)" -gt 0 ] || rm "$file"
   done
+  # The kill may even come before a new file has its length. RocketMQ 4 then cannot load the store.
+  find store -type f -name '[0-9]*' -empty -delete
 }
 
 # same STATE checks that both sides read the same data from a copy of ./store, including all
