@@ -22,7 +22,7 @@ linux_tests=$(sed -n 's/^func \(Test[^(]*\).*/\1/p' /opt/engine/internal/scenari
 for who in root user; do
   for package in engine/{internal/scenario,mmap,fsutil} bench/machine/host bench/{machine,machine/disk,target/enginestore}; do
     [ $package = engine/internal/scenario ] && selected="^($linux_tests)\$" || selected=.
-    check "$who: the tests of $package" $who -p WorkingDirectory=/opt/$package "/opt/bin/${package##*/}.test" -test.run="${selected//\$/\$\$}"
+    check "$who: the tests of $package" $who -p WorkingDirectory=/opt/$package "/opt/bin/${package##*/}.test" -test.parallel=2 -test.run="${selected//\$/\$\$}"
   done
 done
 
