@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"runtime"
 	"strconv"
 	"sync"
 	"syscall"
@@ -73,15 +74,27 @@ func Start(program Program, limits Limits, log io.Writer) (*Process, error) {
 	p.cmd.Stderr = io.MultiWriter(&p.stderr, log)
 	p.cmd.SysProcAttr = childAttributes()
 	p.cmd.WaitDelay = time.Second // in case a grandchild keeps standard error open
-	if err := p.cmd.Start(); err != nil {
+	started := make(chan error)
+	go p.run(started)
+	if err := <-started; err != nil {
 		link.Close()
 		return nil, err
 	}
-	go func() {
+	return p, nil
+}
+
+// run starts the process, sends the outcome to started, and waits for the process to exit.
+func (p *Process) run(started chan<- error) {
+	// Linux sends the parent-death signal when the thread that started a process ends. Keep that
+	// thread from other goroutines, which could end it (golang/go#27505).
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	err := p.cmd.Start()
+	started <- err
+	if err == nil {
 		_ = p.cmd.Wait() // the outcome is in ProcessState
 		close(p.exited)
-	}()
-	return p, nil
+	}
 }
 
 // Pid returns the ID of the process.
