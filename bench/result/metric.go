@@ -50,10 +50,11 @@ func (s Summary) Percentile(percentile float64) time.Duration {
 
 // Summarize returns the statistics of d, which are all zero if d is empty.
 func Summarize(d *hist.Dist) Summary {
-	at := func(percent float64) time.Duration {
-		ns, _ := d.Percentile(percent)
-		return time.Duration(ns)
+	if d.Count() == 0 {
+		return Summary{}
 	}
+	percentile := d.AscendingPercentiles()
+	at := func(percent float64) time.Duration { return time.Duration(percentile(percent)) }
 	return Summary{Count: d.Count(), P50: at(50), P99: at(99), P999: at(99.9), Max: at(100)}
 }
 
