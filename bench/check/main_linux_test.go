@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"commitlab/bench/check/internal/torture"
+	"commitlab/engine/fsutil/dirtest"
 )
 
 // The test binary also acts as the child processes.
@@ -35,7 +36,7 @@ func skipIfShort(t *testing.T) {
 
 func TestTorture_ReportsSuccessAndResumes(t *testing.T) {
 	skipIfShort(t)
-	t.Chdir(t.TempDir()) // a relative path once made the power cuts panic
+	t.Chdir(dirtest.Scratch(t)) // a relative path once made the power cuts panic
 	stdout, stderr, err := call(t, "torture dir --rounds 2 --acks 10")
 	if err != nil || !strings.Contains(stdout, "no violation") || !strings.Contains(stdout, "rounds 1 to 2") {
 		t.Fatalf("error %v; stdout:\n%s\nstderr:\n%s", err, stdout, stderr)
@@ -61,7 +62,7 @@ func TestTorture_ReportsSuccessAndResumes(t *testing.T) {
 
 func TestTorture_FailsAndPrintsHowToReproduce(t *testing.T) {
 	skipIfShort(t)
-	t.Chdir(t.TempDir())
+	t.Chdir(dirtest.Scratch(t))
 	_, _, err := call(t, "torture dir --fault drop --rounds 9 --acks 10")
 	if err == nil {
 		t.Fatal("the fault was not detected")

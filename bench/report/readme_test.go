@@ -94,14 +94,29 @@ func TestReferences_CanBeOpened(t *testing.T) {
 // tables analyzes the columns of the part's reference.
 func (p part) tables(t *testing.T) []*compare.Table {
 	t.Helper()
-	r, err := result.Read(references + p.reference)
-	must(t, err)
+	r := readReference(t, p.reference)
 	if len(p.columns) > 0 {
 		keepConfigs(t, r, p.columns)
 	}
 	tables, err := compare.Analyze(r, p.baseline)
 	must(t, err)
 	return tables
+}
+
+// referenceCache holds the references that have been read, by name.
+var referenceCache = make(map[string]*result.Result)
+
+// readReference returns a reference. The caller may remove configurations and runs from it.
+func readReference(t *testing.T, name string) *result.Result {
+	t.Helper()
+	if referenceCache[name] == nil {
+		r, err := result.Read(references + name)
+		must(t, err)
+		referenceCache[name] = r
+	}
+	r := *referenceCache[name]
+	r.Runs = slices.Clone(r.Runs)
+	return &r
 }
 
 // keepConfigs reduces a result to the named configurations, in that order.

@@ -12,6 +12,7 @@ import (
 )
 
 func TestDoctor_ExitCodeSaysWhetherThereIsAProblem(t *testing.T) {
+	skipIfShort(t)
 	for _, c := range []struct {
 		text  string
 		flags []string

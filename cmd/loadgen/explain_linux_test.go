@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -25,10 +26,12 @@ import (
 
 func needTracer(t *testing.T) {
 	t.Helper()
-	if err := explain.Check(); err != nil {
+	if err := checkTracer(); err != nil {
 		t.Skipf("needs the privilege to trace: %v", err)
 	}
 }
+
+var checkTracer = sync.OnceValue(explain.Check) // it reads all symbols of the kernel
 
 // stalledConfigs returns the configuration of each stall in an answer in JSON.
 func stalledConfigs(t *testing.T, stdout string) (configs []string) {

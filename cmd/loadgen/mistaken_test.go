@@ -7,6 +7,7 @@ import (
 )
 
 func TestCommands_NameAFileOfAnotherKind(t *testing.T) {
+	skipIfShort(t)
 	table, err := filepath.Abs("../../bench/internal/textfile/testdata/percentile-table.hgrm")
 	must(t, err)
 	store, out := sampleStore(t), t.TempDir()

@@ -73,6 +73,7 @@ func TestUsage_RejectsReadOnlyDirectories(t *testing.T) {
 
 func TestStudy_ResumesOnlyWithItsPlanAndBuildAndWithoutLinks(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	out, victim := t.TempDir(), filepath.Join(t.TempDir(), "victim")
 	file := writeStudy(t, "blocks: 1", targettest.Store{})
 	_, stderr, code := call(t, time.Hour, "study", file, "--out", out)

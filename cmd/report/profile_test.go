@@ -80,6 +80,9 @@ func TestProfile_ShowsOneRunOrDifference(t *testing.T) {
 }
 
 func TestProfile_WarnsOfTooFewSamples(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	for length, want := range map[time.Duration]bool{time.Second: true, time.Minute: false} {
 		if got := top(t, profiled(t, "copy", length)); strings.Contains(got, "--duration") != want {
 			t.Errorf("%v: want a warning: %v; got\n%s", length, want, got)

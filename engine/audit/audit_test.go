@@ -13,6 +13,7 @@ import (
 
 	"commitlab/engine"
 	"commitlab/engine/audit"
+	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/index"
 	"commitlab/engine/message"
 )
@@ -32,7 +33,7 @@ func golden(t *testing.T, name string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	root, store := t.TempDir(), ""
+	root, store := dirtest.Scratch(t), ""
 	for archive := tar.NewReader(zipped); ; {
 		h, err := archive.Next()
 		if err == io.EOF {
@@ -67,7 +68,7 @@ func written(t *testing.T) string { return write(t, 300, index.Layout{Slots: 101
 
 func write(t *testing.T, messages int, layout index.Layout) string {
 	t.Helper()
-	dir := t.TempDir()
+	dir := dirtest.Scratch(t)
 	s, err := engine.Open(dir, engine.Options{
 		Logger:             slog.New(slog.NewTextHandler(io.Discard, nil)),
 		CommitLogFileBytes: 16 << 10, AppendCRC: true,

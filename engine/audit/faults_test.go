@@ -12,6 +12,7 @@ import (
 
 	"commitlab/engine/audit"
 	"commitlab/engine/fsutil"
+	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/index"
 	"commitlab/engine/internal/storedir"
 )
@@ -272,7 +273,7 @@ func TestVerify_SurvivesRandomCorruption(t *testing.T) {
 	}
 	corrupt := 0
 	for range 40 {
-		p := &planted{t: t, dir: t.TempDir()}
+		p := &planted{t: t, dir: dirtest.Scratch(t)}
 		if err := os.CopyFS(p.dir, os.DirFS(source)); err != nil {
 			t.Fatal(err)
 		}

@@ -1,5 +1,5 @@
-// Package dirtest provides test helpers that unpack a directory from an archive and check that an
-// operation left a directory unchanged.
+// Package dirtest provides test helpers that create a directory, unpack one from an archive, and
+// check that an operation left one unchanged.
 package dirtest
 
 import (

@@ -12,6 +12,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/service"
 	"commitlab/engine/message"
@@ -45,7 +46,7 @@ func newLog(t *testing.T, change func(o *Options)) (*Log, *mmaptest.Heap) {
 	if change != nil {
 		change(&o)
 	}
-	l, err := Open(t.TempDir(), o)
+	l, err := Open(dirtest.Scratch(t), o)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap/mmaptest"
 )
@@ -30,7 +31,7 @@ func newCrowd(t *testing.T, queues, maxMapped int, perFile int64) *crowd {
 	o, heap := onHeap(perFile)
 	heap.LoseNames = true
 	o.Files.DeferMetadataSync, o.Files.Allocate, o.MaxMapped = true, segment.Incremental, maxMapped
-	table, err := OpenTable(t.TempDir(), o)
+	table, err := OpenTable(dirtest.Scratch(t), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -133,7 +134,7 @@ func TestBuffered_SyncedEntriesSurviveAPowerCut(t *testing.T) {
 				}
 			}
 			for _, rng := range []*rand.Rand{nil, rand.New(rand.NewPCG(1, 1)), rand.New(rand.NewPCG(2, 2))} {
-				root, o := filepath.Join(t.TempDir(), "clone"), *c.opt
+				root, o := filepath.Join(dirtest.Scratch(t), "clone"), *c.opt
 				if err := c.heap.CrashClone(c.root, root, rng); err != nil {
 					t.Fatal(err)
 				}

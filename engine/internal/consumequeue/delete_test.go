@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/mmap/mmaptest"
 )
 
@@ -41,7 +42,7 @@ func TestDeleteBefore_DeletesExpiredFilesExceptTheLast(t *testing.T) {
 		{9999, 3, 1, 17},
 	} {
 		o, _ := onHeap(5)
-		q := openQueue(t, t.TempDir(), o)
+		q := openQueue(t, dirtest.Scratch(t), o)
 		put(t, q, 0, 17)
 		deleted, err := q.DeleteBefore(c.minPhysical, noon)
 		if err != nil || deleted != c.deleted || q.Files() != c.files || len(names(t, q.Dir())) != c.files {
@@ -59,7 +60,7 @@ func TestDeleteBefore_DeletesExpiredFilesExceptTheLast(t *testing.T) {
 // Pre-fill entries at the end of a file must not make the file look expired.
 func TestDeleteBefore_IgnoresPrefillEntries(t *testing.T) {
 	o, _ := onHeap(5)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 3)
 	if err := q.SkipTo(6); err != nil {
 		t.Fatal(err)
@@ -78,7 +79,7 @@ func TestDeleteBefore_IgnoresPrefillEntries(t *testing.T) {
 // with time 0, and deleted recent data.
 func TestDeleteBefore_IgnoresTrailingZeros(t *testing.T) {
 	o, _ := onHeap(1000)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 50, 60) // pre-fill entries before, zeros after
 	if n, err := q.DeleteBefore(55*recordBytes, noon); n != 0 || err != nil {
 		t.Errorf("%d deleted (%v)", n, err)
@@ -93,7 +94,7 @@ func TestDeleteBefore_IgnoresTrailingZeros(t *testing.T) {
 // blocked the deletion of later files.
 func TestDeleteBefore_IsNotBlockedByReaders(t *testing.T) {
 	o, heap := onHeap(5)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 22)
 	held, err := q.Entries(1, 3)
 	if err != nil {
@@ -132,7 +133,7 @@ func TestDeleteBefore_IsNotBlockedByReaders(t *testing.T) {
 
 func TestReap_ForciblyFreesHeldFiles(t *testing.T) {
 	o := onDisk(5)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 8)
 	held, err := q.Entries(1, 3)
 	if err != nil {
@@ -157,7 +158,7 @@ func TestReap_ForciblyFreesHeldFiles(t *testing.T) {
 // hole. Min must be raised first.
 func TestDeleteBefore_RaisesMinFirst(t *testing.T) {
 	o, heap := onHeap(5)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 12)
 	heap.Fail(os.ErrPermission, 1, mmaptest.OpRemove)
 	if _, err := q.DeleteBefore(1000, noon); !errors.Is(err, os.ErrPermission) {
@@ -171,7 +172,7 @@ func TestDeleteBefore_RaisesMinFirst(t *testing.T) {
 func TestDeleteBefore_StopsAtAFailedUnlink(t *testing.T) {
 	for _, op := range []mmaptest.Op{mmaptest.OpRemove, mmaptest.OpSyncDir} {
 		o, heap := onHeap(5)
-		q := openQueue(t, t.TempDir(), o)
+		q := openQueue(t, dirtest.Scratch(t), o)
 		put(t, q, 0, 22)
 		heap.Fail(os.ErrPermission, 2, op)
 		for range 2 {
@@ -196,7 +197,7 @@ func TestDeleteBefore_StopsAtAFailedUnlink(t *testing.T) {
 // deletions.
 func TestDeleteBefore_ContinuesAfterAFailedUnmap(t *testing.T) {
 	o, heap := onHeap(5)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 22)
 	heap.Fail(os.ErrInvalid, 1, mmaptest.OpUnmap)
 	if n, err := q.DeleteBefore(700, noon); n != 1 || !errors.Is(err, os.ErrInvalid) {
@@ -216,7 +217,7 @@ func TestDeleteBefore_ContinuesAfterAFailedUnmap(t *testing.T) {
 
 func TestDestroy_RemovesTheDirectory(t *testing.T) {
 	o, _ := onHeap(5)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 12)
 	held, err := q.Entries(0, 1)
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap/mmaptest"
 )
@@ -77,7 +78,7 @@ func wantExt(t testing.TB, x *extFiles, addresses []int64, from, to int) {
 }
 
 func TestExt_FileFormat(t *testing.T) {
-	dir := t.TempDir()
+	dir := dirtest.Scratch(t)
 	x := openExt(t, dir, extOptions(60))
 	entries := []ExtEntry{
 		{TagsCode: -2, StoreTimestamp: 3, Filter: []byte{0xAA, 0xBB}},
@@ -110,7 +111,7 @@ func TestExt_FileFormat(t *testing.T) {
 func TestExt_KeepsEntriesAcrossFilesAndRestarts(t *testing.T) {
 	for _, fileBytes := range []int64{36, 60, 100, 1000} {
 		bothWays(t, func(t *testing.T, clean bool) {
-			dir := t.TempDir()
+			dir := dirtest.Scratch(t)
 			o := extOptions(fileBytes)
 			x := openExt(t, dir, o)
 			var addresses []int64
@@ -148,7 +149,7 @@ func TestExt_KeepsEntriesAcrossFilesAndRestarts(t *testing.T) {
 }
 
 func TestExt_RejectsOversizedEntries(t *testing.T) {
-	x := openExt(t, t.TempDir(), extOptions(1<<20))
+	x := openExt(t, dirtest.Scratch(t), extOptions(1<<20))
 	if _, err := x.Put(ExtEntry{Filter: make([]byte, maxFilterBytes+1)}); !errors.Is(err, errInvalid) {
 		t.Errorf("filter above the limit: %v", err)
 	}
@@ -160,18 +161,18 @@ func TestExt_RejectsOversizedEntries(t *testing.T) {
 		t.Errorf("largest filter: %d bytes, %v", len(u.Filter), ok)
 	}
 	o := extOptions(23)
-	if _, err := openExtFiles(t.TempDir(), o); err == nil {
+	if _, err := openExtFiles(dirtest.Scratch(t), o); err == nil {
 		t.Error("files that hold no entry")
 	}
 	o = extOptions(100)
 	o.Files.TransientPool = new(segment.Pool)
-	if _, err := openExtFiles(t.TempDir(), o); err == nil {
+	if _, err := openExtFiles(dirtest.Scratch(t), o); err == nil {
 		t.Error("transient buffers")
 	}
 }
 
 func TestExt_GetRejectsInvalidAddresses(t *testing.T) {
-	x := openExt(t, t.TempDir(), extOptions(100))
+	x := openExt(t, dirtest.Scratch(t), extOptions(100))
 	addresses := fillExt(t, x, 10)
 	end := x.end.Load()
 	found := 0
@@ -201,7 +202,7 @@ func TestExt_TruncateAfterRemovesLaterEntries(t *testing.T) {
 	for keep := range 13 {
 		t.Run(fmt.Sprintf("keep=%d", keep), func(t *testing.T) {
 			o := extOptions(100)
-			dir := t.TempDir()
+			dir := dirtest.Scratch(t)
 			x := openExt(t, dir, o)
 			addresses := fillExt(t, x, 12)
 			last := int64(0)
@@ -226,7 +227,7 @@ func TestExt_TruncateAfterRemovesLaterEntries(t *testing.T) {
 }
 
 func TestExt_TruncateAfterRejectsUnknownAddress(t *testing.T) {
-	x := openExt(t, t.TempDir(), extOptions(100))
+	x := openExt(t, dirtest.Scratch(t), extOptions(100))
 	if err := x.TruncateAfter(0); err != nil {
 		t.Errorf("empty extension: %v", err)
 	}
@@ -238,7 +239,7 @@ func TestExt_TruncateAfterRejectsUnknownAddress(t *testing.T) {
 }
 
 func TestExt_DeleteBeforeRemovesExpiredFiles(t *testing.T) {
-	x := openExt(t, t.TempDir(), extOptions(100))
+	x := openExt(t, dirtest.Scratch(t), extOptions(100))
 	addresses := fillExt(t, x, 12) // 26 bytes each on average, 3 per file
 	if n, err := x.DeleteBefore(0, noon); n != 0 || err != nil {
 		t.Errorf("no address: %d deleted (%v)", n, err)
@@ -275,7 +276,7 @@ func TestExt_DeleteBeforeRemovesExpiredFiles(t *testing.T) {
 // bytes.
 func TestExt_TornEntryEndsOnlyItsFile(t *testing.T) {
 	o := extOptions(100)
-	dir := t.TempDir()
+	dir := dirtest.Scratch(t)
 	x := openExt(t, dir, o)
 	addresses := fillExt(t, x, 12)
 	x.Close()
@@ -305,7 +306,7 @@ func TestExt_TornEntryEndsOnlyItsFile(t *testing.T) {
 
 func TestExt_StaysConsistentAfterFailures(t *testing.T) {
 	o, heap := onHeap(5)
-	dir := t.TempDir()
+	dir := dirtest.Scratch(t)
 	x := openExt(t, dir, o)
 	addresses := fillExt(t, x, 3)
 	broken := errors.New("input/output error")
@@ -331,8 +332,8 @@ func TestExt_StaysConsistentAfterFailures(t *testing.T) {
 // A read after Close must not truncate the extension.
 func TestExt_IsNotTruncatedAfterClose(t *testing.T) {
 	o := onDisk(100)
-	o.ExtRoot, o.ExtFileBytes = t.TempDir(), 1000
-	dir := filepath.Join(t.TempDir(), "topic", "0")
+	o.ExtRoot, o.ExtFileBytes = dirtest.Scratch(t), 1000
+	dir := filepath.Join(dirtest.Scratch(t), "topic", "0")
 	q := openQueue(t, dir, o)
 	for n := range int64(3) {
 		if err := q.PutExtended(n, entryAt(n), 1000+n); err != nil {

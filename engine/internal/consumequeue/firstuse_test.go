@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap/mmaptest"
 )
@@ -242,7 +243,7 @@ func TestCachedEnds_AreInvalidatedByTruncation(t *testing.T) {
 // Unused queue files are deleted without being mapped.
 func TestDeleteBefore_DoesNotMapUnusedFiles(t *testing.T) {
 	o, heap := onHeap(4)
-	root := t.TempDir()
+	root := dirtest.Scratch(t)
 	table := openTable(t, root, o)
 	put(t, create(t, table, "T", 0), 0, 11)
 	put(t, create(t, table, "U", 0), 0, 11)

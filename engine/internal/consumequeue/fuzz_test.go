@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
@@ -73,7 +74,7 @@ func FuzzRecover(f *testing.F) {
 		o := onDisk(int64(perFile))
 		files := unsynced()
 		o.Files.Disk, o.Files.Mapper, o.CleanShutdown = files, files, clean
-		dir := t.TempDir()
+		dir := dirtest.Scratch(t)
 		size := int(o.Files.FileBytes)
 		for base := int(firstFile) * size; len(content) > 0; base += size {
 			n := min(size, len(content))
@@ -177,7 +178,7 @@ func FuzzExtRecover(f *testing.F) {
 		if len(content) > 4000 {
 			t.Skip("the input is too long")
 		}
-		dir := t.TempDir()
+		dir := dirtest.Scratch(t)
 		for base := int64(0); len(content) > 0; base += o.Files.FileBytes {
 			file := make([]byte, o.Files.FileBytes)
 			content = content[copy(file, content):]

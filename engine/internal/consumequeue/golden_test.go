@@ -13,6 +13,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"commitlab/engine/fsutil/dirtest"
 )
 
 // The golden stores were written by RocketMQ, which also recorded their contents. Their queues must
@@ -54,7 +56,7 @@ func unpackGolden(t *testing.T, name string) (root string, expect []goldenLine) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	root = filepath.Join(t.TempDir(), "consumequeue")
+	root = filepath.Join(dirtest.Scratch(t), "consumequeue")
 	for archive := tar.NewReader(zipped); ; {
 		h, err := archive.Next()
 		if err == io.EOF {
@@ -94,6 +96,9 @@ var goldenStores = []string{
 }
 
 func TestGolden_EntriesMatchRocketMQ(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	for _, name := range goldenStores {
 		t.Run(name, func(t *testing.T) {
 			root, expect := unpackGolden(t, name)
@@ -162,6 +167,9 @@ func compareGolden(t *testing.T, table *Table, expect []goldenLine, meta goldenL
 // RocketMQ's last offset includes stale entries after a truncation, and throws if the last file is
 // full. Otherwise it is the end of the last entry's record.
 func TestGolden_MaxPhysicalMatchesRocketMQ(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	for _, name := range []string{"clean", "v4.9.4-clean", "expired", "v4.9.4-expired"} {
 		t.Run(name, func(t *testing.T) {
 			root, expect := unpackGolden(t, name)
@@ -192,7 +200,7 @@ func TestGolden_QueuesAreRewrittenIdentically(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			root, expect := unpackGolden(t, name)
 			o, _ := onHeap(goldenEntries)
-			again := filepath.Join(t.TempDir(), "again")
+			again := filepath.Join(dirtest.Scratch(t), "again")
 			table := openTable(t, again, o)
 			for _, want := range expect {
 				if want.Type != "message" {
@@ -240,6 +248,9 @@ func TestGolden_QueuesAreRewrittenIdentically(t *testing.T) {
 // RocketMQ 4 returns any of several messages with the requested time, or the nearest one if none
 // has it. If one has it, RocketMQ's result lies between our Lower and Upper results.
 func TestGolden_SearchByTimeMatchesRocketMQ(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	for _, name := range []string{"clean", "v4.9.4-clean", "expired", "v4.9.4-expired"} {
 		t.Run(name, func(t *testing.T) {
 			root, expect := unpackGolden(t, name)

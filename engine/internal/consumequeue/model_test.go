@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"commitlab/engine/fsutil/dirtest"
 )
 
 // A model is a reference implementation of a queue: a map of entries and the queue's bounds.
@@ -109,7 +111,7 @@ func TestQueue_MatchesModel(t *testing.T) {
 		if rapid.Bool().Draw(rt, "limited") {
 			o.MaxMapped, o.Files.DeferMetadataSync = 1, true
 		}
-		q, err := Open(t.TempDir(), o)
+		q, err := Open(dirtest.Scratch(t), o)
 		if err != nil {
 			rt.Fatal(err)
 		}

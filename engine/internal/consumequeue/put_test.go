@@ -9,13 +9,14 @@ import (
 	"syscall"
 	"testing"
 
+	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap/mmaptest"
 )
 
 func TestPut_ContinuesAcrossFiles(t *testing.T) {
 	o, _ := onHeap(5)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 12)
 	wantRange(t, q, 0, 12)
 	if got := q.MaxPhysical(); got != 12*recordBytes {
@@ -30,7 +31,7 @@ func TestPut_ContinuesAcrossFiles(t *testing.T) {
 // Recovery dispatches records again that were already dispatched before the restart.
 func TestPut_IsIdempotent(t *testing.T) {
 	o, heap := onHeap(5)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 12)
 	before := len(heap.Trace())
 	put(t, q, 0, 12)
@@ -44,7 +45,7 @@ func TestPut_IsIdempotent(t *testing.T) {
 // positions and offsets in the queue disagree.
 func TestPut_RejectsGapsAndConflicts(t *testing.T) {
 	o, _ := onHeap(5)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 7)
 	var gap *GapError
 	if err := q.Put(9, entryAt(9)); !errors.As(err, &gap) || gap.QueueOffset != 9 || gap.Max != 7 {
@@ -71,7 +72,7 @@ func TestPut_RejectsGapsAndConflicts(t *testing.T) {
 
 func TestPut_RejectsInvalidEntries(t *testing.T) {
 	o, _ := onHeap(5)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	for offset, u := range map[int64]Entry{
 		0: {}, 1: prefillEntry, 2: {PhysicalOffset: -1, Size: 1}, 3: {PhysicalOffset: math.MaxInt64, Size: 1},
 		-1: entryAt(0), math.MaxInt64: entryAt(0), math.MaxInt64 / EntryBytes: entryAt(0),
@@ -85,7 +86,7 @@ func TestPut_RejectsInvalidEntries(t *testing.T) {
 
 func TestPut_AcceptsExistingExtensionAddress(t *testing.T) {
 	o, _ := onHeap(5)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	stored := entryAt(0)
 	stored.TagsCode = extAddress(40)
 	if err := q.Put(0, stored); err != nil {
@@ -105,7 +106,7 @@ func TestPut_AcceptsExistingExtensionAddress(t *testing.T) {
 func TestPut_PrefillsBeforeANonZeroFirstOffset(t *testing.T) {
 	for _, first := range []int64{1, 4, 5, 13, 15} {
 		o, _ := onHeap(5)
-		q := openQueue(t, t.TempDir(), o)
+		q := openQueue(t, dirtest.Scratch(t), o)
 		put(t, q, first, first+8)
 		wantRange(t, q, first, first+8)
 		base := first / 5 * 5
@@ -126,7 +127,7 @@ func TestPut_PrefillsBeforeANonZeroFirstOffset(t *testing.T) {
 // RocketMQ believe that the first 2 GiB of the log are dispatched, so it skips those records.
 func TestPut_IsNotSkippedAfterPrefillEntries(t *testing.T) {
 	o, _ := onHeap(5)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	if err := q.Reset(8); err != nil {
 		t.Fatal(err)
 	}
@@ -144,7 +145,7 @@ func TestPut_IsNotSkippedAfterPrefillEntries(t *testing.T) {
 // An empty queue accepts any first offset, regardless of existing pre-fill entries.
 func TestPut_StartsAnEmptyQueueAtAnyOffset(t *testing.T) {
 	o, _ := onHeap(5)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	if err := q.Reset(3); err != nil {
 		t.Fatal(err)
 	}
@@ -155,7 +156,7 @@ func TestPut_StartsAnEmptyQueueAtAnyOffset(t *testing.T) {
 
 func TestSkipTo_FillsAGap(t *testing.T) {
 	o, _ := onHeap(5)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 3)
 	if err := q.SkipTo(7); err != nil {
 		t.Fatal(err)
@@ -181,7 +182,7 @@ func TestSkipTo_FillsAGap(t *testing.T) {
 
 func TestSkipTo_AdvancesMinOfAnEmptyQueue(t *testing.T) {
 	o, _ := onHeap(5)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 3)
 	corrected(t, q, 1000)
 	if err := q.SkipTo(6); err != nil {
@@ -193,7 +194,7 @@ func TestSkipTo_AdvancesMinOfAnEmptyQueue(t *testing.T) {
 func TestReset_RestartsTheQueue(t *testing.T) {
 	for _, to := range []int64{2, 3, 20, 101} {
 		o, _ := onHeap(5)
-		q := openQueue(t, t.TempDir(), o)
+		q := openQueue(t, dirtest.Scratch(t), o)
 		put(t, q, 0, 12)
 		held, err := q.Entries(0, 5)
 		if err != nil {
@@ -221,7 +222,7 @@ func TestPut_CanBeRetriedAfterAnyFailure(t *testing.T) {
 	for _, op := range []mmaptest.Op{mmaptest.OpAllocate, mmaptest.OpSyncFile, mmaptest.OpSyncDir, mmaptest.OpMap} {
 		t.Run(string(op), func(t *testing.T) {
 			o, heap := onHeap(4)
-			q := openQueue(t, t.TempDir(), o)
+			q := openQueue(t, dirtest.Scratch(t), o)
 			put(t, q, 0, 4)
 			heap.Fail(full, 2, op)
 			for range 2 {
@@ -245,7 +246,7 @@ func TestPut_CanBeRetriedAfterAnyFailure(t *testing.T) {
 
 func TestPut_CompletesAFailedReset(t *testing.T) {
 	o, heap := onHeap(4)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 6)
 	full := errors.New("no space left")
 	heap.Fail(full, 1, mmaptest.OpAllocate)
@@ -261,7 +262,7 @@ func TestPut_CompletesAFailedReset(t *testing.T) {
 // the process.
 func TestPut_ReturnsPageFaultsAsErrors(t *testing.T) {
 	o := onDisk(4096) // 20 pages
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 10)
 	path := q.files.Last().Path()
 	if err := os.Truncate(path, 4096); err != nil {
@@ -284,7 +285,7 @@ func TestPut_ReturnsPageFaultsAsErrors(t *testing.T) {
 
 func TestQueue_RejectsWritesAfterClose(t *testing.T) {
 	o, _ := onHeap(4)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 3)
 	q.Close()
 	results := map[string]error{
@@ -311,10 +312,10 @@ func TestOpen_RejectsInvalidOptions(t *testing.T) {
 	} {
 		o := onDisk(5)
 		change(&o)
-		if _, err := Open(t.TempDir(), o); err == nil {
+		if _, err := Open(dirtest.Scratch(t), o); err == nil {
 			t.Errorf("%s: opened", name)
 		}
-		if _, err := OpenTable(t.TempDir(), o); err == nil {
+		if _, err := OpenTable(dirtest.Scratch(t), o); err == nil {
 			t.Errorf("%s: table opened", name)
 		}
 	}

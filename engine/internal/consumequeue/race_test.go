@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"commitlab/engine/fsutil/dirtest"
 )
 
 // These tests run all operations that may be concurrent, on heap memory that the race detector can
@@ -31,7 +33,7 @@ func together(t *testing.T, writer func(), others ...func()) {
 func TestQueue_ConcurrentReadersSeeCompleteEntries(t *testing.T) {
 	const n = 3000
 	o, _ := onHeap(64)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	read := func() {
 		lo, hi := q.Min(), q.Max()
 		if lo > hi {
@@ -97,7 +99,7 @@ func TestTable_ConcurrentDeleteCreateAndPut(t *testing.T) {
 		t.Skip("too slow for -short")
 	}
 	o, _ := onHeap(16)
-	table := openTable(t, t.TempDir(), o)
+	table := openTable(t, dirtest.Scratch(t), o)
 	read := func() {
 		if q := table.Get("T", 0); q != nil {
 			lo := q.Min()
@@ -159,7 +161,7 @@ func TestTable_ConcurrentDeleteCreateAndPut(t *testing.T) {
 }
 
 func TestExt_ConcurrentReadersSeeCompleteEntries(t *testing.T) {
-	x := openExt(t, t.TempDir(), extOptions(512))
+	x := openExt(t, dirtest.Scratch(t), extOptions(512))
 	var last atomic.Int64
 	together(t,
 		func() {
@@ -193,7 +195,7 @@ func TestExt_ConcurrentReadersSeeCompleteEntries(t *testing.T) {
 func TestReplace_DoesNotDeadlockWithSync(t *testing.T) {
 	const n = 64
 	o, _ := onHeap(n)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, n)
 	together(t,
 		func() {

@@ -4,11 +4,13 @@ import (
 	"math"
 	"os"
 	"testing"
+
+	"commitlab/engine/fsutil/dirtest"
 )
 
 func TestEntries_StopsAtEndOfFileOrQueue(t *testing.T) {
 	o, _ := onHeap(5)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 13)
 	for _, c := range []struct {
 		from  int64
@@ -61,7 +63,7 @@ func TestEntries_StopsAtEndOfFileOrQueue(t *testing.T) {
 // e2b-dev/infra#3385: a page that cannot be read from disk must cause a failed read, not a crash.
 func TestRead_ReturnsPageFaultsAsErrors(t *testing.T) {
 	o := onDisk(1024)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 1024)
 	path := q.files.Last().Path()
 	if err := os.Truncate(path, 4096); err != nil {
@@ -84,7 +86,7 @@ func TestRead_ReturnsPageFaultsAsErrors(t *testing.T) {
 
 func TestRead_DoesNotAllocate(t *testing.T) {
 	o := onDisk(100)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 250)
 	var sum int64
 	for name, read := range map[string]func(){

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap"
 )
@@ -19,7 +20,7 @@ import (
 // zeros to the end of the last file.
 func writeFiles(t testing.TB, perFile, base int64, files int, entries []Entry) string {
 	t.Helper()
-	dir := t.TempDir()
+	dir := dirtest.Scratch(t)
 	all := make([]byte, int64(files)*perFile*EntryBytes)
 	for i, u := range entries {
 		EncodeEntry(all[i*EntryBytes:], u)
@@ -187,7 +188,7 @@ func TestOpen_RejectsMisalignedFiles(t *testing.T) {
 func TestTruncateToLogEnd_RemovesEntriesPastTheLog(t *testing.T) {
 	bothWays(t, func(t *testing.T, clean bool) {
 		o, _ := onHeap(6)
-		dir := t.TempDir()
+		dir := dirtest.Scratch(t)
 		q := openQueue(t, dir, o)
 		put(t, q, 0, 50)
 		end := int64(50)
@@ -229,7 +230,7 @@ func TestTruncateToLogEnd_WorksAtAnyOffset(t *testing.T) {
 	for _, perFile := range []int64{1, 2, 5, 20} {
 		for n := int64(0); n <= 13; n++ {
 			o, _ := onHeap(perFile)
-			q := openQueue(t, t.TempDir(), o)
+			q := openQueue(t, dirtest.Scratch(t), o)
 			put(t, q, 0, 12)
 			if err := q.TruncateToLogEnd(n * recordBytes); err != nil {
 				t.Fatal(err)
@@ -250,7 +251,7 @@ func TestTruncateToLogEnd_WorksAtAnyOffset(t *testing.T) {
 // A queue keeps its offsets even if all its messages are truncated.
 func TestTruncateToLogEnd_KeepsTheFirstOffset(t *testing.T) {
 	o, _ := onHeap(5)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 8, 20)
 	if err := q.TruncateToLogEnd(0); err != nil {
 		t.Fatal(err)
@@ -261,7 +262,7 @@ func TestTruncateToLogEnd_KeepsTheFirstOffset(t *testing.T) {
 
 func TestTruncateToLogEnd_RemovesTrailingPrefillEntries(t *testing.T) {
 	o, _ := onHeap(5)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 3)
 	if err := q.SkipTo(7); err != nil {
 		t.Fatal(err)
@@ -277,7 +278,7 @@ func TestTruncateToLogEnd_RemovesTrailingPrefillEntries(t *testing.T) {
 
 func TestTruncateAt_AllowsPuttingEntriesAgain(t *testing.T) {
 	o, _ := onHeap(4)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 10)
 	if err := q.TruncateAt(5); err != nil {
 		t.Fatal(err)
@@ -292,7 +293,7 @@ func TestTruncateAt_AllowsPuttingEntriesAgain(t *testing.T) {
 
 func TestTruncateAt_RejectsOffsetBeforeFirstFile(t *testing.T) {
 	o, _ := onHeap(4)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 10, 15)
 	if err := q.TruncateAt(7); !errors.Is(err, errInvalid) {
 		t.Errorf("truncate at 7 of a queue whose first file starts at 8: %v", err)
@@ -303,7 +304,7 @@ func TestTruncateAt_RejectsOffsetBeforeFirstFile(t *testing.T) {
 // Truncated entries must not reappear after a power failure.
 func TestTruncation_IsDurable(t *testing.T) {
 	o, heap := onHeap(4)
-	dir := t.TempDir()
+	dir := dirtest.Scratch(t)
 	q := openQueue(t, dir, o)
 	put(t, q, 0, 10)
 	if _, err := q.Sync(0); err != nil {
@@ -312,7 +313,7 @@ func TestTruncation_IsDurable(t *testing.T) {
 	if err := q.TruncateToLogEnd(300); err != nil {
 		t.Fatal(err)
 	}
-	after := filepath.Join(t.TempDir(), "after")
+	after := filepath.Join(dirtest.Scratch(t), "after")
 	if err := heap.CrashClone(dir, after, nil); err != nil {
 		t.Fatal(err)
 	}
@@ -364,7 +365,7 @@ func TestQueue_SurvivesPowerFailures(t *testing.T) {
 			o, heap := onHeap([]int64{5, 20, 40, 300}[rng.IntN(4)])
 			heap.LoseNames = true
 			o.CleanShutdown = false
-			dir := filepath.Join(t.TempDir(), "0")
+			dir := filepath.Join(dirtest.Scratch(t), "0")
 			if err := os.Mkdir(dir, 0o755); err != nil {
 				t.Fatal(err)
 			}
@@ -391,7 +392,7 @@ func TestQueue_SurvivesPowerFailures(t *testing.T) {
 						synced = next
 					}
 				}
-				after := filepath.Join(t.TempDir(), "truncate")
+				after := filepath.Join(dirtest.Scratch(t), "truncate")
 				if err := heap.CrashClone(dir, after, rng); err != nil {
 					t.Fatal(err)
 				}
@@ -426,7 +427,7 @@ func redispatch(t testing.TB, q *Queue, from, to int64) {
 // them, but not the entries that were already durable.
 func TestUncleanOpen_MarksRecentEntriesUnsynced(t *testing.T) {
 	o, heap := onHeap(4)
-	dir := t.TempDir()
+	dir := dirtest.Scratch(t)
 	q := openQueue(t, dir, o)
 	put(t, q, 0, 6)
 	if _, err := q.Sync(0); err != nil {
@@ -439,7 +440,7 @@ func TestUncleanOpen_MarksRecentEntriesUnsynced(t *testing.T) {
 	if n, err := q.Sync(0); n != 4*EntryBytes || err != nil {
 		t.Errorf("%d bytes were left to sync (%v), want those of 4 entries", n, err)
 	}
-	after := filepath.Join(t.TempDir(), "after")
+	after := filepath.Join(dirtest.Scratch(t), "after")
 	if err := heap.CrashClone(dir, after, nil); err != nil {
 		t.Fatal(err)
 	}
@@ -498,13 +499,13 @@ func TestLengthAtLogEnd_CountsEntriesBelowALogOffset(t *testing.T) {
 			t.Errorf("with a gap, below %d: got %d, want %d", c.physical, got, c.want)
 		}
 	}
-	if q := openQueue(t, t.TempDir(), onDisk(4)); q.LengthAtLogEnd(math.MaxInt64) != 0 {
+	if q := openQueue(t, dirtest.Scratch(t), onDisk(4)); q.LengthAtLogEnd(math.MaxInt64) != 0 {
 		t.Errorf("an empty queue has %d", q.LengthAtLogEnd(math.MaxInt64))
 	}
 }
 
 func TestSum_DetectsMissingQueuesAndEntries(t *testing.T) {
-	root := t.TempDir()
+	root := dirtest.Scratch(t)
 	table, err := OpenTable(root, onDisk(4))
 	if err != nil {
 		t.Fatal(err)
@@ -559,7 +560,7 @@ func TestSum_DetectsMissingQueuesAndEntries(t *testing.T) {
 // A topic that is created again after its deletion continues its offsets. Its first entry used to
 // change the sum for earlier log offsets.
 func TestSum_IgnoresQueuesCreatedLater(t *testing.T) {
-	table := openTable(t, t.TempDir(), onDisk(100))
+	table := openTable(t, dirtest.Scratch(t), onDisk(100))
 	put(t, create(t, table, "a", 0), 0, 6)
 	limit := entryAt(5).End()
 	sum := table.Sum(limit)

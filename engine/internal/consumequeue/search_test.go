@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"commitlab/engine/fsutil/dirtest"
 )
 
 // A fake log for searches, which maps each record's log offset to its store time.
@@ -18,7 +20,7 @@ func (s storeTimes) of(u Entry) (int64, bool) {
 // record.
 func withTimes(t testing.TB, perFile int64, times []int64) (*Queue, storeTimes) {
 	o, _ := onHeap(perFile)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, int64(len(times)))
 	log := storeTimes{}
 	for n, ms := range times {
@@ -103,7 +105,7 @@ func TestSearchByTime_MatchesLinearScan(t *testing.T) {
 // expired.
 func TestCorrectMin_ReachesMaxWhenAllExpired(t *testing.T) {
 	o, _ := onHeap(100)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 250)
 	if got := corrected(t, q, 250*recordBytes); got != 250 {
 		t.Errorf("CorrectMin %d", got)
@@ -117,7 +119,7 @@ func TestCorrectMin_ReachesMaxWhenAllExpired(t *testing.T) {
 // RocketMQ advances one file at a time, if at all.
 func TestCorrectMin_LetsReadersSkipExpiredEntries(t *testing.T) {
 	o, _ := onHeap(300)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 1000)
 	corrected(t, q, 600*recordBytes)
 	if _, err := q.Entries(0, 32); err != ErrNotFound {
@@ -143,7 +145,7 @@ func TestCorrectMin_FindsFirstLiveEntry(t *testing.T) {
 	for _, first := range []int64{0, 3, 7} {
 		for minPhysical := int64(0); minPhysical <= 21*recordBytes; minPhysical += recordBytes / 2 {
 			o, _ := onHeap(6)
-			q := openQueue(t, t.TempDir(), o)
+			q := openQueue(t, dirtest.Scratch(t), o)
 			put(t, q, first, 20)
 			want := min(max(first, (minPhysical+recordBytes-1)/recordBytes), 20)
 			if got := corrected(t, q, minPhysical); got != want {
@@ -160,7 +162,7 @@ func TestCorrectMin_FindsFirstLiveEntry(t *testing.T) {
 
 func TestAddressBounds_CoversOnlyLiveEntries(t *testing.T) {
 	o, _ := onHeap(5)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 3)
 	if _, _, ok, err := q.extAddressBounds(); ok || err != nil {
 		t.Error("found extension addresses in a queue that has none")

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap/mmaptest"
 )
@@ -16,7 +17,7 @@ import (
 // After a power failure, only the entries that Sync covered are guaranteed to exist.
 func TestSync_MakesEntriesDurable(t *testing.T) {
 	o, heap := onHeap(4)
-	dir := t.TempDir()
+	dir := dirtest.Scratch(t)
 	q := openQueue(t, dir, o)
 	// Sync within a file, at its end, and across several files.
 	for _, n := range []int64{3, 4, 9, 16} {
@@ -25,7 +26,7 @@ func TestSync_MakesEntriesDurable(t *testing.T) {
 			t.Fatal(err)
 		}
 		put(t, q, n, n+1)
-		after := filepath.Join(t.TempDir(), "after")
+		after := filepath.Join(dirtest.Scratch(t), "after")
 		if err := heap.CrashClone(dir, after, nil); err != nil {
 			t.Fatal(err)
 		}
@@ -42,7 +43,7 @@ func TestSync_MakesEntriesDurable(t *testing.T) {
 
 func TestSync_WaitsForEnoughDirtyPages(t *testing.T) {
 	o, heap := onHeap(1000) // 4.9 pages
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	syncs := func() (n int) {
 		for _, e := range heap.Trace() {
 			if e.Op == mmaptest.OpSync {
@@ -73,7 +74,7 @@ func TestSync_WaitsForEnoughDirtyPages(t *testing.T) {
 // lost even if a later sync succeeds.
 func TestSync_FailureIsPermanent(t *testing.T) {
 	o, heap := onHeap(4)
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 10)
 	broken := errors.New("input/output error")
 	heap.Fail(broken, 1, mmaptest.OpSync, mmaptest.OpSyncData)
@@ -94,7 +95,7 @@ func TestSync_FailureIsPermanent(t *testing.T) {
 func TestSync_FailsAfterAFailedNameSync(t *testing.T) {
 	o, heap := onHeap(4)
 	o.Files.DeferMetadataSync = true
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 8)
 	broken := errors.New("input/output error")
 	heap.Fail(broken, 1, mmaptest.OpSyncFile)
@@ -151,7 +152,7 @@ func TestSync_FailsDuringAFailingNameSync(t *testing.T) {
 	o, heap := onHeap(4)
 	d := newHeldDisk(heap)
 	o.Files.DeferMetadataSync, o.Files.Disk = true, d
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 8)
 	broken := errors.New("input/output error")
 	d.armFile.Store(&broken)
@@ -178,9 +179,9 @@ func TestSync_CanBeRetriedAfterAMissingDirectory(t *testing.T) {
 		o, heap := onHeap(4)
 		o.Files.DeferMetadataSync = true
 		if extended {
-			o.ExtRoot, o.ExtFileBytes = t.TempDir(), 1000
+			o.ExtRoot, o.ExtFileBytes = dirtest.Scratch(t), 1000
 		}
-		q := openQueue(t, t.TempDir(), o)
+		q := openQueue(t, dirtest.Scratch(t), o)
 		if err := q.PutExtended(0, entryAt(0), 1000); err != nil {
 			t.Fatal(err)
 		}
@@ -199,7 +200,7 @@ func TestSync_CanBeRetriedAfterAMissingDirectory(t *testing.T) {
 func TestSync_CanBeRetriedAfterRunningOutOfDescriptors(t *testing.T) {
 	o, heap := onHeap(4)
 	o.Files.DeferMetadataSync = true
-	q := openQueue(t, t.TempDir(), o)
+	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 8)
 	heap.Fail(syscall.EMFILE, 1, mmaptest.OpSyncDir)
 	if err := q.Put(8, entryAt(8)); !errors.Is(err, syscall.EMFILE) {
@@ -216,7 +217,7 @@ func TestSync_IgnoresConcurrentDeletion(t *testing.T) {
 	o := onDisk(4)
 	d := newHeldDisk(o.Files.Disk)
 	o.Files.DeferMetadataSync, o.Files.Disk = true, d
-	q := openQueue(t, filepath.Join(t.TempDir(), "t", "0"), o)
+	q := openQueue(t, filepath.Join(dirtest.Scratch(t), "t", "0"), o)
 	put(t, q, 0, 6)
 	var none error
 	d.armDir.Store(&none)

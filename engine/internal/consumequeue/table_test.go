@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/mmap/mmaptest"
 )
 
@@ -47,7 +48,7 @@ func create(t testing.TB, table *Table, topic string, id int32) *Queue {
 
 func TestTable_KeepsQueuesByTopicAndID(t *testing.T) {
 	o, _ := onHeap(5)
-	root := filepath.Join(t.TempDir(), "consumequeue")
+	root := filepath.Join(dirtest.Scratch(t), "consumequeue")
 	table := openTable(t, root, o)
 	sizes := map[string]int64{"A/0": 3, "A/12": 0, "主题-é😀/7": 11, "%RETRY%g/0": 6}
 	for name, n := range sizes {
@@ -82,7 +83,7 @@ func TestTable_KeepsQueuesByTopicAndID(t *testing.T) {
 // RocketMQ creates a queue whenever one is looked up.
 func TestTable_GetCreatesNothing(t *testing.T) {
 	o, _ := onHeap(5)
-	root := t.TempDir()
+	root := dirtest.Scratch(t)
 	table := openTable(t, root, o)
 	create(t, table, "A", 0)
 	for id := range int32(1000) {
@@ -98,7 +99,7 @@ func TestTable_GetCreatesNothing(t *testing.T) {
 // Topics come from records and must not be able to escape the queue directory.
 func TestTable_RejectsInvalidTopicNames(t *testing.T) {
 	o, _ := onHeap(5)
-	root := filepath.Join(t.TempDir(), "root")
+	root := filepath.Join(dirtest.Scratch(t), "root")
 	table := openTable(t, root, o)
 	for _, topic := range []string{"", ".", "..", "a/b", "../x", "/", "/etc", "a/", "nul\x00"} {
 		if _, err := table.GetOrCreate(topic, 0); err == nil {
@@ -121,7 +122,7 @@ func TestTable_RejectsInvalidTopicNames(t *testing.T) {
 func TestLoadTable_IgnoresUnrelatedFiles(t *testing.T) {
 	var log logBook
 	o, _ := onHeap(5)
-	root := t.TempDir()
+	root := dirtest.Scratch(t)
 	table := openTable(t, root, o)
 	put(t, create(t, table, "A", 3), 0, 7)
 	table.Close()
@@ -172,7 +173,7 @@ func TestLoadTable_LoadsManyQueues(t *testing.T) {
 	bothWays(t, func(t *testing.T, clean bool) {
 		o, _ := onHeap(5)
 		o.Files.Disk, o.Files.Mapper = onDisk(5).Files.Disk, onDisk(5).Files.Mapper
-		root := t.TempDir()
+		root := dirtest.Scratch(t)
 		for n := range topics * ids {
 			dir := filepath.Join(root, fmt.Sprint("topic", n/ids), fmt.Sprint(n%ids))
 			if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
@@ -203,7 +204,7 @@ func TestLoadTable_MapsAndSyncsNothing(t *testing.T) {
 	bothWays(t, func(t *testing.T, clean bool) {
 		o, heap := onHeap(5)
 		o.CleanShutdown = clean
-		root := t.TempDir()
+		root := dirtest.Scratch(t)
 		table := openTable(t, root, o)
 		for id := range int32(queues) {
 			put(t, create(t, table, "A", id), 0, 8)
@@ -240,7 +241,7 @@ func TestLoadTable_MapsAndSyncsNothing(t *testing.T) {
 
 func TestLoadTable_LoadsAllQueuesOrNone(t *testing.T) {
 	o, _ := onHeap(5)
-	root := t.TempDir()
+	root := dirtest.Scratch(t)
 	table := openTable(t, root, o)
 	for id := range int32(20) {
 		put(t, create(t, table, "A", id), 0, 7)
@@ -269,7 +270,7 @@ func TestLoadTable_LoadsAllQueuesOrNone(t *testing.T) {
 // etcd-io/etcd#6368: a new queue's directories must be durable before its first entry is.
 func TestTable_SyncsNewDirectories(t *testing.T) {
 	o, heap := onHeap(5)
-	root := t.TempDir()
+	root := dirtest.Scratch(t)
 	table := openTable(t, root, o)
 	put(t, create(t, table, "A", 3), 0, 1)
 	var got []string
@@ -291,7 +292,7 @@ func TestTable_SyncsNewDirectories(t *testing.T) {
 
 func TestTable_AppliesOperationsToAllQueues(t *testing.T) {
 	o, heap := onHeap(5)
-	table := openTable(t, t.TempDir(), o)
+	table := openTable(t, dirtest.Scratch(t), o)
 	for id := range int32(10) {
 		put(t, create(t, table, "A", id), 0, 7+int64(id))
 	}
@@ -318,7 +319,7 @@ func TestTable_AppliesOperationsToAllQueues(t *testing.T) {
 
 func TestTable_RecreatedTopicStartsEmpty(t *testing.T) {
 	o, _ := onHeap(5)
-	root := t.TempDir()
+	root := dirtest.Scratch(t)
 	table := openTable(t, root, o)
 	old := create(t, table, "T", 0)
 	put(t, old, 0, 12)
@@ -357,7 +358,7 @@ func TestTable_RecreatedTopicStartsEmpty(t *testing.T) {
 // A failed deletion can be retried, and the topic cannot be created again until the retry succeeds.
 func TestTable_FailedDeleteCanBeRetried(t *testing.T) {
 	o, heap := onHeap(5)
-	root := t.TempDir()
+	root := dirtest.Scratch(t)
 	table := openTable(t, root, o)
 	put(t, create(t, table, "T", 0), 0, 12)
 	heap.Fail(os.ErrPermission, 1, mmaptest.OpRemove)
@@ -406,7 +407,7 @@ func TestFinishDeletions_KeepsARecreatedTopic(t *testing.T) {
 	o, heap := onHeap(5)
 	disk := &slowDisk{Heap: heap}
 	o.Files.Disk = disk
-	table := openTable(t, t.TempDir(), o)
+	table := openTable(t, dirtest.Scratch(t), o)
 	for range 6 { // try different interleavings
 		for _, topic := range []string{"a", "b", "c", "d", "e", "f", "g", "h", "i", "T"} {
 			put(t, create(t, table, topic, 0), 0, 1)
@@ -443,7 +444,7 @@ func TestFinishDeletions_KeepsARecreatedTopic(t *testing.T) {
 // Regression test: the files of a queue that could not be deleted were never unmapped.
 func TestTable_CloseUnmapsFailedDeletions(t *testing.T) {
 	o, heap := onHeap(5)
-	table := openTable(t, t.TempDir(), o)
+	table := openTable(t, dirtest.Scratch(t), o)
 	put(t, create(t, table, "T", 0), 0, 12)
 	put(t, create(t, table, "U", 0), 0, 3)
 	heap.Fail(os.ErrPermission, 1, mmaptest.OpRemove)

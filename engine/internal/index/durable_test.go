@@ -384,6 +384,9 @@ func TestSet_ReturnsPageFaultsAsErrors(t *testing.T) {
 // A new file of the default size uses disk space and memory only for the pages that have been
 // written.
 func TestSet_CreatesDefaultSizeFilesSparsely(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	b := newRealBed(t)
 	o := b.options(Layout{Slots: DefaultSlots, Items: DefaultItems})
 	o.Files.Allocate = segment.Sparse

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
@@ -34,6 +35,7 @@ type fixture struct {
 
 func newFixture(t testing.TB) *fixture {
 	b := newRealBed(t)
+	b.dir = dirtest.Scratch(t)
 	b.heap = mmaptest.NewHeap()
 	b.heap.LoseNames = true
 	return b

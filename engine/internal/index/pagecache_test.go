@@ -32,6 +32,9 @@ func (r countedRegion) ReadAt(p []byte, off int64) (int, error) {
 
 // Searches find old items, and the slots of old files, with point reads. Recent items need none.
 func TestStep_DropsOldItemsFromThePageCache(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	const items, perFile = 600_000, 350_000 // 12 MB in all
 	b := newFixture(t)
 	o := b.options(Layout{Slots: items, Items: perFile + 1}) // one item per chain

@@ -47,7 +47,6 @@ func fillTo(t testing.TB, s *Store, dir string, percent int) (path string) {
 // their configured usage and stop when space is freed. The active log file is never deleted, and
 // unexpired files are deleted only by force.
 func TestRetention_AppliesThresholdsOnARealDisk(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
@@ -129,7 +128,6 @@ func TestRetention_AppliesThresholdsOnARealDisk(t *testing.T) {
 // Above the reclaim threshold, expired files are deleted at any hour, until disk usage is below the
 // threshold again.
 func TestRetention_ReclaimsExpiredFilesOnARealDisk(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
@@ -168,7 +166,6 @@ func TestRetention_ReclaimsExpiredFilesOnARealDisk(t *testing.T) {
 // In prometheus/prometheus#10015 a store whose disk was full of expired data could never start
 // again, because it wrote before it deleted.
 func TestOpen_DeletesExpiredFilesOnAFullDisk(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
@@ -205,7 +202,6 @@ func TestOpen_DeletesExpiredFilesOnAFullDisk(t *testing.T) {
 
 // Forced deletion frees the space of a file immediately, even if a reader still holds the file.
 func TestForcedDeletion_FreesSpaceImmediately(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}

@@ -156,6 +156,9 @@ func TestOnCorruption_SkipKeepsAllValidRecords(t *testing.T) {
 	} {
 		for _, killed := range []bool{false, true} {
 			for _, rebuild := range []bool{false, true} {
+				if killed != rebuild && !*long {
+					continue
+				}
 				t.Run(fmt.Sprintf("%s killed=%v rebuild=%v", name, killed, rebuild), func(t *testing.T) {
 					dir, all, ranges := corruptStore(t, o, killed, lost...)
 					mustReject(t, dir, o, fmt.Sprintf("offset %d", all[lost[0]].offset))

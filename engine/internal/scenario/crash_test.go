@@ -286,9 +286,13 @@ func powerCutAt(t *testing.T, path SyncPath, cut int) bool {
 			durable = len(all)
 		}
 	}
-	// Cut the power twice more, while the remaining files are opened and closed.
+	// In some cases, cut the power twice more, while the remaining files are opened and closed.
+	powerCuts := 1
+	if *long || cut%4 == 0 {
+		powerCuts = 3
+	}
 	rng := rand.New(rand.NewPCG(uint64(cut), 7))
-	for range 3 {
+	for range powerCuts {
 		m.SetRule(nil)
 		clone := filepath.Join(scratch(t), "clone")
 		if err := m.CrashClone(dir, clone, rng); err != nil {

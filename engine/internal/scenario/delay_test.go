@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	. "commitlab/engine"
@@ -306,25 +307,6 @@ func TestPowerCut_KeepsDelayedMessages(t *testing.T) {
 	}
 }
 
-// longestPause measures the longest time for which this process was not scheduled, until stop is
-// called.
-func longestPause() (stop func() time.Duration) {
-	end, result := make(chan struct{}), make(chan time.Duration)
-	go func() {
-		longest, last := time.Duration(0), time.Now()
-		for {
-			select {
-			case <-end:
-				result <- longest
-				return
-			case <-time.After(time.Millisecond):
-			}
-			longest, last = max(longest, time.Since(last)), time.Now()
-		}
-	}()
-	return func() time.Duration { close(end); return <-result }
-}
-
 // Each message is delivered by the first step at or after its due time, and never earlier.
 func TestDelay_DeliversInTheFirstStepAfterTheDueTime(t *testing.T) {
 	skipIfShort(t)
@@ -349,11 +331,10 @@ func TestDelay_DeliversInTheFirstStepAfterTheDueTime(t *testing.T) {
 }
 
 // Delayed messages arrive in order within a level and never early, also across a restart. The
-// fastest one must arrive within 100 ms of its due time, not counting time in which the process was
-// not scheduled.
-func TestDelay_DeliversOnTime(t *testing.T) {
-	skipIfShort(t)
-	stop := longestPause()
+// fastest one must arrive within 100 ms of its due time, on a simulated clock.
+func TestDelay_DeliversOnTime(t *testing.T) { synctest.Test(t, deliversOnTime) }
+
+func deliversOnTime(t *testing.T) {
 	var arrived [2][20]atomic.Int64
 	o := small(Options{DelayLevels: "1s 2s", OnArrived: func(topic message.Topic, level int32, at int64) {
 		if topic.Is("t") && at < 20 {
@@ -380,7 +361,7 @@ func TestDelay_DeliversOnTime(t *testing.T) {
 		t.Fatal(err)
 	}
 	dispatched(t, s) // Wait may return before OnArrived does
-	limit := 100 + stop().Milliseconds()
+	const limit = 100
 	for level, want := range want {
 		r, at := get(t, s, "t", int32(level), 0, 32, nil)
 		if got := bodies(t, s, "t", int32(level)); !slices.Equal(got, want) || len(at) != len(want) {

@@ -150,6 +150,7 @@ func TestDirectRead_GetReadsItsRecordsTogether(t *testing.T) {
 // intact when their file is deleted and when the store is closed.
 func TestDirectRead_HeldMessagesOutliveTheirFileAndTheStore(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for _, mode := range []DestroyMode{DestroyBackground, DestroyBlocking} {
 		t.Run(string(mode), func(t *testing.T) {
 			o := directOptions(Options{
@@ -237,6 +238,7 @@ func skipWithoutDirectIO(t *testing.T, dir string) {
 // are cached, they get more than the limit for cold reads.
 func TestDirectRead_ConsumersShareOnePass(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	const queues = 8
 	for _, filter := range []Filter{nil, bitFilter{}} {
 		counted := new(reading)

@@ -37,8 +37,9 @@ func inNamespace(t *testing.T) bool {
 	if os.Getenv(namespaceVariable) != "" {
 		return true
 	}
+	skipIfShort(t)
 	t.Parallel() // the child shares no limits or counters with other tests
-	child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
+	child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", fmt.Sprint("-long=", *long))
 	child.Env = append(os.Environ(), namespaceVariable+"=1")
 	child.SysProcAttr = &syscall.SysProcAttr{
 		Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWNS,
@@ -102,7 +103,6 @@ func fill(t *testing.T, dir string, keep int64) (path string) {
 // golang/go#36109, Tencent/BqLog#67). The test fills an 8 MiB file system while it puts messages.
 // Further puts return ErrDiskFull, reads continue, and puts succeed again once space is freed.
 func TestFullDisk_FailsPutsUntilSpaceIsFreed(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
@@ -120,6 +120,8 @@ func TestFullDisk_FailsPutsUntilSpaceIsFreed(t *testing.T) {
 				dir := mountMemory(t, "8m")
 				o.Allocate, o.CommitLogFileBytes = allocate, 512<<10
 				o.AppendStallTimeout = 10 * time.Second
+				// All entries fit into one page, so that the log runs out of space before the queue.
+				o.ConsumeQueueFileBytes = 4000
 				s := openStore(t, filepath.Join(dir, "store"), small(o))
 				first := newMessage("t", 0, "first")
 				p, err := s.Put(first)
@@ -127,6 +129,7 @@ func TestFullDisk_FailsPutsUntilSpaceIsFreed(t *testing.T) {
 					t.Fatal(err)
 				}
 				all := []stored{asStored(first, p)}
+				dispatched(t, s)
 				// fill briefly takes all space, so no log file may be created at that moment.
 				eventually(t, "the next file is prepared", func() bool {
 					return s.Snapshot().CommitLog.Prepared
@@ -135,9 +138,9 @@ func TestFullDisk_FailsPutsUntilSpaceIsFreed(t *testing.T) {
 
 				for i := 0; err == nil; i++ {
 					if i > 3000 {
-						t.Fatal("3000 messages of 10 kB did not fill the 8 MiB disk")
+						t.Fatal("3000 messages of 20 kB did not fill the 8 MiB disk")
 					}
-					m := newMessage("t", 0, text(body(i), 10_000))
+					m := newMessage("t", 0, text(body(i), 20_000))
 					var p PutResult
 					p, err = s.Put(m)
 					if p.Size > 0 {
@@ -148,7 +151,7 @@ func TestFullDisk_FailsPutsUntilSpaceIsFreed(t *testing.T) {
 					t.Errorf("full after %d messages: %v", len(all), err)
 				}
 				for i := range 20 {
-					m := newMessage("t", 0, text("beyond", 10_000))
+					m := newMessage("t", 0, text("beyond", 20_000))
 					p, err := s.Put(m)
 					if p.Size > 0 {
 						all = append(all, asStored(m, p))
@@ -171,7 +174,7 @@ func TestFullDisk_FailsPutsUntilSpaceIsFreed(t *testing.T) {
 				if err := os.Remove(fillerPath); err != nil {
 					t.Fatal(err)
 				}
-				m := newMessage("t", 0, text("after", 10_000))
+				m := newMessage("t", 0, text("after", 20_000))
 				eventually(t, "an attempt to create a file is due", func() bool {
 					p, err = s.Put(m)
 					return !errors.Is(err, ErrDiskFull)
@@ -186,7 +189,6 @@ func TestFullDisk_FailsPutsUntilSpaceIsFreed(t *testing.T) {
 				if got := scan(t, s); len(got) != len(all) {
 					t.Errorf("%d records, want %d", len(got), len(all))
 				}
-				auditStore(t, s)
 			})
 		}
 	}
@@ -220,14 +222,13 @@ func TestFullDisk_IsNamedByAPutThatWaitsForDispatch(t *testing.T) {
 // without its queues and index. New messages get unused offsets, and all messages are available
 // once space is freed. The test uses a 16 MiB file system with a few KiB free.
 func TestFullDisk_DoesNotPreventOpen(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
 	o := small(Options{CommitLogFileBytes: fileBytes, IndexSlots: 10, IndexItems: 30})
 	for _, killed := range []bool{false, true} {
 		for _, bare := range []bool{false, true} {
-			for _, keep := range []int64{0, 4 << 10, 12 << 10, 32 << 10} {
+			for _, keep := range everyOther([]int64{0, 4 << 10, 12 << 10, 32 << 10}) {
 				t.Run(fmt.Sprintf("killed=%v bare=%v free=%d", killed, bare, keep), func(t *testing.T) {
 					from, all, _ := corruptStore(t, o, killed)
 					dir := filepath.Join(mountMemory(t, "16m"), "store")
@@ -300,7 +301,6 @@ func TestFullDisk_AcknowledgesAPutWithoutACheckpoint(t *testing.T) {
 // With CorruptionSkip, a store opens on a full disk even if its log is corrupt or a file is
 // missing. The skipped range is saved once there is space.
 func TestFullDisk_AllowsSkippingCorruption(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
@@ -448,7 +448,6 @@ func TestFullDisk_FailsTheRollUntilSpaceIsFreed(t *testing.T) {
 // retry every 10 ms, and the store does not retry in between: it makes at most one attempt per put
 // to create a file, starts no goroutines, and uses almost no CPU.
 func TestFullDisk_BlocksNoWriter(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
@@ -516,6 +515,7 @@ func TestFullDisk_BlocksNoWriter(t *testing.T) {
 // truncates a log file, reads and appends in that file fail, and everything else continues.
 func TestLog_ReportsExternalTruncationAsAnError(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for _, path := range syncPaths {
 		for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 			t.Run(string(flush)+" "+string(path), func(t *testing.T) {

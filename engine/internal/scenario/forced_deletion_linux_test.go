@@ -65,12 +65,11 @@ func TestForcedDeletion_KeepsTheLogIfOthersHoldTheSpace(t *testing.T) {
 }
 
 func TestForcedDeletion_StopsIfHardLinksKeepTheSpace(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
 	s, volume := sharedVolume(t)
-	m := newMessage("t", 0, text("body", 10_000))
+	m := newMessage("t", 0, text("body", 50_000))
 	for percentUsed(t, s, volume) < 82 {
 		put(t, s, m)
 	}
@@ -92,7 +91,6 @@ func TestForcedDeletion_StopsIfHardLinksKeepTheSpace(t *testing.T) {
 }
 
 func TestForcedDeletion_KeepsTheNewestFullFile(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
@@ -110,7 +108,6 @@ func TestForcedDeletion_KeepsTheNewestFullFile(t *testing.T) {
 }
 
 func TestForcedDeletion_CountsOnlyQueueFilesOnASeparateVolume(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}

@@ -29,7 +29,7 @@ func FuzzOpen(f *testing.F) {
 	skipIfShort(f)
 	w := newFuzzStore(f)
 	// The corpus in testdata is extended by a fixed sequence of pseudo-random inputs.
-	inputs, random := 20, rand.New(rand.NewPCG(1, 0))
+	inputs, random := 5, rand.New(rand.NewPCG(1, 0))
 	if *long {
 		inputs = 5000
 	}
@@ -40,6 +40,7 @@ func FuzzOpen(f *testing.F) {
 		if len(input) == 0 {
 			return
 		}
+		t.Parallel()
 		t.Logf("input: []byte(%+q)", input)
 		w.check(t, input[0], mutate(w.state(input[0]), input[1:]))
 	})

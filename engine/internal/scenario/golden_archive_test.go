@@ -51,11 +51,11 @@ type goldenRecord struct {
 	Properties     map[string]string `json:"properties"`
 }
 
-// has reports whether the record has the given key.
-func (r *goldenRecord) has(key string) bool {
-	keys := r.Properties["KEYS"]
-	listed := strings.Contains(keys, key) && slices.Contains(strings.Split(keys, " "), key) // Split is slow
-	return key != "" && (r.Properties["UNIQ_KEY"] == key || listed)
+// keys returns the distinct keys of the record.
+func (r *goldenRecord) keys() []string {
+	keys := append(strings.Split(r.Properties["KEYS"], " "), r.Properties["UNIQ_KEY"])
+	slices.Sort(keys)
+	return slices.DeleteFunc(slices.Compact(keys), func(key string) bool { return key == "" })
 }
 
 type goldenQueue struct {

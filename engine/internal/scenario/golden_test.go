@@ -260,18 +260,22 @@ func (g *golden) checkByTime(t *testing.T, s *Store) {
 //   - "limit": records are missing because wrong and repeated ones counted towards the limit.
 func (g *golden) checkQueries(t *testing.T, s *Store) {
 	record := make(map[int64]*goldenRecord)
+	withKey := make(map[string][]*goldenRecord)
 	for i := range g.records {
-		record[g.records[i].PhysOffset] = &g.records[i]
+		r := &g.records[i]
+		record[r.PhysOffset] = r
+		for _, key := range r.keys() {
+			withKey[key] = append(withKey[key], r)
+		}
 	}
 	exceptions, same := make(map[string]int), 0
 	for _, q := range g.queries {
 		name := fmt.Sprintf("%s/%s, at most %d in [%d, %d]", q.Topic, q.Key, q.Max, q.Begin, q.End)
 		var want []int64
-		for _, r := range slices.Backward(g.records) {
+		for _, r := range slices.Backward(withKey[q.Key]) {
 			indexed := message.TransactionOf(r.SysFlag) != message.TransactionRollback
-			hasKey := indexed && r.Topic == q.Topic && r.has(q.Key)
 			inRange := r.StoreTimestamp >= q.Begin && r.StoreTimestamp <= q.End
-			if hasKey && inRange && len(want) < q.Max {
+			if indexed && r.Topic == q.Topic && inRange && len(want) < q.Max {
 				want = append(want, r.PhysOffset)
 			}
 		}
@@ -295,7 +299,7 @@ func (g *golden) checkQueries(t *testing.T, s *Store) {
 			switch {
 			case r == nil:
 				t.Errorf("query %s: RocketMQ has %d, where no record was listed", name, offset)
-			case r.Topic != q.Topic || !r.has(q.Key):
+			case r.Topic != q.Topic || !slices.Contains(withKey[q.Key], r):
 				reasons["hash"] = true
 			case seen[offset]:
 				reasons["repeat"] = true

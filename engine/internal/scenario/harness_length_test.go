@@ -25,6 +25,17 @@ func cases(n int) int {
 	return (n + 7) / 8
 }
 
+// everyOther returns the values of a series to test: all with -long, otherwise the first, the third
+// and so on.
+func everyOther[T any](series []T) (chosen []T) {
+	for i, value := range series {
+		if *long || i%2 == 0 {
+			chosen = append(chosen, value)
+		}
+	}
+	return chosen
+}
+
 // skipIfShort marks a slow test.
 func skipIfShort(t testing.TB) {
 	t.Helper()

@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -21,6 +22,7 @@ import (
 
 	. "commitlab/engine"
 	"commitlab/engine/audit"
+	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
@@ -29,13 +31,15 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	if err := flag.Set("rapid.checks", "15"); err != nil { // the command line may ask for more
+	if err := flag.Set("rapid.checks", "10"); err != nil { // the command line may ask for more
 		panic(err)
 	}
 	// Many tests wait for timers, so two can share a CPU.
 	if err := flag.Set("test.parallel", "4"); err != nil {
 		panic(err)
 	}
+	// The tests open thousands of small stores, and would collect garbage after every few.
+	debug.SetGCPercent(400)
 	goleak.VerifyTestMain(m)
 }
 
@@ -75,20 +79,9 @@ func small(o Options) Options {
 	return o
 }
 
-// scratch returns a new directory, in memory if the system supports that and otherwise on disk.
-// Real syncs would only slow down tests that simulate power cuts.
-func scratch(t testing.TB) string {
-	t.Helper()
-	dir, err := os.MkdirTemp(memoryDir, "engine")
-	if err != nil {
-		return t.TempDir()
-	}
-	t.Cleanup(func() { os.RemoveAll(dir) })
-	return dir
-}
-
-// memoryDir is the in-memory file system on Linux.
-const memoryDir = "/dev/shm"
+// scratch returns a new directory in memory. Real syncs would only slow down tests that simulate
+// power cuts.
+var scratch = dirtest.Scratch
 
 // openStore opens a store that is closed and audited when the test ends; see auditStore. The
 // test may close it before.

@@ -19,6 +19,7 @@ import (
 // of the log, and not the whole last file.
 func TestRecovery_AfterAKillIsBoundedByBytes(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	const fileBytes = commitlog.MaxFlushBytes + 4<<20
 	o := small(Options{CommitLogFileBytes: fileBytes, Populate: PopulateNone})
 	o.FlushInterval, o.FlushIntervalConsumeQueue, o.FlushConsumeQueueThoroughInterval = never, never, never

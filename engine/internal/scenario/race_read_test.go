@@ -3,6 +3,7 @@ package scenario
 import (
 	"errors"
 	"fmt"
+	"runtime"
 	"sync"
 	"testing"
 	"time"
@@ -47,6 +48,7 @@ func TestReads_AreSafeDuringPutDispatchAndClose(t *testing.T) {
 						t.Error(err)
 						return
 					}
+					runtime.Gosched() // let the writers and the store's services run
 				}
 			})
 		}

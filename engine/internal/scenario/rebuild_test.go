@@ -116,7 +116,7 @@ func TestRebuild_ProducesIdenticalFiles(t *testing.T) {
 				t.Fatalf("only %d files", len(live))
 			}
 			losses := [][]string{{"consumequeue", "index"}, {"consumequeue"}, {"index"}, {"consumequeue/t/1"}, {}}
-			if o.CommitLogFileBytes > 1<<20 && !*long { // the smaller stores cover the other losses
+			if o.CommitLogFileBytes >= 1<<20 && !*long { // the smaller stores cover the other losses
 				losses = losses[:1]
 			}
 			for i, lost := range losses {

@@ -51,7 +51,6 @@ func TestRepair_RejectsAPartlyReadOnlyStoreWithoutAChange(t *testing.T) {
 
 // The long topics make the list of the expired queues' ends larger than all spare files.
 func TestRepair_LeavesAStoreThatOpensOnAFullVolume(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}

@@ -203,7 +203,6 @@ func loseClosedQueueFile(t *testing.T, beforeClose func(*Store)) {
 }
 
 func TestDescriptorLimit_IsNotUsedUpByTheQueues(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) { // a new process, because the simulated disks of other tests keep files open
 		return
 	}
@@ -236,7 +235,6 @@ func TestDescriptorLimit_IsNotUsedUpByTheQueues(t *testing.T) {
 
 // Compare cockroachdb/pebble#1178.
 func TestDescriptorLimit_IsSharedByAllStores(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
@@ -294,7 +292,6 @@ func wantNextOffsets(t *testing.T, s *Store, topic string, queues int32, want in
 
 // Another program fills the disk while the entries of new queues are only in memory.
 func TestFullDisk_KeepsTheOffsetsOfNewQueues(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}

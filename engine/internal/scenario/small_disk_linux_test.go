@@ -25,6 +25,7 @@ const largeFiles = "its files are too large to be read in full"
 
 func TestSmallStore_TakesLittleDiskWithoutFallocate(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	dir := t.TempDir()
 	o := withDisk(Options{CommitLogFileBytes: 32 << 20, IndexItems: 1000}, plainDisk{})
 	for round := range 3 {
@@ -48,7 +49,6 @@ func TestSmallStore_TakesLittleDiskWithoutFallocate(t *testing.T) {
 }
 
 func TestFullDisk_CausesNoFaultWithoutFallocate(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
@@ -74,11 +74,10 @@ func TestFullDisk_CausesNoFaultWithoutFallocate(t *testing.T) {
 // In etcd-io/etcd#14832, preallocation filled a small volume. Here messages fill 82 % of one, just
 // below the level at which files are deleted by force.
 func TestReservations_DoNotFillTheDisk(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
-	for _, c := range []struct{ volume, file int64 }{{16, 0}, {48, 0}, {70, 0}, {90, 0}, {48, 16}} {
+	for _, c := range everyOther([]struct{ volume, file int64 }{{16, 0}, {48, 0}, {70, 0}, {90, 0}, {48, 16}}) {
 		t.Run(fmt.Sprint(c), func(t *testing.T) {
 			dir := filepath.Join(mountMemory(t, fmt.Sprint(c.volume, "m")), "store")
 			m := keyedMessage("t", "", "key", text("body", 100_000))
@@ -120,7 +119,6 @@ func exhaust(t *testing.T, dir string) {
 }
 
 func TestDeletion_NeedsNoFreeBlocksOrInodes(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}

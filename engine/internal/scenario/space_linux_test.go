@@ -37,6 +37,7 @@ func usedBytes(t testing.TB, dir string) (bytes int64) {
 // is open or closed.
 func TestQueuesAndIndex_AllocateBlocksOnDemand(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	o := small(Options{})
 	o.ConsumeQueueFileBytes, o.IndexSlots, o.IndexItems = 0, 0, 0 // the defaults
 	s := openUnaudited(t, t.TempDir(), o, "its index files are as large as by default")
@@ -80,7 +81,6 @@ func TestQueuesAndIndex_AllocateBlocksOnDemand(t *testing.T) {
 // When blocks are allocated on demand, a full disk causes an error and never SIGBUS. Queues and
 // index resume once space is freed, and lose nothing.
 func TestQueuesAndIndex_ResumeAfterAFullDisk(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
@@ -111,7 +111,6 @@ func awaitShortage(t *testing.T, s *Store) {
 
 // Dispatch waits for blocks and inodes, and retention may delete only what is in the queues.
 func TestFullDisk_DoesNotDeadlockDispatchAndRetention(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}

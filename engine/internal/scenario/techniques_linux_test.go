@@ -47,7 +47,6 @@ func TestTechniques_AgreeWithTheKernelAboutHugePages(t *testing.T) {
 }
 
 func TestTechniques_ReportALockLimitThatHoldsOnlyOneFile(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}

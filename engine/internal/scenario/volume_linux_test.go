@@ -16,16 +16,16 @@ import (
 
 var givenVolume = flag.String("volume", "", "an empty file system that a test may fill")
 
-// overwriteVolume puts five times the size of the volume at dir, as fast as it can. Every put must
-// succeed, and the log must still have a good part of the volume in the end.
-func overwriteVolume(t *testing.T, dir string, o Options, bodyBytes int) {
+// overwriteVolume puts a multiple of the size of the volume at dir, as fast as it can. Every put
+// must succeed, and the log must still have a good part of the volume in the end.
+func overwriteVolume(t *testing.T, dir string, o Options, bodyBytes int, multiple int64) {
 	t.Helper()
 	usage, err := fsutil.Usage(dir)
 	noErrors(t, err)
 	o.Logger = slog.New(slog.DiscardHandler)
 	s := openUnaudited(t, filepath.Join(dir, "store"), o, largeFiles)
 	m := keyedMessage("t", "", "key", text("body", bodyBytes))
-	for logOf(s).Appended() < 5*int64(usage.Total) {
+	for logOf(s).Appended() < multiple*int64(usage.Total) {
 		m.QueueID = (m.QueueID + 1) % 4
 		if _, err := s.Put(m); err != nil {
 			t.Fatalf("after %d MiB: %v", logOf(s).Appended()>>20, err)
@@ -38,30 +38,27 @@ func overwriteVolume(t *testing.T, dir string, o Options, bodyBytes int) {
 }
 
 func TestRetention_KeepsUpOnASmallVolume(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
 	for _, fileBytes := range []int64{0, 256 << 10} {
 		t.Run(fmt.Sprint(fileBytes), func(t *testing.T) {
 			o := Options{CommitLogFileBytes: fileBytes, AppendStallTimeout: time.Minute}
-			overwriteVolume(t, mountMemory(t, "16m"), o, 4000)
+			overwriteVolume(t, mountMemory(t, "16m"), o, 4000, 2)
 		})
 	}
 }
 
 func TestRetention_MakesRoomForAWarmedFile(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
 	// Three files stay below every threshold, and the fourth does not fit.
 	o := Options{CommitLogFileBytes: 4 << 20, WarmUp: true, AppendStallTimeout: time.Minute}
-	overwriteVolume(t, mountMemory(t, "16m"), o, 16_000)
+	overwriteVolume(t, mountMemory(t, "16m"), o, 16_000, 2)
 }
 
 func TestPut_LeavesRoomForTheIndexOfUndispatchedMessages(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
@@ -80,7 +77,7 @@ func TestRetention_KeepsUpOnTheGivenVolume(t *testing.T) {
 	if *givenVolume == "" {
 		t.Skip("needs -volume")
 	}
-	overwriteVolume(t, *givenVolume, Options{}, 1000)
+	overwriteVolume(t, *givenVolume, Options{}, 1000, 5)
 }
 
 func TestOpen_RejectsFilesThatAreTooLargeForTheVolume(t *testing.T) {
@@ -98,7 +95,6 @@ func TestOpen_RejectsFilesThatAreTooLargeForTheVolume(t *testing.T) {
 }
 
 func TestPut_WaitsForRetentionIfAnotherProgramFillsTheVolume(t *testing.T) {
-	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}

@@ -1,11 +1,13 @@
 package segment
 
 import (
+	"os"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
 )
 
@@ -104,10 +106,10 @@ func TestWindow_WorksInPiecesUntilTheWriterIsNear(t *testing.T) {
 }
 
 // The window and the page size follow a steady write rate, in bytes per second.
-func TestWindow_FollowsTheWriteRate(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates writers at several rates, which is too slow for -short")
-	}
+// The clock is simulated, because the window pauses between its pieces.
+func TestWindow_FollowsTheWriteRate(t *testing.T) { synctest.Test(t, followsTheWriteRate) }
+
+func followsTheWriteRate(t *testing.T) {
 	for _, c := range []struct {
 		rate       int64
 		flushEvery time.Duration
@@ -123,6 +125,7 @@ func TestWindow_FollowsTheWriteRate(t *testing.T) {
 	} {
 		o, _ := newOptions()
 		o.FileBytes, o.Populate, o.PopulateWindowBytes = 32*StrideBytes, PopulateWindow, 6*StrideBytes
+		o.Mapper, o.Disk = lazyMapper{}, OSDisk{}
 		o.WriteAdvice = AdviseHugePage
 		w, now := windowOf(t, o, c.flushEvery), start
 		for range 20 {
@@ -196,3 +199,17 @@ func TestWindow_IsIdleOnAnEmptyQueue(t *testing.T) {
 		t.Errorf("%d bytes of nothing", n)
 	}
 }
+
+// A lazyMapper accepts and ignores advice and requests to prefault. Its mappings thus take no memory
+// until they are used.
+type lazyMapper struct{}
+
+func (lazyMapper) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error) {
+	region, err := mmap.OS.Map(f, length, p)
+	return lazyRegion{region}, err
+}
+
+type lazyRegion struct{ mmap.Region }
+
+func (lazyRegion) Advise(int64, int64, mmap.Advice) error         { return nil }
+func (lazyRegion) Populate(int64, int64, mmap.PopulateMode) error { return nil }

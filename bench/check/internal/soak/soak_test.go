@@ -74,6 +74,7 @@ func TestRun_ReadsTheStoreBackAfterEachKill(t *testing.T) {
 	if testing.Short() {
 		t.Skip("kills and restarts a store under load; not with -short")
 	}
+	t.Parallel()
 	r, err := Run(t.Context(), tinyRun(t))
 	if err = errors.Join(err, r.failure, r.Text(io.Discard)); err != nil {
 		t.Fatal(err)
@@ -95,6 +96,7 @@ func TestRun_FailsIfMessagesAreLostAtTheLastKill(t *testing.T) {
 	if testing.Short() {
 		t.Skip("kills and restarts a store under load; not with -short")
 	}
+	t.Parallel()
 	for name, lose := range map[string]func(dir string) error{
 		"everything": os.RemoveAll,
 		"oldest files": func(dir string) error {
@@ -122,6 +124,7 @@ func TestRun_CancellationIsNotAFailure(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for -short")
 	}
+	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	o := tinyRun(t)
 	o.Progress = func(time.Duration, int, result.Step) { cancel() }

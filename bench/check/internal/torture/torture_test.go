@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"commitlab/engine/fsutil/dirtest"
 )
 
 // asChild is the environment variable that makes the test binary act as the child process.
@@ -37,20 +39,6 @@ func childCommand(ctx context.Context) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, os.Args[0])
 	cmd.Env = append(os.Environ(), asChild+"=1", "GORACE=report_bugs=0")
 	return cmd
-}
-
-// memoryDir is the memory-backed file system on Linux.
-const memoryDir = "/dev/shm"
-
-// scratch returns a new temporary directory, in memory if possible and otherwise on disk.
-func scratch(t *testing.T) string {
-	t.Helper()
-	dir, err := os.MkdirTemp(memoryDir, "torture")
-	if err != nil {
-		return t.TempDir()
-	}
-	t.Cleanup(func() { os.RemoveAll(dir) })
-	return dir
 }
 
 // torture calls Run and fails the test if it returns an error. Violations are left to the caller.
@@ -96,7 +84,7 @@ func TestRun_FindsNoViolationInTwentyRounds(t *testing.T) {
 			first := 1 + i*rounds/2
 			t.Run(fmt.Sprint(first), func(t *testing.T) {
 				t.Parallel()
-				halves[i] = torture(t, Options{Dir: scratch(t), Seed: 1, FirstRound: first, Rounds: rounds / 2})
+				halves[i] = torture(t, Options{Dir: dirtest.Scratch(t), Seed: 1, FirstRound: first, Rounds: rounds / 2})
 				mustPass(t, halves[i])
 				t.Log(text(t, halves[i]))
 			})
@@ -182,7 +170,7 @@ func TestRun_DetectsInjectedFaults(t *testing.T) {
 	}{{faultSkipSyncs, 1}, {faultDropMessage, 5}, {faultDropMessage, 19}} {
 		t.Run(fmt.Sprintf("%s in round %d", c.fault, c.round), func(t *testing.T) {
 			t.Parallel()
-			dir := scratch(t)
+			dir := dirtest.Scratch(t)
 			o := Options{Dir: dir, Seed: 1, FirstRound: c.round, Rounds: 3, Fault: c.fault}
 			found := torture(t, o)
 			if len(found.Violations) != 1 || found.Rounds != 1 || found.NextRound != c.round {
@@ -210,7 +198,7 @@ func TestRun_DetectsInjectedFaults(t *testing.T) {
 func TestRun_RetentionDeletesOnlyOldestFiles(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
-	r := torture(t, Options{Dir: scratch(t), Seed: 3, Rounds: 12, MaxLogBytes: 2 << 20})
+	r := torture(t, Options{Dir: dirtest.Scratch(t), Seed: 3, Rounds: 12, MaxLogBytes: 2 << 20})
 	mustPass(t, r)
 	if r.Deleted == 0 || r.Stored == 0 || r.LogBytes > 4<<20 {
 		t.Errorf("%d records deleted and %d kept in %d bytes; want some of each, in at most 4 MiB",
@@ -222,7 +210,7 @@ func TestRun_RetentionDeletesOnlyOldestFiles(t *testing.T) {
 func TestRun_ResumesOrRepeatsLastRound(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
-	dir := scratch(t)
+	dir := dirtest.Scratch(t)
 	o := Options{Dir: dir, Seed: 3, Rounds: 2, MaxAcks: 20}
 	mustPass(t, torture(t, o))
 	second := torture(t, o)
@@ -256,7 +244,7 @@ func TestRun_ResumesOrRepeatsLastRound(t *testing.T) {
 // A run that is interrupted during a round resumes with that round.
 func TestRun_ResumesInterruptedRound(t *testing.T) {
 	t.Parallel()
-	dir := scratch(t)
+	dir := dirtest.Scratch(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	o := Options{Dir: dir, Seed: 5, Rounds: 1000, MaxAcks: 50, ChildCommand: childCommand}
 	o.Progress = func(done int, _ Round) {
@@ -278,7 +266,7 @@ func TestRun_ResumesInterruptedRound(t *testing.T) {
 
 func TestRun_StartsNoRoundAfterDuration(t *testing.T) {
 	t.Parallel()
-	r := torture(t, Options{Dir: scratch(t), Seed: 5, Rounds: 1000, MaxAcks: 5, Duration: time.Millisecond})
+	r := torture(t, Options{Dir: dirtest.Scratch(t), Seed: 5, Rounds: 1000, MaxAcks: 5, Duration: time.Millisecond})
 	mustPass(t, r)
 	if r.Rounds != 1 {
 		t.Errorf("ran %d rounds, want only the first", r.Rounds)
