@@ -2,6 +2,7 @@ package dirtest
 
 import (
 	"os"
+	"path/filepath"
 	"testing"
 )
 
@@ -9,10 +10,14 @@ import (
 // and syncing files is much faster there. Tests of the page cache or the disk need t.TempDir.
 func Scratch(t testing.TB) string {
 	t.Helper()
-	dir, err := os.MkdirTemp("/dev/shm", "commitlab")
+	parent, err := os.MkdirTemp("/dev/shm", "commitlab")
 	if err != nil {
 		return t.TempDir()
 	}
-	t.Cleanup(func() { os.RemoveAll(dir) })
+	t.Cleanup(func() { os.RemoveAll(parent) }) // including what the test puts next to dir
+	dir := filepath.Join(parent, "dir")
+	if err := os.Mkdir(dir, 0o755); err != nil {
+		t.Fatal(err)
+	}
 	return dir
 }

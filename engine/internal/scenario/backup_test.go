@@ -94,6 +94,7 @@ func TestClose_LetsABackupSeeEveryChange(t *testing.T) {
 // copied that file before its last change.
 func TestClose_LetsABackupSeeTheChangesBeforeACrash(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	o := small(Options{ConsumeQueueExt: true})
 	dir := scratch(t)
 	b := backup{}

@@ -53,6 +53,7 @@ func fileTime(t testing.TB, s *Store) time.Time {
 // their modification time is 100 h old. Files with 100 h old records are deleted even if their
 // modification time is recent.
 func TestRetention_IgnoresFileModificationTimes(t *testing.T) {
+	t.Parallel()
 	s, _ := storeForRetention(t, Options{}, 6)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
@@ -92,6 +93,7 @@ func storedAt(t testing.TB, dir string, fileBytes, base, ms int64) {
 // such a file expires by the next plausible store time, or else by its modification time, and one
 // warning per file reports the uncertain age.
 func TestRetention_DeletesFilesWithFutureStoreTimes(t *testing.T) {
+	t.Parallel()
 	const size = 16 << 10
 	s, _ := storeForRetention(t, Options{CommitLogFileBytes: size, FileReserved: hour}, 8)
 	if err := s.Close(); err != nil {
@@ -184,6 +186,7 @@ func TestOpen_SucceedsIfAnExpiredFileCannotBeDeleted(t *testing.T) {
 }
 
 func TestRetention_ReportsADeletionThatFailsWhileTheStoreCloses(t *testing.T) {
+	t.Parallel()
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 	s, _ := storeForRetention(t, withDisk(thresholds(Options{}, &fakeDisk{percent: 80}), disk), 3)
 	cleaner := partsOf(s).Cleaner

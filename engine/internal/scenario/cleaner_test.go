@@ -151,6 +151,7 @@ func TestRetention_DeletesInBatchesDuringTheDeletionHour(t *testing.T) {
 // (conduktor.io/blog/kafka-retention-policies-when-messages-disappear). The file is deleted after
 // the next roll.
 func TestRetention_KeepsTheActiveFile(t *testing.T) {
+	t.Parallel()
 	disk := &fakeDisk{percent: 99}
 	s, _ := storeForRetention(t, withDiskUsage(Options{
 		FileReserved: time.Millisecond, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 99,
@@ -421,6 +422,7 @@ func TestRetention_KeepsOrReportsPendingDelayedMessages(t *testing.T) {
 // If the disk fills up and no file can be deleted, a warning is logged before puts are rejected. It
 // is repeated only after usage has fallen and risen again.
 func TestRetention_WarnsWhenNothingCanBeDeleted(t *testing.T) {
+	t.Parallel()
 	disk, log := &fakeDisk{percent: 75}, &lines{}
 	o := Options{DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90}
 	o = withDiskUsage(o, disk.usage)
@@ -526,6 +528,7 @@ func TestDiskWatch_IsNotDelayedBySlowDeletion(t *testing.T) {
 // it starts at the first available file, and earlier offsets are not found. The deletion is retried
 // after an interval, and the following files are deleted then.
 func TestRetention_RetriesAFailedDeletion(t *testing.T) {
+	t.Parallel()
 	const size = 16 << 10
 	seam := newSeam()
 	o := seam.options(Options{CommitLogFileBytes: size, CleanInterval: never, DeleteFileInterval: time.Millisecond})
@@ -584,6 +587,7 @@ func checkNames(t testing.TB, s *Store) {
 // deletion of later files. In apache/rocketmq#9371 data was deleted before the minimum offset had
 // moved past it.
 func TestRetention_IsNotBlockedByAHeldFile(t *testing.T) {
+	t.Parallel()
 	s, all := storeForRetention(t, Options{DestroyForceAfter: time.Second}, 6)
 	held, err := s.At(0)
 	if err != nil {
@@ -770,6 +774,7 @@ func TestRetention_LeavesAnExpiredQueueEmpty(t *testing.T) {
 
 // Records are never deleted before they are dispatched and durable, however small MaxLogBytes is.
 func TestRetention_WaitsForDispatchAndFlush(t *testing.T) {
+	t.Parallel()
 	const size = 16 << 10
 	seam := newSeam()
 	s := openStore(t, scratch(t), seam.options(Options{

@@ -23,6 +23,7 @@ var coldReads = []ColdRead{ColdFault, ColdDirect}
 // at the start or end of a file, and cached or not.
 func TestColdRead_ReturnsWhatWasPut(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for _, how := range coldReads {
 		t.Run(string(how), func(t *testing.T) {
 			o := small(Options{CommitLogFileBytes: 64 << 10, ColdRead: how, ColdAfterBytes: 1})
@@ -58,6 +59,7 @@ func TestColdRead_ReturnsWhatWasPut(t *testing.T) {
 // If the disk cannot supply a page, only that cold read fails (e2b-dev/infra PR 3385). The test
 // truncates the log file externally.
 func TestColdRead_FailsOnATruncatedFile(t *testing.T) {
+	t.Parallel()
 	for _, how := range coldReads {
 		t.Run(string(how), func(t *testing.T) {
 			const size = 64 << 10
@@ -149,6 +151,7 @@ func (r *readingRegion) Resident(int64, int64) (bool, error) { return false, nil
 // one only for records that are cold according to ColdAfterBytes, or two if the record ends in
 // another page.
 func TestColdRead_AppliesOnlyToOldRecords(t *testing.T) {
+	t.Parallel()
 	for name, calls := range map[string]func(*reading) int64{
 		"fault":              func(r *reading) int64 { return r.populates.Load() + r.direct.Load() },
 		"direct":             func(r *reading) int64 { return r.direct.Load() },
@@ -189,6 +192,7 @@ func TestColdRead_AppliesOnlyToOldRecords(t *testing.T) {
 // Without direct I/O and MADV_POPULATE_READ, cold records are still readable. The store logs one
 // warning for each and reports the failure in its snapshot.
 func TestColdRead_WorksWithoutItsSystemCalls(t *testing.T) {
+	t.Parallel()
 	var log warnings
 	o := small(Options{ColdAfterBytes: 1})
 	o = withMapper(o, &reading{refuse: errors.ErrUnsupported})
@@ -212,6 +216,7 @@ func TestColdRead_WorksWithoutItsSystemCalls(t *testing.T) {
 
 // A direct read opens its file, which fails if the process has no descriptor left.
 func TestColdRead_WorksWithoutDescriptors(t *testing.T) {
+	t.Parallel()
 	counted := &reading{refuse: syscall.EMFILE}
 	s := openStore(t, scratch(t), small(withMapper(Options{ColdAfterBytes: 1}, counted)))
 	m := newMessage("t", 0, "old")
@@ -229,6 +234,7 @@ func TestColdRead_WorksWithoutDescriptors(t *testing.T) {
 // The heap mapper makes the log's memory visible to the race detector.
 func TestColdRead_IsSafeWithConcurrentWriters(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for _, how := range coldReads {
 		for _, path := range syncPaths {
 			t.Run(string(how)+" "+string(path), func(t *testing.T) {

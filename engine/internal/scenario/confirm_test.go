@@ -86,6 +86,7 @@ func TestConfirm_LimitsWhatReadersSee(t *testing.T) {
 // A replica may end in the middle of a message. That message stays unconfirmed, which is not an
 // error.
 func TestConfirm_HidesAPartlyConfirmedMessage(t *testing.T) {
+	t.Parallel()
 	o := small(Options{Replicated: true})
 	s := openUnaudited(t, scratch(t), o, "messages wait to be confirmed")
 	first := put(t, s, newMessage("t", 0, "first"))
@@ -141,6 +142,7 @@ func TestDispatch_HoldsNoFileWhileItWaitsForARecord(t *testing.T) {
 // After a clean shutdown Open verifies only the last log files. Unconfirmed messages in earlier
 // files must still reach their queues once they are confirmed.
 func TestConfirm_DispatchesMessagesOfOlderFiles(t *testing.T) {
+	t.Parallel()
 	for _, rule := range []RecoveryStart{RecoverDurable, RecoverFirst} {
 		o := small(Options{Replicated: true, CommitLogFileBytes: fileBytes, RecoverFrom: rule})
 		s := openUnaudited(t, scratch(t), o, "messages wait to be confirmed")
@@ -164,6 +166,7 @@ func TestConfirm_DispatchesMessagesOfOlderFiles(t *testing.T) {
 }
 
 func TestOpen_RestoresLostEntriesWhileMessagesAreUnconfirmed(t *testing.T) {
+	t.Parallel()
 	o := small(Options{Replicated: true})
 	s := openUnaudited(t, scratch(t), o, "messages wait to be confirmed")
 	var want []string

@@ -199,6 +199,7 @@ func TestRead_ReportsCorruptRecords(t *testing.T) {
 
 // Data that this Open has written is verified too, once it has left the page cache.
 func TestGet_ReportsABodyThatChangedOnDiskWhileOpen(t *testing.T) {
+	t.Parallel()
 	for _, how := range coldReads {
 		t.Run(string(how), func(t *testing.T) {
 			u := &oldStore{dir: t.TempDir(), o: small(Options{ColdRead: how, ColdAfterBytes: 1})}
@@ -218,6 +219,7 @@ func TestGet_ReportsABodyThatChangedOnDiskWhileOpen(t *testing.T) {
 }
 
 func TestOffsetByTime_ReportsCorruptionOnlyAtTheAnswer(t *testing.T) {
+	t.Parallel()
 	u := newOldStore(t, Options{}, 500)
 	u.overwriteLog(t, u.all[0].offset, make([]byte, 8))
 	u.overwriteLog(t, u.all[250].offset, make([]byte, 8)) // the first probe of every search
@@ -233,6 +235,7 @@ func TestOffsetByTime_ReportsCorruptionOnlyAtTheAnswer(t *testing.T) {
 }
 
 func TestGet_ReportsCorruptQueueEntries(t *testing.T) {
+	t.Parallel()
 	for name, physical := range map[string]func(u *oldStore) int64{
 		"another message": func(u *oldStore) int64 { return u.all[300].offset },
 		"inside a record": func(u *oldStore) int64 { return u.all[300].offset + 1 },
@@ -269,6 +272,7 @@ func TestOpen_RebuildsLostEntriesPastASkippedRecord(t *testing.T) {
 
 func TestQuery_ReportsCorruptIndexItems(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	const item = 2*7 + 2 // the second key of message 7
 	for name, change := range map[string]struct {
 		at    int64
@@ -323,6 +327,7 @@ func TestDelay_DoesNotDeliverAChangedBody(t *testing.T) {
 // The queue offsets in the log are 0, 1, 1, 3. Recovery used to replace the first message 1 by the
 // second, and readers passed over offset 2.
 func TestOpen_KeepsAllMessagesIfAQueueOffsetOccursTwice(t *testing.T) {
+	t.Parallel()
 	for _, queues := range []string{"kept", "verified", "rebuilt"} {
 		t.Run(queues, func(t *testing.T) {
 			u := newOldStore(t, Options{}, 4)
@@ -378,6 +383,7 @@ func TestDispatch_StopsAtACorruptRecord(t *testing.T) {
 
 // A placeholder is passed over only if a skipped range explains it.
 func TestGet_ReportsAMessageThatTheLogDoesNotHave(t *testing.T) {
+	t.Parallel()
 	u := newOldStore(t, Options{OnCorruption: CorruptionSkip, RecoverFrom: RecoverFirst}, 10)
 	u.overwriteLog(t, u.all[1].offset+inBodyAt, []byte{0})
 	u.overwriteLog(t, u.all[5].offset+queueIDAt, []byte{0, 0, 0, 1})
@@ -396,6 +402,7 @@ func TestGet_ReportsAMessageThatTheLogDoesNotHave(t *testing.T) {
 }
 
 func TestGet_ReportsAQueueFileThatCannotBeOpened(t *testing.T) {
+	t.Parallel()
 	for _, mapped := range []int{1, AllQueues} {
 		u := newOldStore(t, Options{MaxMappedQueues: mapped}, 500)
 		s := u.open(t)
@@ -414,6 +421,7 @@ func TestGet_ReportsAQueueFileThatCannotBeOpened(t *testing.T) {
 
 // The offline queries print a fault for each corrupt message, and continue.
 func TestAuditQuery_ReportsCorruptMessages(t *testing.T) {
+	t.Parallel()
 	u := newOldStore(t, Options{}, 500)
 	u.overwriteLog(t, u.all[5].offset+inBodyAt, []byte{0})
 	u.overwriteLog(t, u.all[7].offset, make([]byte, 8))
@@ -447,6 +455,7 @@ func TestAuditQuery_ReportsCorruptMessages(t *testing.T) {
 
 // The hash slots of an open or killed store are not in its index file.
 func TestAuditQuery_FindsKeysInAnOpenStore(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{}))
 	for i := range 5 {
 		put(t, s, keyedMessage("t", "", fmt.Sprint("all key", i), body(i)))

@@ -318,6 +318,7 @@ func TestOnCorruption_AppliesToAMissingLogFile(t *testing.T) {
 // Corruption in a file that Open does not verify is detected when the record is read. Later records
 // stay readable.
 func TestCorruption_InATrustedFileIsDetectedOnRead(t *testing.T) {
+	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes})
 	dir, all, _ := corruptStore(t, o, false, 2)
 	s := openUnaudited(t, dir, o, "its log is corrupt")
@@ -335,6 +336,7 @@ func TestCorruption_InATrustedFileIsDetectedOnRead(t *testing.T) {
 // The store records its durable offset at each sync. After a kill, corruption before that offset
 // makes Open fail even without a newer checkpoint, and corruption after it is truncated.
 func TestOpen_NeverTruncatesDurableRecordsSilently(t *testing.T) {
+	t.Parallel()
 	o := small(Options{
 		Flush:                 FlushSync,
 		CommitLogFileBytes:    fileBytes,
@@ -371,6 +373,7 @@ func TestOpen_NeverTruncatesDurableRecordsSilently(t *testing.T) {
 // although they are not. A torn record among them used to be mistaken for corruption, and the store
 // did not open.
 func TestOpen_TruncatesATornTailAfterTheClockWasSetBack(t *testing.T) {
+	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes, FlushInterval: never, FlushThoroughInterval: never})
 	for _, known := range []bool{true, false} {
 		s := openStore(t, scratch(t), o)

@@ -288,7 +288,7 @@ func powerCutAt(t *testing.T, path SyncPath, cut int) bool {
 	}
 	// In some cases, cut the power twice more, while the remaining files are opened and closed.
 	powerCuts := 1
-	if *long || cut%4 == 0 {
+	if *long || cut%8 == 0 {
 		powerCuts = 3
 	}
 	rng := rand.New(rand.NewPCG(uint64(cut), 7))

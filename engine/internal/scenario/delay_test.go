@@ -75,6 +75,7 @@ func bodies(t testing.TB, s *Store, topic string, id int32) (all []string) {
 }
 
 func TestDelay_DeliversTheMessageUnchangedWhenDue(t *testing.T) {
+	t.Parallel()
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1s 1h"})
 	m := delayedMessage("t", 3, 2, "late")
 	m.Flag, m.ReconsumeTimes = 7, 2
@@ -118,6 +119,7 @@ func TestDelay_DeliversTheMessageUnchangedWhenDue(t *testing.T) {
 }
 
 func TestDelay_ValidatesAndClampsLevels(t *testing.T) {
+	t.Parallel()
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1s 1m"})
 	for level, want := range map[string]string{
 		"1":    "SCHEDULE_TOPIC_XXXX/0",
@@ -163,6 +165,7 @@ func TestDelay_ValidatesAndClampsLevels(t *testing.T) {
 
 // Setting the clock back does not delay a message for longer than the delay of its level.
 func TestDelay_IsBoundedWhenTheClockIsSetBack(t *testing.T) {
+	t.Parallel()
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1h"})
 	p := put(t, s, delayedMessage("t", 0, 1, "late"))
 	if n := deliverAt(t, s, p.StoreTimestamp-2*time.Minute.Milliseconds()); n != 1 {
@@ -384,6 +387,7 @@ func deliversOnTime(t *testing.T) {
 // A message that cannot be delivered is skipped with a warning, and its level continues. The test
 // puts such messages directly to the schedule topic.
 func TestDelay_SkipsAMessageWithoutADestination(t *testing.T) {
+	t.Parallel()
 	var w warnings
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1h", Logger: w.logger()})
 	for _, properties := range []string{
@@ -507,6 +511,7 @@ func TestPut_RejectsADelayedMessageForTheTransactionTopic(t *testing.T) {
 // In apache/rocketmq#5646 and #6390 a store without a timer delivered timer messages immediately.
 // Here Put rejects them, as RocketMQ 5 does when its timer wheel is disabled.
 func TestPut_RejectsTimerMessages(t *testing.T) {
+	t.Parallel()
 	var w warnings
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1s 1m", Logger: w.logger()})
 	for _, c := range []struct {
@@ -664,6 +669,7 @@ func TestRead_DetectsATruncatedQueue(t *testing.T) {
 // arrived seconds late. Here messages that are due together share syncs, and are durable and
 // readable when the step ends.
 func TestDelay_SharesSyncsBetweenDeliveries(t *testing.T) {
+	t.Parallel()
 	const messages = 1000
 	o := Options{DelayLevels: "1h 2h", Flush: FlushSync, FlushInterval: never, CommitLogFileBytes: 1 << 20}
 	s := openByHand(t, scratch(t), o)
@@ -716,6 +722,7 @@ func TestDelay_ContinuesAfterALostMessage(t *testing.T) {
 // On a full disk, Open defers the rebuild of a lost delay queue. The later rebuild delivers no
 // message twice, whether its delivery is in the saved progress or only in the log.
 func TestDelay_DeliversOnceAfterADeferredRebuild(t *testing.T) {
+	t.Parallel()
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 	s := openByHand(t, scratch(t), withSystem(Options{DelayLevels: "1h"}, disk))
 	var want []string
@@ -755,6 +762,7 @@ func TestDelay_DeliversOnceAfterADeferredRebuild(t *testing.T) {
 // delayed messages then hold 0 or a tag hash instead of the due time, and it delivers them two
 // hours early. This store takes the due time from the record.
 func TestDelay_UsesTheRecordIfTheEntryHasNoDueTime(t *testing.T) {
+	t.Parallel()
 	dir := scratch(t)
 	s := openByHand(t, dir, Options{DelayLevels: "1s 2h"})
 	p := put(t, s, delayedMessage("t", 0, 2, "late"))
@@ -796,6 +804,7 @@ func clearDueTime(t *testing.T, s *Store, level int) {
 // A store that RocketMQ closed is dispatched again in full. After an entry without a due time, all
 // pending messages of the level used to get new due times from the current delay table.
 func TestDelay_KeepsDueTimesAfterAnEntryWithoutOne(t *testing.T) {
+	t.Parallel()
 	dir := scratch(t)
 	s := openByHand(t, dir, Options{DelayLevels: "2h"})
 	put(t, s, delayedMessage("t", 0, 1, "first"))
@@ -832,6 +841,7 @@ func reopenAtLostEntry(t *testing.T, dir string) *Store {
 
 // Only delayed delivery reads the queue of a delay level, so it must report lost entries.
 func TestDelay_RestoresZeroedEntries(t *testing.T) {
+	t.Parallel()
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1h"})
 	var want []string
 	for i := range 150 { // a queue file holds 100 entries
@@ -870,6 +880,7 @@ func loseEntries(t *testing.T, dir, topic string, from, n int64) {
 // This test zeroes entries after a kill, when the saved progress lags the deliveries and the queue
 // lags the log. No message arrives twice, and the next message gets a new queue offset.
 func TestDelay_DeliversOnceWithZeroedEntriesAfterAKill(t *testing.T) {
+	t.Parallel()
 	s := openUnaudited(t, scratch(t), small(Options{DelayLevels: "1h"}), "its dispatcher is stopped")
 	stopService(s, "schedule")
 	due := time.Now().Add(2 * time.Hour).UnixMilli()

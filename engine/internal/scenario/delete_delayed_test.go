@@ -60,6 +60,7 @@ func TestDeleteTopic_DeletesWaitingDelayedMessages(t *testing.T) {
 
 func TestDeleteTopic_IsNotUndoneByAConcurrentDelivery(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1h"})
 	for range 5 {
 		for i := range 300 {

@@ -16,6 +16,7 @@ func deleteOldest(t *testing.T, s *Store, belowFile, wantFile int64) {
 }
 
 func TestDeleteOldest_DeletesOneFileBelowTheLimit(t *testing.T) {
+	t.Parallel()
 	s, _ := storeForRetention(t, Options{}, 3)
 	if err := s.Flush(); err != nil {
 		t.Fatal(err)
@@ -31,6 +32,7 @@ func TestDeleteOldest_DeletesOneFileBelowTheLimit(t *testing.T) {
 }
 
 func TestDeleteOldest_KeepsUndeliveredDelayedMessages(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{DelayLevels: "1h"}))
 	put(t, s, &message.Message{Topic: "t", Properties: message.Properties("DELAY\x011\x02")})
 	for logOf(s).LastFileEnd() < 2*s.Options().CommitLogFileBytes {
@@ -44,6 +46,7 @@ func TestDeleteOldest_KeepsUndeliveredDelayedMessages(t *testing.T) {
 }
 
 func TestDeleteOldest_WaitsForReadersIfBlocking(t *testing.T) {
+	t.Parallel()
 	s, _ := storeForRetention(t, Options{Destroy: DestroyBlocking}, 3)
 	if err := s.Flush(); err != nil {
 		t.Fatal(err)

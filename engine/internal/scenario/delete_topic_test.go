@@ -117,6 +117,7 @@ func TestDeleteTopic_HandlesUnknownTopics(t *testing.T) {
 
 // Open removes the queue files left by a crash during a topic deletion.
 func TestDeleteTopic_IsFinishedByOpenAfterACrash(t *testing.T) {
+	t.Parallel()
 	seam := newSeam()
 	s := openUnaudited(t, scratch(t), seam.options(Options{}), "its disk fails to remove files")
 	for i := range 50 {
@@ -146,6 +147,7 @@ func TestDeleteTopic_IsFinishedByOpenAfterACrash(t *testing.T) {
 
 // The record of a topic's deletion is dropped when the topic's last log record expires.
 func TestDeleteTopic_IsForgottenWithTheLastRecord(t *testing.T) {
+	t.Parallel()
 	const size = 16 << 10
 	o := small(Options{
 		CommitLogFileBytes: size,
@@ -175,6 +177,7 @@ func TestDeleteTopic_IsForgottenWithTheLastRecord(t *testing.T) {
 // and the deletion must not apply to those new messages. The test combines the durable list of
 // deleted topics with an older copy of the log.
 func TestDeleteTopic_SparesMessagesPutAfterAPowerCut(t *testing.T) {
+	t.Parallel()
 	o := small(Options{})
 	s := openStore(t, scratch(t), o)
 	put(t, s, newMessage("gone", 0, body(0)))
@@ -210,6 +213,7 @@ func TestDeleteTopic_SparesMessagesPutAfterAPowerCut(t *testing.T) {
 // reads no more than without the deletion, and the queue offsets still continue.
 func TestDeleteTopic_DoesNotMakeOpenReadMore(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for _, killed := range []bool{false, true} {
 		t.Run(fmt.Sprint("killed=", killed), func(t *testing.T) {
 			o := small(Options{
@@ -324,6 +328,7 @@ func TestDeleteTopic_RecordsConsistentQueueOffsets(t *testing.T) {
 // message used to continue the older one, which no queue accepted, so dispatch stalled. It must
 // continue the newer sequence.
 func TestOpen_ContinuesAfterReusedQueueOffsets(t *testing.T) {
+	t.Parallel()
 	var messages []*message.Message
 	for i := range 5 {
 		messages = append(messages, newMessage("t", 0, body(i)))
@@ -353,6 +358,7 @@ func TestOpen_ContinuesAfterReusedQueueOffsets(t *testing.T) {
 // RocketMQ does not read the list of deletions. Its recovery may put the records of a deleted
 // topic back into the queue, which then also gets new messages.
 func TestOpen_RemovesDeletedMessagesThatRocketMQRestored(t *testing.T) {
+	t.Parallel()
 	o := small(Options{})
 	newer := newMessage("t", 0, "new")
 	dir, records := written(t, o, false, newMessage("t", 0, body(0)), newMessage("t", 0, body(1)), newer)
@@ -368,6 +374,7 @@ func TestOpen_RemovesDeletedMessagesThatRocketMQRestored(t *testing.T) {
 
 func TestOpen_DoesNotRecreateQueuesOfADeletedTopic(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for _, rule := range []RecoveryStart{RecoverDurable, RecoverFirst} {
 		for _, killed := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s killed=%v", rule, killed), func(t *testing.T) {

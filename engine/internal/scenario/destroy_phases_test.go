@@ -9,6 +9,7 @@ import (
 )
 
 func TestOnDestroy_ReportsTheSyncOfTheQueuesFirst(t *testing.T) {
+	t.Parallel()
 	var names []string // DestroyBlocking runs every step on the caller's goroutine
 	s, _ := storeForRetention(t, Options{Destroy: DestroyBlocking, OnDestroy: func(step DestroyPhase) {
 		if filepath.Base(filepath.Dir(step.Path)) == "commitlog" && step.Name != PhaseWait {

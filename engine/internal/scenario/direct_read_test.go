@@ -43,6 +43,7 @@ func putMiB(t *testing.T, s *Store, mib int64) (all []stored) {
 // The log is larger than the block cache, so blocks are replaced while other readers use theirs.
 func TestDirectRead_ConcurrentScansAndLookupsReturnWhatWasPut(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	s := openStore(t, scratch(t), newSeam().options(directOptions(Options{})))
 	all := putMiB(t, s, 6)
 	var readers sync.WaitGroup
@@ -67,6 +68,7 @@ func TestDirectRead_ConcurrentScansAndLookupsReturnWhatWasPut(t *testing.T) {
 
 func TestDirectRead_DoesNotReadAsMuchAsACorruptSizeSays(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	dir := scratch(t)
 	s := openStore(t, dir, small(directOptions(withMapper(Options{}, new(reading)))))
 	putMiB(t, s, 3)
@@ -238,7 +240,6 @@ func skipWithoutDirectIO(t *testing.T, dir string) {
 // are cached, they get more than the limit for cold reads.
 func TestDirectRead_ConsumersShareOnePass(t *testing.T) {
 	skipIfShort(t)
-	t.Parallel()
 	const queues = 8
 	for _, filter := range []Filter{nil, bitFilter{}} {
 		counted := new(reading)

@@ -242,6 +242,7 @@ func (c *movingContext) Err() error {
 
 func TestRepairAndAudit_KeepToTheDirectoryThatTheyOpened(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for name, run := range map[string]func(context.Context, string) error{
 		"repair": func(ctx context.Context, dir string) error {
 			_, err := Repair(ctx, dir, twinOptions())

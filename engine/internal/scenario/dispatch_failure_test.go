@@ -60,6 +60,7 @@ func TestDispatch_StopsAtALostFileUntilTheNextOpen(t *testing.T) {
 // In apache/rocketmq#8041 puts succeeded for hours while nothing was dispatched. Here the dispatch
 // lag appears in the snapshot and in a warning.
 func TestDispatch_ReportsThatItIsStuck(t *testing.T) {
+	t.Parallel()
 	var log warnings
 	blocked := make(chan struct{})
 	unblock := sync.OnceFunc(func() { close(blocked) })

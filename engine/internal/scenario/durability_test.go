@@ -190,6 +190,7 @@ func TestFailedSync_FailsEveryWaitingPut(t *testing.T) {
 // more as durable.
 func TestFailedSync_IsPermanent(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		for _, path := range syncPaths {
 			t.Run(string(flush)+" "+string(path), func(t *testing.T) {

@@ -122,6 +122,7 @@ func (bitFilter) MatchRecord(rec *message.Record) bool { return true }
 // A RocketMQ broker writes a bit map of the subscriptions that each message matches. A filter can
 // use these bit maps.
 func TestExtension_FiltersByBitMap(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := openStore(t, dir, extended(true))
 	tagged(t, s, 0, 40)
@@ -223,6 +224,7 @@ func TestPowerCut_HidesNoMessageFromAnExtensionFilter(t *testing.T) {
 
 // Readers open and read an extension while the dispatcher writes it.
 func TestExtension_IsReadableWhileWritten(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), newSeam().options(extended(true)))
 	var reading sync.WaitGroup
 	for range 2 {
@@ -252,6 +254,7 @@ func TestExtension_IsReadableWhileWritten(t *testing.T) {
 // the first extension entry. Open must drop that address even while the extension is disabled and
 // cannot be compared.
 func TestExtension_DropsATornAddressWhileDisabled(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	o := extended(true)
 	o.RecoverFrom = RecoverFirst

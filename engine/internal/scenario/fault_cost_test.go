@@ -10,6 +10,7 @@ import (
 )
 
 func TestGet_ReadsRecordsTogetherDespiteASkippedRange(t *testing.T) {
+	t.Parallel()
 	u := newOldStore(t, directOptions(Options{OnCorruption: CorruptionSkip}), 200)
 	u.overwriteLog(t, u.all[2].offset+inBodyAt, []byte{0})
 	counted := new(reading)

@@ -34,6 +34,7 @@ func followFor(t testing.TB, s *Store, topic string, from, want int64) <-chan er
 }
 
 func TestFollow_YieldsEveryMessageOnceAndInOrder(t *testing.T) {
+	t.Parallel()
 	const from, total = 7, 300
 	s := openStore(t, scratch(t), small(Options{}))
 	for i := range from {
@@ -68,6 +69,7 @@ func TestFollow_YieldsEveryMessageOnceAndInOrder(t *testing.T) {
 }
 
 func TestFollow_SkipsDeletedMessages(t *testing.T) {
+	t.Parallel()
 	s, _ := storeForRetention(t, Options{}, 4)
 	put(t, s, newMessage("t", 0, "last")) // so that the queue is not empty
 	dispatched(t, s)
@@ -126,6 +128,7 @@ func TestFollow_RejectsAnOffsetThatPutHasNotReached(t *testing.T) {
 }
 
 func TestFollow_WaitsForAnOffsetThatIsNotDispatchedYet(t *testing.T) {
+	t.Parallel()
 	// Nothing is dispatched before the first flush.
 	o := small(Options{SyncPath: SyncPwrite, CommitInterval: time.Hour, FlushInterval: time.Hour})
 	s := openStore(t, scratch(t), o)
@@ -163,6 +166,7 @@ func TestFollow_ContinuesAfterADeletedTopic(t *testing.T) {
 }
 
 func TestFollow_StopsAtOnceDuringABacklog(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{}))
 	for i := range 10 {
 		put(t, s, newMessage("t", 0, body(i)))

@@ -44,6 +44,7 @@ func span(from, to int64) (all []int64) {
 }
 
 func TestGet_ReportsStatusAndNextOffset(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{ConsumeQueueFileBytes: 10 * consumequeue.EntryBytes}))
 	for i := range 25 {
 		put(t, s, newMessage("t", 1, body(i)))
@@ -127,6 +128,7 @@ func TestGet_RespectsCountAndSizeLimits(t *testing.T) {
 // A tag filter matches messages with the tag, but not those whose tag only has the same hash. The
 // reader advances past messages that do not match.
 func TestGet_FiltersByTag(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{}))
 	limits := rocketMQReads
 	limits.FilterEntries = 10
@@ -180,6 +182,7 @@ func TestGet_FiltersByTag(t *testing.T) {
 // In alibaba/rocketmq#164 a reader whose queue entries pointed to deleted records made no progress
 // and logged errors endlessly.
 func TestGet_SkipsDeletedRecords(t *testing.T) {
+	t.Parallel()
 	var w warnings
 	s := openUnaudited(t, scratch(t), small(Options{
 		Logger:                w.logger(),
@@ -237,6 +240,7 @@ func TestGet_SkipsDeletedRecords(t *testing.T) {
 // In apache/rocketmq#8753 the minimum offset of a queue did not advance when all its records had
 // been deleted.
 func TestGet_StartsAtTheEndOfAnExpiredQueue(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: 100 << 10}))
 	last := make(map[queue]int64) // queue offset of the first record in the last file
 	for topic := 1; topic <= 3; topic++ {
@@ -297,6 +301,7 @@ func TestGet_StartsAtTheEndOfAnExpiredQueue(t *testing.T) {
 // Found by FuzzOpen. After a clean shutdown Open does not compare queue files with the log, so a
 // reader of a queue whose file was swapped got the messages of the other queue.
 func TestGet_NeverReturnsMessagesOfAnotherQueue(t *testing.T) {
+	t.Parallel()
 	o := small(Options{})
 	s := openStore(t, scratch(t), o)
 	for i := range 20 {

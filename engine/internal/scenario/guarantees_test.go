@@ -83,6 +83,7 @@ func TestPut_KeepsItsGuaranteesInEveryMode(t *testing.T) {
 }
 
 func TestPut_SurvivesAKillOnceCommitted(t *testing.T) {
+	t.Parallel()
 	o := Options{}
 	o.SyncPath, o.FlushInterval = SyncPwrite, never
 	s := openStore(t, scratch(t), small(o))
@@ -95,6 +96,7 @@ func TestPut_SurvivesAKillOnceCommitted(t *testing.T) {
 // A reader that sees a message in its queue must also find it by key. The test pauses the
 // dispatcher while it creates the first index file, and checks the queue.
 func TestWait_ReturnsOnlyWhenTheKeyIsIndexed(t *testing.T) {
+	t.Parallel()
 	heap := newSeam()
 	s := openStore(t, scratch(t), heap.options(Options{}))
 	indexing, resume := make(chan struct{}, 1), make(chan struct{})
@@ -117,6 +119,7 @@ func TestWait_ReturnsOnlyWhenTheKeyIsIndexed(t *testing.T) {
 }
 
 func TestConfirm_RejectsAnOffsetPastTheEndOfTheLog(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{Replicated: true}))
 	first := put(t, s, newMessage("t", 0, "first"))
 	if err := s.Confirm(first.End() + 1<<20); !errors.Is(err, ErrInvalidArgument) {
@@ -133,6 +136,7 @@ func TestConfirm_RejectsAnOffsetPastTheEndOfTheLog(t *testing.T) {
 }
 
 func TestClosedStore_FailsEveryCall(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{}))
 	pos := put(t, s, keyedMessage("t", "", "key", "body"))
 	if err := s.Close(); err != nil {
@@ -204,6 +208,7 @@ func TestPut_RollsAFileThatHasNoRoomForABlankRecord(t *testing.T) {
 
 // The cleaner visits the queues only after a batch of files, and in batches of its own.
 func TestQueueBounds_NeverPointAtADeletedMessage(t *testing.T) {
+	t.Parallel()
 	s, all := storeForRetention(t, Options{}, 4)
 	if _, err := partsOf(s).Cleaner.Step(nextPassAtFour()); err != nil || logOf(s).MinOffset() == 0 {
 		t.Fatalf("no file was deleted: %v", err)
@@ -224,6 +229,7 @@ func TestQueueBounds_NeverPointAtADeletedMessage(t *testing.T) {
 }
 
 func TestGet_OfRecentMessagesDoesNotSearchForTheOldest(t *testing.T) {
+	t.Parallel()
 	s, _ := storeForRetention(t, Options{}, 4)
 	if _, err := partsOf(s).Cleaner.Step(nextPassAtFour()); err != nil || logOf(s).MinOffset() == 0 {
 		t.Fatalf("no file was deleted: %v", err)

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// long makes the stress tests run for a minute each and enables all random cases.
-var long = flag.Bool("long", false, "run each stress test for a minute, and run all random cases")
+// long makes the stress tests run for a minute each and enables all cases.
+var long = flag.Bool("long", false, "run each stress test for a minute, and run all cases")
 
 // stressDuration returns how long a stress test runs.
 func stressDuration() time.Duration {

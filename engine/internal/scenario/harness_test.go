@@ -129,7 +129,8 @@ func openUnaudited(t testing.TB, dir string, o Options, reason string) *Store {
 //   - A reopened copy has the same records and continues the queue offsets.
 //   - Package audit finds no fault in that copy once everything is dispatched.
 //
-// If the test later opened another store in the same directory, only that store is audited.
+// With -short, the last two checks are left out. If the test later opened another store in the same
+// directory, only that store is audited.
 func auditStore(t testing.TB, s *Store) {
 	t.Helper()
 	if last, _ := newest.Load(dirOf(s)); t.Failed() || last != s {
@@ -155,6 +156,9 @@ func auditStore(t testing.TB, s *Store) {
 		t.Errorf("audit: closed with flushed %d, appended %d", snap.FlushedOffset, snap.AppendedOffset)
 	}
 	checkFiles(t, s, end)
+	if testing.Short() {
+		return
+	}
 
 	o := s.Options()
 	o = withSystem(o, nil)

@@ -23,6 +23,7 @@ func countKey(s *Store, key string) (int, error) {
 }
 
 func TestRead_ReportsWhatOpenCouldNotRebuild(t *testing.T) {
+	t.Parallel()
 	for _, full := range []bool{true, false} {
 		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 		u := newOldStore(t, withSystem(Options{}, disk), 20)

@@ -109,6 +109,7 @@ func TestPeerDeletedTopics_MatchRocketMQExceptInRebuiltQueues(t *testing.T) {
 }
 
 func TestPeerDeletedTopics_ReappearWithAWarningUntilDeletedAgain(t *testing.T) {
+	t.Parallel()
 	p := unpackPeer(t, "v5.5.1-deleted")
 	for _, wantWarning := range []bool{true, false} {
 		var log lines
@@ -126,6 +127,7 @@ func TestPeerDeletedTopics_ReappearWithAWarningUntilDeletedAgain(t *testing.T) {
 // RocketMQ 5 can store messages and stop without changing the times in the checkpoint, which then
 // still looks as this engine left it.
 func TestPeerDeletedTopics_AreRebuiltUnderAnUnchangedCheckpoint(t *testing.T) {
+	t.Parallel()
 	p := unpackPeer(t, "v5.5.1-deleted")
 	file, c, err := storedir.Layout(p.dir).OpenCheckpoint()
 	if err != nil {
@@ -159,6 +161,7 @@ func (p *peerPack) repair(t *testing.T) {
 // At startup, RocketMQ may dispatch only the last records of a deleted topic again. It then writes
 // filler entries in place of the earlier ones.
 func TestPeerDeletedTopics_AreCompletedIfPartlyDispatchedAgain(t *testing.T) {
+	t.Parallel()
 	const queueFile = "consumequeue/deleted/0/00000000000000000000"
 	rebuilt := unpackPeer(t, "v5.5.1-deleted")
 	rebuilt.expectQueues(t, allQueues)
@@ -176,6 +179,7 @@ func TestPeerDeletedTopics_AreCompletedIfPartlyDispatchedAgain(t *testing.T) {
 
 // Release 0.3 also recorded deletions of single queues whose offsets did not restart.
 func TestPeerDeletedTopics_StayDeletedIfRecorded(t *testing.T) {
+	t.Parallel()
 	p := unpackPeer(t, "v5.5.1-deleted")
 	const before = 76192 // the end of the topic's records
 	recorded := storedir.DeletedTopics{"deleted": {QueueBefore: map[int32]int64{0: before, 1: before}}}
@@ -231,6 +235,7 @@ func TestPeerDeletedTopics_SurviveEveryWayToOpen(t *testing.T) {
 
 func TestPeerLostQueues_AreRebuilt(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	t.Run("all of them", func(t *testing.T) {
 		eachDeletedPack(t, shutDown, func(t *testing.T, p *peerPack) {
 			p.remove(t, "consumequeue")

@@ -43,6 +43,7 @@ func TestMaxLogBytes_HoldsAtAnyPutRate(t *testing.T) {
 }
 
 func TestMaxLogBytes_DoesNotBlockPutsForAFileThatMustBeKept(t *testing.T) {
+	t.Parallel()
 	for _, replicated := range []bool{false, true} {
 		o := small(Options{MaxLogBytes: 32 << 10, DelayLevels: "1h", Replicated: replicated})
 		s := openUnaudited(t, scratch(t), o, "messages are held back")
@@ -61,6 +62,7 @@ func TestMaxLogBytes_DoesNotBlockPutsForAFileThatMustBeKept(t *testing.T) {
 
 // In dgraph-io/badger#2249, a write was accepted after a read had found the store closed.
 func TestClose_RejectsEveryCallOnceOneWasRejected(t *testing.T) {
+	t.Parallel()
 	deleting, resume := make(chan struct{}), make(chan struct{})
 	block := sync.OnceFunc(func() {
 		close(deleting)

@@ -43,6 +43,7 @@ func wantBodies(t *testing.T, s *Store, topic string, id int32, n int) {
 }
 
 func TestBufferedQueues_SurviveKillAndClose(t *testing.T) {
+	t.Parallel()
 	o := oneMapped(Options{})
 	s := openStore(t, scratch(t), o)
 	const queues, each = 5, 6
@@ -71,6 +72,7 @@ func TestBufferedQueues_SurviveKillAndClose(t *testing.T) {
 
 // The log cannot restore an entry whose record has expired, so its offset must be on disk by then.
 func TestBufferedQueues_KeepTheirOffsetsIfKilledAfterADeletion(t *testing.T) {
+	t.Parallel()
 	o := oneMapped(Options{
 		CommitLogFileBytes: 4 << 10,
 		MaxLogBytes:        8 << 10,
@@ -249,6 +251,7 @@ func TestRetention_DoesNotRestoreTheEndOfADeletedQueue(t *testing.T) {
 }
 
 func TestBufferedQueues_AreRebuiltIfTheirDirectoryIsRemoved(t *testing.T) {
+	t.Parallel()
 	o := oneMapped(Options{})
 	o.Logger = new(warnings).logger()
 	s := openStore(t, scratch(t), o)
@@ -274,6 +277,7 @@ func TestBufferedQueues_AreRebuiltIfTheirDirectoryIsRemoved(t *testing.T) {
 
 // RocketMQ truncates a queue without erasing the entries after its new end.
 func TestOpen_IgnoresStaleEntriesAfterTheEndOfAQueue(t *testing.T) {
+	t.Parallel()
 	const live, entry = 250, consumequeue.EntryBytes
 	o := small(Options{CommitLogFileBytes: 1 << 20, ConsumeQueueFileBytes: 1000 * entry})
 	s := openStore(t, scratch(t), o)

@@ -43,6 +43,7 @@ func TestOffsetByTime_HandlesEqualStoreTimes(t *testing.T) {
 }
 
 func TestOffsetByTime_ReturnsZeroForAnUnknownQueue(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{}))
 	put(t, s, newMessage("t", 1, "body"))
 	dispatched(t, s)

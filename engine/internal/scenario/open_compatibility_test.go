@@ -169,6 +169,7 @@ func TestOpen_RejectsWhatIsNotListedAsSupported(t *testing.T) {
 }
 
 func TestOpen_LeavesEmptyAndHarmlessEntriesAlone(t *testing.T) {
+	t.Parallel()
 	o := small(Options{})
 	dir, _ := written(t, o, false, newMessage("CURRENT", 0, "a topic named like a file of RocksDB"))
 	files := map[string]string{
@@ -196,11 +197,13 @@ func TestOpen_LeavesEmptyAndHarmlessEntriesAlone(t *testing.T) {
 }
 
 func TestOpen_AcceptsADefaultBroker(t *testing.T) {
+	t.Parallel()
 	dir := brokerStore(t, "default")
 	dirtest.Unchanged(t, filepath.Join(dir, "rocksdbstore"), func() { mustContinue(t, dir, unsized()) })
 }
 
 func TestOpen_AcceptsDeliveredTimerMessages(t *testing.T) {
+	t.Parallel()
 	s := openUnaudited(t, brokerStore(t, "timer-delivered"), unsized(), "it has the files of a broker")
 	if _, at := get(t, s, "T", 0, 0, 10, nil); !slices.Equal(at, span(0, 3)) {
 		t.Errorf("delivered: got %v, want 3 messages", at)
@@ -209,6 +212,7 @@ func TestOpen_AcceptsDeliveredTimerMessages(t *testing.T) {
 
 // After a power cut the queues may point past the end of the log, even into a file that was lost.
 func TestOpen_RecoversAPowerCutOfABroker(t *testing.T) {
+	t.Parallel()
 	dir := brokerStore(t, "default")
 	create(t, dir, "abort", "")
 	remove(t, filepath.Join(dir, "commitlog", segment.FileName(32768)))
@@ -221,6 +225,7 @@ func TestOpen_RecoversAPowerCutOfABroker(t *testing.T) {
 }
 
 func TestOpen_TruncatesALostLogOnRequest(t *testing.T) {
+	t.Parallel()
 	o := unsized()
 	o.OnCorruption, o.CommitLogFileBytes = CorruptionTruncate, 16384
 	s := openUnaudited(t, brokerStore(t, "log-elsewhere"), o, "it has the files of a broker")
@@ -231,6 +236,7 @@ func TestOpen_TruncatesALostLogOnRequest(t *testing.T) {
 
 // apache/rocketmq#1560: queue files of 300,000 bytes were grown to the default size.
 func TestOpen_DetectsFileSizes(t *testing.T) {
+	t.Parallel()
 	o := unsized()
 	o.ConsumeQueueExt = true
 	o = mustContinue(t, brokerStore(t, "other-sizes"), o)
@@ -386,6 +392,7 @@ func TestRetention_RemovesALinkAndKeepsItsTarget(t *testing.T) {
 
 // Loading a queue that begins with fillers used to open its files, which extends a short one.
 func TestOpen_RejectionLeavesAShortQueueFileAlone(t *testing.T) {
+	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes})
 	o.ConsumeQueueFileBytes = 3 * consumequeue.EntryBytes
 	dir, _ := written(t, o, false, fiveFiles()...)

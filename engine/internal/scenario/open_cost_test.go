@@ -23,6 +23,7 @@ import (
 // known to be durable.
 func TestOpen_AfterAKillReadsFromTheCheckpoint(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		for _, path := range syncPaths {
 			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
@@ -158,6 +159,7 @@ func checkpointAll(t *testing.T, s *Store) {
 // The keys are followed by an idle queue, a waiting delayed message and many other records.
 func TestOpen_AfterAKillOmitsTheRecordsAfterOldKeys(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for name, keys := range map[string]int{
 		"one key":                         1,
 		"the last item spans two sectors": 3,
@@ -230,6 +232,7 @@ func TestOpen_VerifiesOnlyTheEndOfALargeFile(t *testing.T) {
 }
 
 func TestOpen_AfterAKillCompletesTheKeysOfAnOldRecord(t *testing.T) {
+	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes, IndexSlots: 100, IndexItems: 3})
 	s := openStore(t, scratch(t), o)
 	put(t, s, keyedMessage("t", "", "a b c", "its keys take two files"))

@@ -92,6 +92,7 @@ func TestOpen_AcceptsAnEmptyLogFileOnlyAtTheEnd(t *testing.T) {
 // In apache/rocketmq#3257 an unrelated file in the log directory prevented the start, with a
 // cryptic message.
 func TestOpen_IgnoresForeignFilesWithAWarning(t *testing.T) {
+	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes})
 	dir, want := written(t, o, false, fiveFiles()...)
 	log := storedir.Layout(dir).CommitLogDir()
@@ -219,6 +220,7 @@ func TestOpen_IgnoresARecordAtTheWrongOffset(t *testing.T) {
 // RocketMQ does not erase truncated bytes, so a later crash can leave the end of the log just
 // before an old record and revive it.
 func TestOpen_ErasesTheTruncatedTail(t *testing.T) {
+	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes})
 	dir, records := written(t, o, true, fiveFiles()[:14]...)
 	cut := records[12] // the first record of the last file; record 13 follows it
@@ -240,6 +242,7 @@ func TestOpen_ErasesTheTruncatedTail(t *testing.T) {
 // truncates the log at that record, whichever sector is missing.
 func TestOpen_TruncatesATornLastRecord(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes})
 	for name, last := range map[string]*message.Message{
 		"body": newMessage("t", 0, text("torn", 600)),
@@ -448,6 +451,7 @@ func TestLogFile_IsCreatedOnlyOnce(t *testing.T) {
 }
 
 func TestOpen_RejectsACorruptBodyInTheLastRecord(t *testing.T) {
+	t.Parallel()
 	o := small(Options{})
 	s := openStore(t, scratch(t), o)
 	last := put(t, s, newMessage("t", 0, "body"))

@@ -117,7 +117,10 @@ func TestOptions_ExtremeValuesLoseNoMessages(t *testing.T) {
 		for _, value := range []int64{least, most} {
 			minimumDeletes := name == "fileReserved" || name == "maxLogBytes" // by design
 			if value == most || !minimumDeletes {
-				t.Run(fmt.Sprintf("%s=%d", name, value), func(t *testing.T) { keepsAll(t, with(name, value)) })
+				t.Run(fmt.Sprintf("%s=%d", name, value), func(t *testing.T) {
+					t.Parallel()
+					keepsAll(t, with(name, value))
+				})
 			}
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 // The properties may be a part of a larger buffer of the caller's.
 func TestPut_DoesNotWriteBehindTheProperties(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{}))
 	const properties = "DELAY\x0118\x02"
 	buffer := []byte(properties + text("other data", 100))
@@ -21,6 +22,7 @@ func TestPut_DoesNotWriteBehindTheProperties(t *testing.T) {
 }
 
 func TestSnapshot_BelongsToTheCaller(t *testing.T) {
+	t.Parallel()
 	o := small(Options{OnCorruption: CorruptionSkip, RecoverFrom: RecoverFirst})
 	dir, _ := written(t, o, false, newMessage("t", 0, "corrupt"), newMessage("t", 0, "intact"))
 	patch(t, dir, o.CommitLogFileBytes, 0, func(b []byte) { clear(b[:message.BlankBytes]) })

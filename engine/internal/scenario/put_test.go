@@ -14,6 +14,7 @@ import (
 
 // In RocketMQ a record larger than a file wastes two files, is reported as stored, and is lost.
 func TestPut_RejectsARecordLargerThanAFile(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{}))
 	put(t, s, newMessage("t", 0, "first"))
 	before := s.Snapshot().CommitLog
@@ -70,6 +71,7 @@ func TestPutBatch_RejectsABatchLargerThanATransientBuffer(t *testing.T) {
 // message can end the next recovery. Here every accepted topic, and all later messages, survive a
 // restart.
 func TestPut_AcceptsOnlyTopicsThatSurviveARestart(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{}))
 	accepted := 0
 	for _, topic := range []string{
@@ -101,6 +103,7 @@ func TestPut_AcceptsOnlyTopicsThatSurviveARestart(t *testing.T) {
 }
 
 func TestPut_RejectionChangesNothing(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{MaxBodyBytes: 1000}))
 	ok := newMessage("t", 0, "x")
 	other := newMessage("u", 0, "x")
@@ -148,6 +151,7 @@ func TestPut_RejectionChangesNothing(t *testing.T) {
 
 // Prepared and rolled back messages are in the log but in no queue.
 func TestPut_AssignsQueueOffsetsByTransactionState(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{}))
 	for _, c := range []struct {
 		flag message.Transaction
@@ -170,6 +174,7 @@ func TestPut_AssignsQueueOffsetsByTransactionState(t *testing.T) {
 }
 
 func TestPut_StoresIPv4AndIPv6Hosts(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{}))
 	for _, born := range []string{"1.2.3.4:5", "[2001:db8::1]:65535"} {
 		for _, store := range []string{"10.0.0.1:10911", "[::1]:1"} {
@@ -229,6 +234,7 @@ func TestPut_KeepsTheMessageAfterAFlushTimeout(t *testing.T) {
 }
 
 func TestClosedStore_RejectsCallsAndKeepsHeldViews(t *testing.T) {
+	t.Parallel()
 	for _, path := range syncPaths {
 		s := openStore(t, scratch(t), small(Options{SyncPath: path}))
 		p := put(t, s, newMessage("t", 0, "x"))
@@ -266,6 +272,7 @@ func TestClosedStore_RejectsCallsAndKeepsHeldViews(t *testing.T) {
 }
 
 func TestPut_StoresANilBodyAsAnEmptyBody(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{}))
 	empty := put(t, s, &message.Message{Topic: "t", Body: []byte{}})
 	results, err := s.PutBatch([]message.Message{{Topic: "t"}})

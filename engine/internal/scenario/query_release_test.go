@@ -11,6 +11,7 @@ import (
 // A query releases the candidates that it skips and holds the messages that it returns. The 40 keys
 // have the same hash, and the log file of a closed store is unmapped with its last reference.
 func TestQuery_HoldsOnlyWhatItReturns(t *testing.T) {
+	t.Parallel()
 	heap := mmaptest.NewHeap()
 	s := openStore(t, scratch(t), small(withSystem(Options{CommitLogFileBytes: 1 << 20}, heap)))
 	keys := colliding(40)

@@ -53,6 +53,7 @@ func query(t testing.TB, s *Store, topic, key string, limit int, beginMs, endMs 
 // Each query in a batch returns the same messages as it does alone. The test covers full and
 // partial index files, colliding and missing keys, and more queries than are processed at once.
 func TestQuery_SeveralQueriesMatchSingleOnes(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 7, IndexItems: 20}))
 	keys := colliding(3)
 	for i := range 2 * queryGroupSize {
@@ -98,6 +99,7 @@ func queryAll(t testing.TB, s *Store, topic, key string) []int64 {
 // A query result reports how far the log is indexed, and has no more messages than the query's
 // limit.
 func TestQuery_KeepsItsLimitAndReportsIndexProgress(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{}))
 	empty, err := tryQuery(s, Query{Topic: "t", Key: "k", Limit: 10})
 	if err != nil || empty.IndexLastUpdateMs != 0 || empty.IndexLastUpdateOffset != -1 {
@@ -121,6 +123,7 @@ func TestQuery_KeepsItsLimitAndReportsIndexProgress(t *testing.T) {
 // In apache/rocketmq#3613 a query for an unused key returned a message of another topic, whose
 // "topic#key" had the same hash.
 func TestQuery_DistinguishesKeysWithEqualHashes(t *testing.T) {
+	t.Parallel()
 	for _, text := range [][2]string{{"AaTopic", "BB"}, {"BBTopic", "BB"}} {
 		if got, want := message.KeyHash(text[0], text[1]), message.KeyHash("AaTopic", "Aa"); got != want {
 			t.Fatalf("hash of %v is %d, that of AaTopic#Aa %d", text, got, want)
@@ -159,6 +162,7 @@ func colliding(n int) (keys []string) {
 // The limit counts matching messages, not candidates with the same hash. The test spreads 40
 // colliding keys, with three messages each, over several index files.
 func TestQuery_CountsOnlyMatchesTowardsTheLimit(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 7, IndexItems: 50}))
 	keys := colliding(40)
 	want := make(map[string][]int64) // newest first
@@ -188,6 +192,7 @@ func TestQuery_CountsOnlyMatchesTowardsTheLimit(t *testing.T) {
 // In mxsm/rocketmq-rust#10428 a message was returned several times if its keys repeated a word or
 // included its unique key.
 func TestQuery_ReturnsEachMessageOnce(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 3, IndexItems: 4}))
 	a := put(t, s, keyedMessage("t", "", "k k k", "a"))
 	b := put(t, s, keyedMessage("t", "u", "v u", "b"))
@@ -210,6 +215,7 @@ func TestQuery_ReturnsEachMessageOnce(t *testing.T) {
 // In apache/rocketmq#10831 the absolute value of the smallest hash was negative, which gave a slot
 // outside the file.
 func TestQuery_HandlesTheSmallestHashAndNonASCIIKeys(t *testing.T) {
+	t.Parallel()
 	if h := message.StringHash("TopicA#hiuckti"); h != math.MinInt32 {
 		t.Fatalf("hash is %d", h)
 	}
@@ -263,6 +269,7 @@ func removeQueuesAndIndex(t testing.TB, s *Store) {
 // In apache/rocketmq#5174 a query missed a message just after its begin time, because the index
 // rounds times down to whole seconds.
 func TestQuery_RangeIsExactToTheMillisecond(t *testing.T) {
+	t.Parallel()
 	const T = 1_700_000_000_000
 	s := openStore(t, scratch(t), small(Options{}))
 	a := put(t, s, keyedMessage("t", "", "k", "a")).PhysicalOffset
@@ -296,6 +303,7 @@ func TestQuery_RangeIsExactToTheMillisecond(t *testing.T) {
 // A query by time range misses no message if the clock was set back while the index was written,
 // even across index files.
 func TestQuery_RangeIsExactAfterTheClockWasSetBack(t *testing.T) {
+	t.Parallel()
 	const T = 1_700_000_000_000
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 2, IndexItems: 5}))
 	steps := []int64{0, 5000, 9000, 2000, 2500, 12_000, 1, 3000, 100_000, 4000, -7000}
@@ -370,6 +378,7 @@ func TestQuery_StopsAtACorruptLink(t *testing.T) {
 // An index file holds one item less than its size suggests, and in apache/rocketmq#1141 the last
 // key was lost. Here that key goes to the next file.
 func TestIndex_RollsWithoutLosingAKey(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 100, IndexItems: 400}))
 	for i := range 400 {
 		put(t, s, keyedMessage("t", "", fmt.Sprintf("key-%d", i), body(i)))
@@ -389,6 +398,7 @@ func TestIndex_RollsWithoutLosingAKey(t *testing.T) {
 // The transaction state decides where a message is dispatched. A prepared message is found only by
 // key, and a rolled-back message is not found at all.
 func TestDispatch_FollowsTheTransactionState(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{}))
 	want := map[message.Transaction]struct{ queued, indexed bool }{
 		message.TransactionNone: {true, true}, message.TransactionPrepared: {false, true},
@@ -418,6 +428,7 @@ func TestDispatch_FollowsTheTransactionState(t *testing.T) {
 // A read returns an error, not an incomplete result, if the store is closing or the index
 // that it needs is disabled.
 func TestReads_FailWhenClosedOrNotIndexed(t *testing.T) {
+	t.Parallel()
 	reads := func(s *Store) map[string]error {
 		_, get := tryGet(s, "t", 0, 0, 1, nil)
 		_, query := tryQuery(s, Query{Topic: "t", Key: "k", Limit: 1})

@@ -59,6 +59,7 @@ func TestRecovery_AfterAKillIsBoundedByBytes(t *testing.T) {
 // Otherwise a store that keeps crashing would have more to recover each time.
 func TestRecovery_RebuiltEntriesCountTowardTheNextSync(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	o := small(Options{CommitLogFileBytes: 4 << 20, Populate: PopulateNone})
 	o.FlushIntervalConsumeQueue, o.FlushConsumeQueueThoroughInterval = never, never
 	m := unwaited("t", 0, text("large", 100_000))

@@ -16,6 +16,7 @@ import (
 // queue and index files roll. The heap mapper makes their memory visible to the race detector.
 func TestReads_AreSafeDuringPutDispatchAndClose(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for _, o := range []Options{{}, {Flush: FlushSync}, {SyncPath: "pwrite"}} {
 		o.DelayLevels = "0s 1h"
 		o.ConsumeQueueFileBytes, o.IndexSlots, o.IndexItems = 7*consumequeue.EntryBytes, 5, 30

@@ -16,6 +16,7 @@ import (
 // The heap mapper makes the log's memory visible to the race detector.
 func TestStore_IsSafeForConcurrentPutFlushAndClose(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for _, path := range syncPaths {
 		for _, o := range []Options{
 			{SyncPath: path}, {SyncPath: path, Flush: FlushSync},

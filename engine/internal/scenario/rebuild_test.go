@@ -199,6 +199,7 @@ func TestRebuild_ResumesAfterAFailedWrite(t *testing.T) {
 // The keys of the first log record span two index files. When the first file was lost, the index
 // used to look complete, because the second file also starts at that record.
 func TestRebuild_RestoresALostFirstIndexFile(t *testing.T) {
+	t.Parallel()
 	for _, path := range []SyncPath{SyncMsync, SyncPwrite} {
 		t.Run(string(path), func(t *testing.T) {
 			o := small(Options{IndexSlots: 10, IndexItems: 5}) // 4 keys per index file
@@ -222,6 +223,7 @@ func TestRebuild_RestoresALostFirstIndexFile(t *testing.T) {
 // The keys of the last keyed record span two index files, and the second has no other keys. When
 // that file was lost after a clean shutdown, the index used to look complete.
 func TestRebuild_RestoresALostLastIndexFile(t *testing.T) {
+	t.Parallel()
 	for name, lose := range map[string]func(path string) error{
 		"removed":     os.Remove,
 		"cut":         func(path string) error { return os.Truncate(path, 50) },
@@ -254,6 +256,7 @@ func TestRebuild_RestoresALostLastIndexFile(t *testing.T) {
 // the truncation point spans two sectors. It used to be dropped too, although it belongs to the
 // previous record, which was not dispatched again.
 func TestOpen_KeepsTheKeysBeforeALostRecord(t *testing.T) {
+	t.Parallel()
 	o := small(Options{IndexSlots: 10, IndexItems: 100})
 	s := openStore(t, scratch(t), o)
 	put(t, s, keyedMessage("t", "1", strings.Repeat("key ", 20), "body")) // the last item begins at byte 500
@@ -315,6 +318,7 @@ func TestRebuild_RestoresAnIndexFileAfterASkippedRange(t *testing.T) {
 // and shut down cleanly. Open must still truncate it. Otherwise new records reuse the offsets,
 // and the store can no longer be opened with an index.
 func TestPowerCut_TruncatesADisabledIndex(t *testing.T) {
+	t.Parallel()
 	o := small(Options{IndexSlots: 10, IndexItems: 100})
 	s := openStore(t, scratch(t), o)
 	for i := range 15 {
@@ -362,6 +366,7 @@ func TestPowerCut_TruncatesADisabledIndex(t *testing.T) {
 // When the index is lost, the rebuilt files have the same end times as the old
 // ones. If the checkpoint kept the old time, Open would wrongly trust them after a power cut.
 func TestCheckpoint_ResetsTheTimeOfALostIndex(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 10, IndexItems: 5}))
 	for i := range 10 {
 		put(t, s, keyedMessage("t", fmt.Sprint(i), "a b", "body"))
@@ -378,6 +383,7 @@ func TestCheckpoint_ResetsTheTimeOfALostIndex(t *testing.T) {
 }
 
 func TestRebuild_RunsWhenTheIndexIsEnabledLater(t *testing.T) {
+	t.Parallel()
 	dir, o := scratch(t), small(Options{IndexSlots: 10, IndexItems: 20})
 	for _, disabled := range []bool{false, true} {
 		o.DisableIndex = disabled
@@ -393,6 +399,7 @@ func TestRebuild_RunsWhenTheIndexIsEnabledLater(t *testing.T) {
 // checkpoint.
 func TestOpen_DispatchesALogThatGrewWithoutItsQueues(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for _, dispatchedEarlier := range []int{0, 30} {
 		dir, o := storedir.Layout(scratch(t)), small(Options{IndexSlots: 10, IndexItems: 20})
 		s := openStore(t, string(dir), o)
@@ -415,6 +422,7 @@ func TestOpen_DispatchesALogThatGrewWithoutItsQueues(t *testing.T) {
 // In apache/rocketmq#3868 the newest index file was discarded after a kill, but only the last part
 // of the log was indexed again.
 func TestKill_LeavesEveryKeyIndexedOnce(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 100, IndexItems: 400, CommitLogFileBytes: 16 << 10}))
 	for i := range 300 {
 		put(t, s, keyedMessage("t", "", fmt.Sprint("key", i), text(body(i), 120)))
@@ -437,6 +445,7 @@ func TestKill_LeavesEveryKeyIndexedOnce(t *testing.T) {
 
 // In apache/rocketmq#10108 an empty last queue file led to a negative position.
 func TestOpen_AcceptsAnEmptyLastQueueFile(t *testing.T) {
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{ConsumeQueueFileBytes: 10 * consumequeue.EntryBytes}))
 	var tail PutResult
 	for i := range 12 {
@@ -470,6 +479,7 @@ func TestOpen_AcceptsAnEmptyLastQueueFile(t *testing.T) {
 // up to file 3 and the queue up to the middle of file 2. The index is disabled, so that it cannot
 // cause an earlier start.
 func TestOpen_DispatchesMessagesOfEarlierFiles(t *testing.T) {
+	t.Parallel()
 	const size = 16 << 10
 	s := openStore(t, scratch(t), small(Options{
 		DisableIndex:              true,
@@ -563,6 +573,7 @@ func TestOpen_KeepsQueuesConsistentAfterTwoTruncations(t *testing.T) {
 // In apache/rocketmq#678 the checkpoint held the time of unsynced queue entries, so recovery after
 // a power cut did not restore the entries that were lost.
 func TestOpen_RebuildsQueuesThatWereNeverSynced(t *testing.T) {
+	t.Parallel()
 	m := newSeam()
 	s := openUnaudited(t, scratch(t), m.options(Options{
 		ConsumeQueueFileBytes: 300 * consumequeue.EntryBytes,
@@ -695,6 +706,7 @@ func TestDispatch_ResumesAfterADiskError(t *testing.T) {
 // message gets the queue offset that follows from the log.
 func TestPartialQueue_IsCompletedAfterAFullDisk(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for _, rule := range []RecoveryStart{RecoverDurable, RecoverFirst} {
 		for _, killed := range []bool{false, true} {
 			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)

@@ -22,6 +22,7 @@ import (
 // In RocketMQ a second process loads the directory before it tries the lock, and deletes the file
 // that the first process has preallocated.
 func TestOpen_SecondAttemptKeepsThePreallocatedFile(t *testing.T) {
+	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes, FlushInterval: never})
 	dir := scratch(t)
 	s := openStore(t, dir, o)
@@ -96,6 +97,7 @@ func TestOpen_ClearsQueuesAndIndexOfALostLog(t *testing.T) {
 // knows. A lost queue therefore stays lost while another is ahead, and the record at exactly that
 // offset is skipped.
 func TestOpen_DispatchesTheMissingEntriesOfEveryQueue(t *testing.T) {
+	t.Parallel()
 	// drop removes the last entry of a queue that has one file left.
 	drop := func(t *testing.T, dir, queue string) {
 		path := filepath.Join(dir, "consumequeue", queue, segment.FileName(0))
@@ -195,6 +197,7 @@ func TestOpen_FailsUntilTruncatedFilesAreRemoved(t *testing.T) {
 // checkpoint and the removed abort marker claimed that it was durable. Close must sync queues and
 // index first, so that the next Open rebuilds nothing.
 func TestClose_SyncsQueuesAndIndexBeforeRemovingTheAbortMarker(t *testing.T) {
+	t.Parallel()
 	m := newSeam()
 	dir := scratch(t)
 	o := m.options(Options{FlushIntervalConsumeQueue: never, FlushConsumeQueueThoroughInterval: never})

@@ -7,6 +7,7 @@ import (
 )
 
 func TestOpen_ReportsWhatItRecovered(t *testing.T) {
+	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes, RecoverFrom: RecoverFirst})
 	dir, all, _ := corruptStore(t, o, true)
 	s := openStore(t, dir, o)

@@ -29,6 +29,7 @@ func sparseKeys(t *testing.T) (*Store, Options) {
 
 func TestOpen_RebuildsRemovedIndexFilesAfterManyRecordsWithoutKeys(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	s, o := sparseKeys(t)
 	for _, state := range []string{"killed", "closed", "no checkpoint"} {
 		if state != "killed" {
@@ -55,6 +56,7 @@ func TestOpen_RebuildsRemovedIndexFilesAfterManyRecordsWithoutKeys(t *testing.T)
 
 // A search for keys would meet the corrupt first record, and the index would be rebuilt.
 func TestOpen_DoesNotSearchTheLogIfNoIndexFileIsMissing(t *testing.T) {
+	t.Parallel()
 	s, o := sparseKeys(t)
 	stopService(s, "checkpoint")
 	put(t, s, keyedMessage("t", "", "all", "starts a file that the checkpoint does not cover"))

@@ -98,6 +98,7 @@ func TestRepair_KeepsTheNextOffsetOfAnExpiredQueue(t *testing.T) {
 }
 
 func TestRepair_RejectsAQueueOffsetThatWouldHideEarlierMessages(t *testing.T) {
+	t.Parallel()
 	o := small(Options{})
 	dir, records := written(t, o, false, fiveFiles()...)
 	const queueOffsetAt = 20

@@ -126,6 +126,7 @@ func TestRelease_OfCopiesKeepsOtherReadersReferences(t *testing.T) {
 }
 
 func TestResult_ReuseReleasesOnlyThePreviousMessages(t *testing.T) {
+	t.Parallel()
 	s, all := storeForRetention(t, Options{}, 3)
 	second := all[slices.IndexFunc(all, func(p PutResult) bool {
 		return p.PhysicalOffset >= s.Options().CommitLogFileBytes
@@ -157,6 +158,7 @@ func TestResult_ReuseReleasesOnlyThePreviousMessages(t *testing.T) {
 }
 
 func TestResult_CopiesThatAreReusedDoNotShareMessages(t *testing.T) {
+	t.Parallel()
 	s, _ := storeForRetention(t, Options{}, 2)
 	for _, releaseFirst := range []bool{false, true} {
 		var a GetResult
@@ -181,6 +183,7 @@ func TestResult_CopiesThatAreReusedDoNotShareMessages(t *testing.T) {
 
 // The heap mapper lets the race detector see the bytes of the log.
 func TestRelease_IsSafeConcurrently(t *testing.T) {
+	t.Parallel()
 	heap := mmaptest.NewHeap()
 	s, _ := storeForRetention(t, withSystem(Options{}, heap), 2)
 	var other, r GetResult
@@ -267,6 +270,7 @@ func TestCopyAndRelease_ReportsFault(t *testing.T) {
 }
 
 func TestReads_RejectLimitBelowOne(t *testing.T) {
+	t.Parallel()
 	s, _ := storeForRetention(t, Options{}, 2)
 	for _, limit := range []int{0, -5} {
 		r, err := tryGet(s, "t", 0, 3, limit, nil)

@@ -40,6 +40,7 @@ func checkDelivers(t *testing.T, s *Store, want []string) {
 }
 
 func TestDeleteOldest_KeepsDelayedMessagesOnAFullDiskWithoutForcedDeletion(t *testing.T) {
+	t.Parallel()
 	disk := &fakeDisk{}
 	s, want := withDelayedInOldestFile(t, thresholds(Options{DisableCleanFileForcibly: true}, disk))
 	disk.shrinkTo(s)

@@ -10,6 +10,7 @@ import (
 
 func TestMaxLogBytes_LeavesMostOfTheLimit(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	const file = 16 << 10
 	for _, limit := range []int64{2 * file, 3*file - 1, 5 * file} {
 		s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: file, MaxLogBytes: limit}))
@@ -35,6 +36,7 @@ func TestResolve_FitsTheDefaultFilesToMaxLogBytes(t *testing.T) {
 }
 
 func TestOpen_RejectsATooSmallLimitOnlyForANewStore(t *testing.T) {
+	t.Parallel()
 	old, _ := storeForRetention(t, Options{}, 1)
 	noErrors(t, old.Close())
 	var log warnings

@@ -95,6 +95,7 @@ func TestSnapshot_SaysWhyPutsWait(t *testing.T) {
 }
 
 func TestSnapshot_TimesSyncsDirectReadsAndRecovery(t *testing.T) {
+	t.Parallel()
 	o := withMapper(Options{ColdRead: ColdDirect, ColdAfterBytes: 10_000}, new(reading))
 	s := openStore(t, scratch(t), small(o))
 	m := newMessage("t", 0, text("large", 9000))

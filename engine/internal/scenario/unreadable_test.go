@@ -18,6 +18,7 @@ import (
 // Readers used to skip a message that was temporarily unreadable, and never saw it. The test
 // truncates a log file externally and then restores it.
 func TestGet_LosesNoMessageAfterAFailedRead(t *testing.T) {
+	t.Parallel()
 	const size = 64 << 10
 	for _, how := range coldReads {
 		t.Run(string(how), func(t *testing.T) {
@@ -76,6 +77,7 @@ func TestGet_LosesNoMessageAfterAFailedRead(t *testing.T) {
 // A delayed message whose record is unreadable when it is due is delivered later, and the following
 // messages wait for it.
 func TestDelay_LosesNoMessageAfterAFailedRead(t *testing.T) {
+	t.Parallel()
 	const size = 64 << 10
 	s := openUnaudited(t, scratch(t), small(Options{CommitLogFileBytes: size}), "parts of its files cannot be read")
 	d := partsOf(s).Delivery

@@ -36,6 +36,7 @@ func within(t testing.TB, done <-chan error) (err error) {
 }
 
 func TestWait_ReturnsWhenTheMessageIsReadable(t *testing.T) {
+	t.Parallel()
 	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		t.Run(string(flush), func(t *testing.T) {
 			s := openStore(t, scratch(t), small(Options{Flush: flush}))
@@ -68,6 +69,7 @@ func TestWait_ReturnsWhenTheMessageIsReadable(t *testing.T) {
 
 func TestWait_EndsOnCancelOrClose(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{}))
 	put(t, s, newMessage("t", 0, "body"))
 	reason := errors.New("cancelled by the test")
@@ -132,6 +134,7 @@ func TestWait_ReturnsForTheMessagesOfADeletedTopic(t *testing.T) {
 // message once, in order.
 func TestWait_LosesNoWakeUp(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	const queues, readersEach, messages = 2, 3, 300
 	for _, o := range []Options{{}, {Flush: FlushSync}, {SyncPath: "pwrite"}} {
 		m := newSeam() // makes the log's memory visible to the race detector

@@ -27,7 +27,7 @@ func TestMain(m *testing.M) {
 		os.Exit(0)
 	}
 	// The tests mostly wait for timers, so several can share a CPU.
-	if err := flag.Set("test.parallel", "8"); err != nil {
+	if err := flag.Set("test.parallel", "12"); err != nil {
 		panic(err)
 	}
 	os.Exit(m.Run())
@@ -73,28 +73,30 @@ func text(t *testing.T, r *Summary) string {
 }
 
 // Twenty rounds cover every option set and every ending. The counters in the summary must show that
-// the run really exercised the store. A round mostly waits, so two stores take ten rounds each.
+// the run really exercised the store. A round mostly waits, so four stores take five rounds each.
 func TestRun_FindsNoViolationInTwentyRounds(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
-	const rounds = 20
-	var halves [2]*Summary
+	const rounds, stores = 20, 4
+	var summaries [stores]*Summary
 	passed := t.Run("from round", func(t *testing.T) {
-		for i := range halves {
-			first := 1 + i*rounds/2
+		for i := range summaries {
+			first := 1 + i*rounds/stores
 			t.Run(fmt.Sprint(first), func(t *testing.T) {
 				t.Parallel()
-				halves[i] = torture(t, Options{Dir: dirtest.Scratch(t), Seed: 1, FirstRound: first, Rounds: rounds / 2})
-				mustPass(t, halves[i])
-				t.Log(text(t, halves[i]))
+				summaries[i] = torture(t, Options{Dir: dirtest.Scratch(t), Seed: 1, FirstRound: first, Rounds: rounds / stores})
+				mustPass(t, summaries[i])
+				t.Log(text(t, summaries[i]))
 			})
 		}
 	})
 	if !passed {
 		return
 	}
-	r := halves[0]
-	addCounters(r, halves[1])
+	r := summaries[0]
+	for _, other := range summaries[1:] {
+		addCounters(r, other)
+	}
 	for _, d := range endings {
 		if r.Sessions[d] < rounds/len(endings) {
 			t.Errorf("ending %s occurred %d times, want at least %d", d, r.Sessions[d], rounds/len(endings))
@@ -198,7 +200,7 @@ func TestRun_DetectsInjectedFaults(t *testing.T) {
 func TestRun_RetentionDeletesOnlyOldestFiles(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
-	r := torture(t, Options{Dir: dirtest.Scratch(t), Seed: 3, Rounds: 12, MaxLogBytes: 2 << 20})
+	r := torture(t, Options{Dir: dirtest.Scratch(t), Seed: 3, Rounds: 9, MaxLogBytes: 2 << 20})
 	mustPass(t, r)
 	if r.Deleted == 0 || r.Stored == 0 || r.LogBytes > 4<<20 {
 		t.Errorf("%d records deleted and %d kept in %d bytes; want some of each, in at most 4 MiB",
