@@ -85,7 +85,7 @@ func explainFailure(name string, e segment.Effect) (reason, remedy string) {
 		if e.Worked > 0 {
 			return "the kernel could allocate only a few", "free some memory, or raise its limit"
 		}
-		return "the file system has no large folios", "use XFS, or default ext4 on Linux 6.16+"
+		return "the file system does not provide them", "use XFS, or default ext4 on Linux 6.16+"
 	case TechniquePrefaulting:
 		if unsupported {
 			return "the kernel has no MADV_POPULATE_WRITE", "use Linux 5.14 or later"

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"commitlab/engine/fsutil"
 	"commitlab/engine/mmap"
@@ -88,33 +89,22 @@ func Open(path string, base int64, o *Options) (*File, error) {
 	return f, nil
 }
 
-// warm touches and locks the pages of a new file, as the options specify. If huge pages were
-// requested, it also records whether the kernel provided them.
-func (f *File) warm(o *Options) (err error) {
-	wantsHugePages := o.preparesWholeFile() && o.WriteAdvice == AdviseHugePage
-	faultIn := func() (touched bool) {
-		touched, err = f.touchAndLock(o)
-		return touched
-	}
-	o.OptionalCalls.touchAndCheckHuge(wantsHugePages, f.size, faultIn)
-	return err
-}
-
-// touchAndLock applies WarmUp and MemoryLock, and reports whether either has faulted the pages in.
-// A failure to lock is only recorded, because the file works without the lock.
-func (f *File) touchAndLock(o *Options) (touched bool, err error) {
+// warm applies WarmUp and MemoryLock to a new file. A failure to lock is only recorded, because the
+// file works without the lock. Whichever step faults the pages in also checks for huge pages.
+func (f *File) warm(o *Options) error {
 	if o.WarmUp {
-		if err := f.touchPages(); err != nil {
-			return false, fmt.Errorf("warm up %s: %w", f.Path(), errors.Join(err, f.DiagnoseFault(f.size)))
+		if err := f.touchPages(o); err != nil {
+			return fmt.Errorf("warm up %s: %w", f.Path(), errors.Join(err, f.DiagnoseFault(f.size)))
 		}
 	}
-	locked := false
 	if o.MemoryLock {
-		lockErr := f.lockPages()
-		o.OptionalCalls.recordCheck(MemoryLock, lockErr)
-		locked = o.OptionalCalls.Record("mlock", lockErr, "pages stay unlocked")
+		o.OptionalCalls.touchAndCheckHuge(o.WriteAdvice == AdviseHugePage && !o.WarmUp, f.size, func() bool {
+			err := f.lockPages()
+			o.OptionalCalls.recordCheck(MemoryLock, err)
+			return o.OptionalCalls.Record("mlock", err, "pages stay unlocked")
+		})
 	}
-	return o.WarmUp || locked, nil
+	return nil
 }
 
 // lockPages locks the file's pages in memory. It returns an error instead if two such files, the
@@ -145,10 +135,15 @@ func (f *File) populate(off, n int64, o *Options) bool {
 }
 
 // touchPages writes a zero byte to every page of a new file, to fault the pages in.
-func (f *File) touchPages() (err error) {
+func (f *File) touchPages(o *Options) (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	for off := int64(0); off < f.size; off += pageBytes {
-		f.data[off] = 0
+	for piece := range slices.Chunk(f.data[:f.size], hugePageBytes) {
+		o.OptionalCalls.touchAndCheckHuge(o.WriteAdvice == AdviseHugePage, int64(len(piece)), func() bool {
+			for off := int64(0); off < int64(len(piece)); off += pageBytes {
+				piece[off] = 0
+			}
+			return true
+		})
 	}
 	return nil
 }

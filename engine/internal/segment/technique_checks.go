@@ -72,10 +72,11 @@ func (o *OptionalCalls) touchAndCheckHuge(expectHuge bool, n int64, touch func()
 	}
 	faults := mmap.CountFaults(func() { touched = touch() })
 	if touched && faults > 0 { // without a fault, nothing is known
-		smallPageCount := n / int64(os.Getpagesize())
-		// Small pages take about one fault each, so fewer than half as many indicate huge pages.
-		gotHugePages := 2*faults < smallPageCount
-		o.recordEffect(HugePages, gotHugePages)
+		// A huge page takes one fault to read and one to write, and the thread may have others.
+		// Smaller folios take at least one each, as the eight that Btrfs uses for the same bytes.
+		const maxFaultsPerHugePage = 4
+		smallPagesAtEnd := n % hugePageBytes / pageBytes
+		o.recordEffect(HugePages, faults <= n/hugePageBytes*maxFaultsPerHugePage+smallPagesAtEnd)
 	}
 	return touched
 }
