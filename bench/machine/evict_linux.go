@@ -12,7 +12,8 @@ import (
 )
 
 // A sweep handles the log in pieces of this size, and pauses after each. It thus covers about
-// 1 GiB per second, and never keeps a CPU for long.
+// 1 GiB per second, and never keeps a CPU for long. Faster sweeps would drop pages that were read
+// ahead before their reader gets to them.
 const (
 	pieceBytes = 4 << 20
 	piecePause = 4 * time.Millisecond
@@ -26,16 +27,22 @@ type piece struct {
 }
 
 // sweep counts the cached bytes of the log from its end, and evicts whatever exceeds the limit. It
-// returns early if e is stopped.
+// also records whether eviction has fallen behind. It returns early if e is stopped.
 func (e *Evictor) sweep() error {
 	pieces, err := piecesIn(e.dir)
 	if err != nil {
 		return err
 	}
+	began := time.Now()
 	room := e.cacheBytes
+	var logBytes, oldBytes int64 // the old part of the log should not be cached
 	for _, p := range slices.Backward(pieces) {
 		cached := p.cachedBytes()
 		room -= cached
+		logBytes += int64(p.length)
+		if room < 0 {
+			oldBytes += int64(p.length)
+		}
 		if room < 0 && cached > 0 && p.evict() {
 			if p.cachedBytes() == 0 {
 				e.worked.Store(true)
@@ -44,8 +51,14 @@ func (e *Evictor) sweep() error {
 			}
 		}
 		if !e.pause(piecePause) {
-			break
+			return nil
 		}
+	}
+	// Eviction is behind if most of the old part was cached, unless that part is too small to matter.
+	if excess := -room; excess > oldBytes/2 && excess > logBytes/8 {
+		e.timeBehind.Add(int64(time.Since(began)))
+	} else {
+		e.timeOnTarget.Add(int64(time.Since(began)))
 	}
 	return nil
 }

@@ -3,6 +3,7 @@ package machine
 import (
 	"bytes"
 	"errors"
+	"hash/crc32"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"commitlab/bench/machine/host"
+	"commitlab/bench/result"
 	"commitlab/engine/fsutil"
 )
 
@@ -108,5 +110,36 @@ func TestEvictor_ReportsPagesThatCannotBeEvicted(t *testing.T) {
 	e := &Evictor{dir: dir}
 	if err := e.sweep(); err != nil || e.Shortfalls() == nil {
 		t.Errorf("got the error %v and the shortfalls %v, want only a shortfall", err, e.Shortfalls())
+	}
+}
+
+func TestEvictor_ReportsAStoreThatRefillsTheCache(t *testing.T) {
+	dir := t.TempDir()
+	if host.VolumeOf(dir).FileSystem == "tmpfs" {
+		t.Skip("needs a temporary directory on a disk")
+	}
+	var files [][]byte
+	for _, name := range []string{"0", "1", "2", "3"} {
+		files = append(files, mapLogFile(t, dir, name, false))
+	}
+	e := &Evictor{dir: dir, cacheBytes: evictedFileBytes}
+	e.worked.Store(true) // a single sweep may leave a few pages
+	for _, c := range []struct {
+		name       string
+		read       [][]byte
+		wantUnfair bool
+	}{
+		{"while the log is filled", files, false},
+		{"with all old files read", files, true},
+		{"with one old file read", files[:1], false},
+	} {
+		for _, data := range c.read {
+			crc32.ChecksumIEEE(data)
+		}
+		must(t, e.sweep())
+		run := result.Run{NotInEffect: e.Shortfalls()}
+		if run.RanWithout(result.FairMemoryLimit) != c.wantUnfair {
+			t.Errorf("%s: got %v, want an unfair limit: %t", c.name, run.NotInEffect, c.wantUnfair)
+		}
 	}
 }

@@ -20,6 +20,10 @@ type Shortfall struct {
 // MemoryLimit is the Feature of a Shortfall if memory could not be limited.
 const MemoryLimit = "memory limit"
 
+// FairMemoryLimit is the Feature of a Shortfall if a store kept far more cached than its limit.
+// Comparisons with that store get no verdict.
+const FairMemoryLimit = "fair memory limit"
+
 // Error returns the shortfall in one line, without the configurations.
 func (s Shortfall) Error() string { return "no " + s.Feature + ": " + s.Reason + "; " + s.Remedy }
 
