@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"commitlab/bench/internal/benchtest"
+	"commitlab/bench/internal/configs"
 	"commitlab/engine"
 )
 
@@ -21,7 +22,7 @@ type store struct {
 func newStore(b *testing.B, options engine.Options) *store {
 	// On standard error, a warning would land in the middle of a result line.
 	options.Logger = slog.New(slog.NewTextHandler(b.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
-	s := &store{b: b, dir: benchtest.Dir(b), options: options}
+	s := &store{b: b, dir: benchtest.Dir(b), options: configs.IgnoreDiskUsage(options)}
 	s.open()
 	b.Cleanup(func() {
 		for _, t := range s.Techniques() {

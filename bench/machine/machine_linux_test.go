@@ -247,7 +247,8 @@ func TestParsePressure_RoundTripsAndRejectsNonsense(t *testing.T) {
 func TestMeter_CountsTheStoreAndTheDevice(t *testing.T) {
 	dir := t.TempDir()
 	meter := NewMeter(dir, nil)
-	store := exec.Command("dd", "if=/dev/zero", "of="+filepath.Join(dir, "file"), "bs=1M", "count=4", "conv=fsync")
+	// The file system may compress zeros.
+	store := exec.Command("dd", "if=/dev/urandom", "of="+filepath.Join(dir, "file"), "bs=1M", "count=4", "conv=fsync")
 	before := meter.Read(0)
 	must(t, store.Start())
 	statFile := fmt.Sprint("/proc/", store.Process.Pid, "/stat")

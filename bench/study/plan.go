@@ -92,7 +92,8 @@ func describeWorkload(w workload.Spec) (result.Workload, error) {
 }
 
 // planMachine returns an error if the workload is too large for p.Machine. It also adds warnings to
-// p: if syncs would not be durable, and if the memory limit cannot be applied.
+// p: if syncs would not be durable, if the disk is too full for a store, and if the memory limit
+// cannot be applied.
 func (s Spec) planMachine(p *result.Study, w workload.Spec) error {
 	facts := p.Machine
 	if !slices.ContainsFunc(p.Disks, isRealDisk) {
@@ -102,12 +103,32 @@ func (s Spec) planMachine(p *result.Study, w workload.Spec) error {
 		const notDurable = "synchronous appends are not durable on %s; choose a directory on a disk with --dir"
 		p.Notes = append(p.Notes, fmt.Sprintf(notDurable, facts.Dir.FileSystem))
 	}
+	p.Notes = append(p.Notes, fullDiskNotes(p.Configs, facts.Dir.UsedPercent(w.DiskBytes()))...)
 	limitNotApplied, fitErr := checkFit(w, facts, p.Configs)
 	startsStores := slices.ContainsFunc(s.Configs, func(c Config) bool { return c.Target == "" })
 	if startsStores { // the memory limit never applies to a running broker
 		p.NotInEffect = limitNotApplied
 	}
 	return fitErr
+}
+
+// fullDiskNotes warns of the stores that behave differently on a disk with the given usage, however
+// many bytes are free. No setting raises these two limits.
+func fullDiskNotes(configs []result.Config, usedPercent int) (notes []string) {
+	for _, c := range configs {
+		var effect string
+		switch base, _ := findBase(c.Base); { // other stores have no base
+		case base.kind == javaStore && usedPercent > 90:
+			effect = "above 90 % RocketMQ rejects all appends after its first minute"
+		case base.kind == engineStore && usedPercent > 98:
+			effect = "above 98 % the appends of the Go store wait for each deletion"
+		default:
+			continue
+		}
+		const note = "the disk will be up to %d %% full, and %s; free some space, or choose another disk with --dir"
+		notes = result.AppendNew(notes, fmt.Sprintf(note, usedPercent, effect))
+	}
+	return notes
 }
 
 // planConfigs adds the resolved configurations and their notes to p. It reports all invalid

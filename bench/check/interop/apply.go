@@ -3,6 +3,7 @@ package interop
 import (
 	"fmt"
 
+	"commitlab/bench/internal/configs"
 	"commitlab/engine"
 	"commitlab/engine/message"
 )
@@ -31,7 +32,7 @@ func (h Header) Options(o engine.Options) engine.Options {
 		o.ConsumeQueueExt = true
 		o.ConsumeQueueExtFileBytes = h.ConsumeQueueExtFileBytes
 	}
-	return o
+	return configs.IgnoreDiskUsage(o)
 }
 
 // Apply runs the test script's operations on the store in order, skipping those that the given

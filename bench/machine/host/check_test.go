@@ -68,7 +68,7 @@ func TestCheck_ReportsEachBadCondition(t *testing.T) {
 		{"network", func(f *Facts) { f.Dir.FileSystem = "nfs4" }, Problem, "nfs4"},
 		{"rotating", func(f *Facts) { f.Dir.Rotational, f.Dir.Device = "yes", "sda" }, Warning, "sda is a rotating"},
 		{"full disk", func(f *Facts) { f.Dir.AvailableBytes = gib }, Problem, "1 GiB of disk"},
-		{"nearly full disk", func(f *Facts) { f.Dir.AvailableBytes = 50 * gib }, Warning, "95 % full"},
+		{"nearly full disk", func(f *Facts) { f.Dir.UsedBytes, f.Dir.AvailableBytes = 950*gib, 50*gib }, Warning, "95 % full"},
 		{"discard", func(f *Facts) { f.Dir.MountOptions = "discard,rw" }, Warning, "with discard"},
 		{"discard=async", func(f *Facts) { f.Dir.MountOptions = "discard=async,rw" }, Warning, "with discard"},
 		{"sync", func(f *Facts) { f.Dir.MountOptions = "rw,sync" }, Warning, "with sync"},

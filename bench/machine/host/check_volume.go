@@ -67,15 +67,14 @@ func (c *findings) checkDisk() {
 		"each sync waits for a rotation of the disk, so the results do not apply to SSDs",
 		"choose a directory on an SSD with --dir")
 	if v.TotalBytes > 0 { // 0 means unknown
-		freeShare := float64(v.AvailableBytes) / float64(v.TotalBytes)
 		switch {
 		case v.AvailableBytes < 4*gib:
 			c.add(Problem, "only "+human.Size(v.AvailableBytes)+" of disk space is available",
 				"a run may use only half of the free space, so only the smaller workloads fit",
 				"free up disk space, choose another directory with --dir, or use a workload with a smaller log")
-		case freeShare < 0.10:
-			c.add(Warning, fmt.Sprintf("the disk is %.0f %% full", 100*(1-freeShare)),
-				"on a nearly full disk, block allocation is slower and more fragmented, and the store rejects puts above 90 % usage",
+		case v.UsedPercent(0) > 90:
+			c.add(Warning, fmt.Sprintf("the disk is %d %% full", v.UsedPercent(0)),
+				"on a nearly full disk, block allocation is slower and more fragmented, and RocketMQ rejects appends above 90 % usage",
 				"free up disk space, or choose another directory with --dir")
 		}
 	}
@@ -83,7 +82,7 @@ func (c *findings) checkDisk() {
 		fmt.Sprintf("disk %s has a read-ahead of %d KiB", v.Device, v.ReadAheadKiB),
 		"a page fault in a mapped file fills the whole read-ahead range at once, which blocks that CPU for "+
 			"several milliseconds and causes latency spikes unless the store turns read-ahead off",
-		fmt.Sprintf("echo 128 > /sys/block/%s/queue/read_ahead_kb, or compare with --set advise=random", v.Device))
+		fmt.Sprintf("echo 128 > /sys/%s, or compare with --set advise=random", v.ReadAheadFile))
 }
 
 func (c *findings) checkMountOptions() {

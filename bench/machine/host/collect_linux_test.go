@@ -95,11 +95,15 @@ func TestCollect_ParsesProcAndSys(t *testing.T) {
 		"devices/pci/nvme0n1/queue/write_cache":                       "write back\n",
 		"devices/pci/nvme0n1/queue/read_ahead_kb":                     "4096\n",
 		"bus/virtio/drivers/virtio_balloon/virtio0/features":          "0110010100000000\n",
+		"fs/btrfs/1234/bdi/read_ahead_kb":                             "8192\n",
+		"fs/btrfs/1234/devices/nvme0n1p4":                             "",
+		"devices/pci/nvme0n1/nvme0n1p4/partition":                     "4\n",
 		"devices/pci/nvme0n1/device/model":                            "Fast Disk\n",
 		"devices/pci/nvme0n1/nvme0n1p2/partition":                     "2\n",
 	})
 	links := map[string]string{
 		"dev/block/259:2": "devices/pci/nvme0n1/nvme0n1p2",
+		"dev/block/259:4": "devices/pci/nvme0n1/nvme0n1p4",
 		"block/nvme0n1":   "devices/pci/nvme0n1",
 	}
 	for link, target := range links {
@@ -129,7 +133,8 @@ func TestCollect_ParsesProcAndSys(t *testing.T) {
 		StealFraction: 0.1, MemoryBytes: 1 << 20, AvailableBytes: 512 << 10, SwapBytes: 256 << 10,
 		THP: "always", THPShmem: "never", FreePageReporting: true, DirtyRatio: "20", MaxMapCount: 65530,
 		Dir: Volume{FileSystem: "ext4", Source: "/dev/nvme0n1p2", Device: "nvme0n1", DeviceModel: "Fast Disk",
-			Rotational: "no", Scheduler: "mq-deadline", WriteCache: "write back", ReadAheadKiB: 4096, Journal: "yes"},
+			Rotational: "no", Scheduler: "mq-deadline", WriteCache: "write back", Journal: "yes",
+			ReadAheadKiB: 4096, ReadAheadFile: "block/nvme0n1/queue/read_ahead_kb"},
 	}
 	unknown := f.Unknown
 	f.Unknown = nil
@@ -138,6 +143,10 @@ func TestCollect_ParsesProcAndSys(t *testing.T) {
 	}
 	if len(unknown) != 6 || !strings.HasPrefix(unknown[0], "vm.dirty_background_ratio: ") {
 		t.Errorf("Unknown is %q, want the six settings that are missing from the fake tree", unknown)
+	}
+
+	if s.readDevice("259:4"); f.Dir.ReadAheadKiB != 8192 {
+		t.Errorf("the read-ahead of a Btrfs partition is %d KiB, want the file system's 8192", f.Dir.ReadAheadKiB)
 	}
 
 	f.Dir.Source = "/dev/nvme0n1p3"

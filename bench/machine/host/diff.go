@@ -18,7 +18,7 @@ type Difference struct {
 // volatileFacts lists the machine properties that change constantly, such as free memory. They are
 // ignored when two machines are compared.
 var volatileFacts = map[string]bool{
-	"available_bytes": true, "dir.available_bytes": true, "dir.path": true,
+	"available_bytes": true, "dir.available_bytes": true, "dir.used_bytes": true, "dir.path": true,
 	"steal_fraction": true, "unknown": true,
 }
 

@@ -1,5 +1,7 @@
 package host
 
+import "math"
+
 // Facts describes the machine, the process and the store directory of a benchmark run. A fact that
 // could not be read keeps its zero value. Unknown lists the failures, except for files in /sys.
 type Facts struct {
@@ -75,9 +77,21 @@ type Volume struct {
 	Scheduler      string `json:"scheduler,omitempty"`  // active I/O scheduler
 	WriteCache     string `json:"write_cache,omitempty"`
 	ReadAheadKiB   uint64 `json:"read_ahead_kib,omitempty"`
+	ReadAheadFile  string `json:"-"`                 // the file that sets it, relative to /sys
 	Journal        string `json:"journal,omitempty"` // "yes", "no", or "" if unknown
 	TotalBytes     uint64 `json:"total_bytes,omitempty"`
 	AvailableBytes uint64 `json:"available_bytes,omitempty"`
+	UsedBytes      uint64 `json:"used_bytes,omitempty"`
+}
+
+// UsedPercent returns how full v is after addedBytes more are written, or 0 if that is unknown. Like
+// df and RocketMQ, it rounds up and leaves out the blocks that are reserved for root.
+func (v Volume) UsedPercent(addedBytes float64) int {
+	usable := float64(v.UsedBytes + v.AvailableBytes)
+	if usable == 0 {
+		return 0
+	}
+	return int(math.Ceil(100 * (float64(v.UsedBytes) + addedBytes) / usable))
 }
 
 // CgroupLimits holds the CPU and memory limits of the process's cgroup. Zero means no limit.

@@ -2,7 +2,9 @@ package host
 
 import (
 	"fmt"
+	"io/fs"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -33,6 +35,7 @@ func (s *source) readVolume(dir string) {
 	if usage, err := fsutil.Usage(dir); s.succeeded("volume", err) {
 		s.Dir.TotalBytes = usage.Total
 		s.Dir.AvailableBytes = usage.Available
+		s.Dir.UsedBytes = usage.Total - min(usage.Free, usage.Total)
 	}
 	s.Dir.ReadOnly = unix.Access(dir, unix.W_OK) != nil
 	mounts, err := procfs.GetMounts()
@@ -116,6 +119,7 @@ func (s *source) readDevice(number string) {
 	if err != nil {
 		return
 	}
+	partition := filepath.Base(deviceDir)
 	if exists(filepath.Join(deviceDir, "partition")) {
 		deviceDir = filepath.Dir(deviceDir) // the settings belong to the whole disk, not the partition
 	}
@@ -125,8 +129,19 @@ func (s *source) readDevice(number string) {
 	s.Dir.Rotational = map[string]string{"0": "no", "1": "yes"}[s.readSysFile("block", name, "queue/rotational")]
 	s.Dir.Scheduler = bracketedChoice(s.readSysFile("block", name, "queue/scheduler"))
 	s.Dir.WriteCache = s.readSysFile("block", name, "queue/write_cache")
+	s.Dir.ReadAheadFile = s.readAheadFile(name, partition)
 	// An unreadable file gives 0, which means unknown.
-	s.Dir.ReadAheadKiB, _ = strconv.ParseUint(s.readSysFile("block", name, "queue/read_ahead_kb"), 10, 64)
+	s.Dir.ReadAheadKiB, _ = strconv.ParseUint(s.readSysFile(s.Dir.ReadAheadFile), 10, 64)
+}
+
+// readAheadFile returns the file below /sys that sets the read-ahead for a partition of a disk.
+// Btrfs ignores the disk's setting, and has its own.
+func (s *source) readAheadFile(disk, partition string) string {
+	members, _ := fs.Glob(os.DirFS(s.sysRoot), "fs/btrfs/*/devices/"+partition) // an invalid pattern matches nothing
+	if len(members) > 0 {
+		return filepath.Join(members[0], "../../bdi/read_ahead_kb")
+	}
+	return filepath.Join("block", disk, "queue/read_ahead_kb")
 }
 
 // journal returns "yes" if the file system has a journal or is copy-on-write, "no" if it has

@@ -40,7 +40,7 @@ var optionDocs = map[string]string{
 	"indexItems": "Number of entries in each index file.",
 	"indexTags":  "Indexes messages by their tags as well as their keys, as RocketMQ does since 5.4.",
 
-	"diskWarningPercent": "Disk usage above which puts are rejected.",
+	"diskWarningPercent": "Disk usage above which puts are rejected. The lab sets it to 100.",
 	"cleanInterval":      "Time between retention passes and between checks of disk usage.",
 	"destroyForceAfter":  "How long readers may hold a deleted file before its contents are replaced with zeros.",
 

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"commitlab/bench/internal/configs"
 	"commitlab/bench/machine"
 	"commitlab/bench/result"
 	"commitlab/bench/target"
@@ -83,6 +84,7 @@ func (s *store) options(setup target.Setup, events *target.Events) (engine.Optio
 			}
 		},
 	}
+	o = configs.IgnoreDiskUsage(o)
 	if setup.Sync {
 		o.Flush = engine.FlushSync
 	}

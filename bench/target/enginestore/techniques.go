@@ -4,6 +4,7 @@ import (
 	"errors"
 	"log/slog"
 
+	"commitlab/bench/internal/configs"
 	"commitlab/bench/result"
 	"commitlab/engine"
 	"commitlab/engine/message"
@@ -37,12 +38,12 @@ func RequestedTechniques(config string, overrides map[string]string) (techniques
 // It returns the missing features, each with a reason and a remedy. It writes a small store in the
 // empty directory dir, which the caller must remove.
 func Probe(dir string) (missing []result.Shortfall, err error) {
-	store, err := engine.Open(dir, engine.Options{
+	store, err := engine.Open(dir, configs.IgnoreDiskUsage(engine.Options{
 		CommitLogFileBytes: 8 << 20,
 		WarmUp:             true,
 		DisableIndex:       true,
 		Logger:             slog.New(slog.DiscardHandler),
-	})
+	}))
 	if err != nil {
 		return nil, err
 	}

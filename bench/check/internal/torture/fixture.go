@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"commitlab/bench/internal/configs"
 	"commitlab/engine"
 	"commitlab/engine/audit"
 	"commitlab/engine/enginetest"
@@ -42,9 +43,7 @@ type fixtureMessage struct {
 func operatorOptions() engine.Options {
 	o := engine.Options{Logger: slog.New(slog.DiscardHandler)}
 	o.DelayLevels = "1h 2h"
-	// Disk usage must not cause any deletion.
-	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
-	return o
+	return configs.IgnoreDiskUsage(o)
 }
 
 // writeFixture replaces dir with a new store of random messages: first expired ones, then recent

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"commitlab/bench/internal/configs"
 	"commitlab/engine"
 )
 
@@ -89,7 +90,7 @@ func optionsOf(name string, seed uint64, maxLogBytes int64, overrides Overrides)
 	o.CleanInterval = 20 * time.Millisecond
 	o.DeleteFileInterval = time.Millisecond
 	o.DisableCleanFileForcibly = true
-	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
+	o = configs.IgnoreDiskUsage(o)
 
 	o.Logger = slog.New(slog.NewTextHandler(io.Discard, nil)) // warnings are expected after crashes
 	return o, nil
