@@ -18,6 +18,7 @@ func openTemp(o engine.Options) (*engine.Store, func()) {
 	dir, err := os.MkdirTemp("", "store")
 	check(err)
 	o.CommitLogFileBytes, o.IndexSlots, o.IndexItems = 1<<20, 1000, 4000
+	o.DiskWarningPercent = 100 // accept puts even if the disk is more than 90 % full
 	o.Logger = slog.New(slog.DiscardHandler)
 	store, err := engine.Open(dir, o)
 	check(err)
@@ -75,7 +76,12 @@ func ExampleStore_Follow() {
 	dir, err := os.MkdirTemp("", "store")
 	check(err)
 	defer os.RemoveAll(dir)
-	options := engine.Options{CommitLogFileBytes: 1 << 20, DisableIndex: true, Logger: slog.New(slog.DiscardHandler)}
+	options := engine.Options{
+		CommitLogFileBytes: 1 << 20,
+		DisableIndex:       true,
+		DiskWarningPercent: 100, // accept puts even if the disk is more than 90 % full
+		Logger:             slog.New(slog.DiscardHandler),
+	}
 
 	var saved int64 // a real consumer keeps this in a file or a database
 	for _, order := range []string{"two books", "a lamp"} {

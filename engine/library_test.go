@@ -55,11 +55,13 @@ func TestReadme_ProgramRunsInAModuleOutsideTheTree(t *testing.T) {
 	// The clone keeps its real path, because Go would compile it again under any other.
 	module := t.TempDir()
 	requirements := strings.Replace(block("gomod"), "../commitlab", strconv.Quote(root), 1)
+	// By default, a store rejects puts if this machine's disk is more than 90 % full.
+	code := strings.Replace(block("go"), "engine.Options{", "engine.Options{DiskWarningPercent: 100, ", 1)
 	if err := errors.Join(
 		// Without a go line, go mod tidy would download the whole graph of modules.
 		os.WriteFile(filepath.Join(module, "go.mod"), []byte("module consumer\n\ngo 1.26\n\n"+requirements), 0o644),
 		os.WriteFile(filepath.Join(module, "go.sum"), sums, 0o644),
-		os.WriteFile(filepath.Join(module, "main.go"), fmt.Appendf(nil, readmeProgram, block("go")), 0o644),
+		os.WriteFile(filepath.Join(module, "main.go"), fmt.Appendf(nil, readmeProgram, code), 0o644),
 	); err != nil {
 		t.Fatal(err)
 	}

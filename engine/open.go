@@ -58,7 +58,7 @@ func Open(dir string, o Options) (*Store, error) {
 func makeAndLock(path string, o Options) (*storedir.Locked, error) {
 	dir := storedir.Layout(path)
 	if dir.Missing() {
-		if _, err := o.resolveNew(retention.VolumeOf(dir)); err != nil {
+		if _, err := o.resolveNew(o.volumeOf(dir)); err != nil {
 			return nil, err
 		}
 		if err := dir.Make(); err != nil {
@@ -259,7 +259,7 @@ func (s *Store) warnDelayed() {
 // large for them.
 func (s *Store) logSettings() {
 	o := &s.opt
-	if err := o.checkLogFilesFit(retention.VolumeOf(s.dir)); err != nil {
+	if err := o.checkLogFilesFit(s.opt.volumeOf(s.dir)); err != nil {
 		o.Logger.Warn("the existing commit log files are too large for maxLogBytes or the volume, because the log needs room for two of them; raise the limit or enlarge the volume, or start a new directory, since the file size of this one cannot change",
 			"store", string(s.dir), "commitLogFileBytes", o.CommitLogFileBytes, "maxLogBytes", o.MaxLogBytes)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 
+	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/index"
 	"commitlab/engine/internal/retention"
@@ -30,6 +31,14 @@ const (
 	tinyVolumeBytes = 64 << 20
 	tinyVolumeFiles = 32
 )
+
+// volumeOf measures the volume of the commit log in dir. The result is zero if that fails.
+func (o Options) volumeOf(dir storedir.Layout) retention.Disk {
+	if o.diskUsage != nil { // only tests set it
+		return retention.VolumeOf(dir, o.diskUsage)
+	}
+	return retention.VolumeOf(dir, fsutil.Usage)
+}
 
 // defaultFileSizes gives a default to each file size that is zero. The retention options must be
 // resolved.

@@ -181,9 +181,9 @@ func (o Options) resolveForDir(dir storedir.Layout) (Options, error) {
 		return o, err
 	}
 	if existing.CommitLog.Value == 0 { // there are no log files yet
-		o, err = o.resolveNew(retention.VolumeOf(dir))
+		o, err = o.resolveNew(o.volumeOf(dir))
 	} else { // existing files are accepted even if they are too large for the limits
-		o, err = o.resolve(retention.VolumeOf(dir))
+		o, err = o.resolve(o.volumeOf(dir))
 	}
 	if err != nil {
 		return o, err

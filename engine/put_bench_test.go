@@ -30,6 +30,7 @@ func BenchmarkPut(b *testing.B) {
 		{"config=sync", Options{Flush: "sync"}},
 	} {
 		b.Run(c.name, func(b *testing.B) {
+			c.opt.DiskWarningPercent = 100
 			s, err := Open(b.TempDir(), c.opt)
 			if err != nil {
 				b.Fatal(err)

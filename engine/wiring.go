@@ -252,7 +252,7 @@ func (s *Store) newWriter() recordWriter {
 		Log:         s.log,
 		Retention:   s.admission,
 		Dispatch:    s.dispatch,
-		VolumeBytes: retention.VolumeOf(s.dir).CapacityBytes,
+		VolumeBytes: s.opt.volumeOf(s.dir).CapacityBytes,
 		Closing:     s.closing,
 	})
 	return recordWriter{

@@ -13,9 +13,11 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/bench/machine"
+	"commitlab/bench/machine/host"
 	"commitlab/bench/result"
+	"commitlab/bench/study"
 	"commitlab/bench/target/targettest"
+	"commitlab/bench/workload"
 )
 
 // A stuckStudy is a loadgen process whose first run has finished, and whose second run cannot.
@@ -54,8 +56,8 @@ exec '` + strings.Join(targettest.Store{}.Program().Command, "' '") + "'\n"
 	must(t, err)
 	s.storePid, err = strconv.Atoi(strings.Fields(string(pids))[1])
 	must(t, err)
-	if err := machine.CanLimitMemory(); err != nil {
-		t.Logf("cgroups are not checked: %v", err)
+	if _, _, missing := study.MemoryLimit(workload.Spec{Memory: 1}, host.VolumeOf(dir), false); missing != nil {
+		t.Logf("cgroups are not checked: %v", missing)
 		return s
 	}
 	memberships, err := os.ReadFile(fmt.Sprintf("/proc/%d/cgroup", s.storePid))

@@ -73,6 +73,7 @@ func write(t *testing.T, messages int, layout index.Layout) string {
 		Logger:             slog.New(slog.NewTextHandler(io.Discard, nil)),
 		CommitLogFileBytes: 16 << 10, AppendCRC: true,
 		ConsumeQueueFileBytes: 2000,
+		DiskWarningPercent:    100,
 		IndexSlots:            layout.Slots, IndexItems: layout.Items,
 	})
 	if err != nil {

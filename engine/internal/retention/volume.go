@@ -9,10 +9,10 @@ import (
 
 // VolumeOf measures the volume that holds the commit log of dir, or that will hold it. The result
 // is zero if the volume cannot be measured.
-func VolumeOf(dir storedir.Layout) Disk {
+func VolumeOf(dir storedir.Layout, measure func(path string) (fsutil.DiskUsage, error)) Disk {
 	// The directory may not exist yet, so try its parents too.
 	for path := dir.CommitLogDir(); ; path = filepath.Dir(path) {
-		usage, err := fsutil.Usage(path)
+		usage, err := measure(path)
 		isRoot := path == filepath.Dir(path)
 		if err == nil || isRoot {
 			volume, _ := NewDisk(path, usage) // zero if the measurement failed or is inconsistent

@@ -38,7 +38,7 @@ func putBriefly(s *Store, m *message.Message) (PutResult, error) {
 // overloadable returns options for a store that can exceed the smallest bound on its backlog.
 func overloadable(o Options) Options {
 	o.CommitLogFileBytes, o.ColdAfterBytes, o.Allocate, o.Populate = 60<<20, 64<<20, AllocateSparse, PopulateNone
-	return small(o)
+	return small(withDiskUsage(o, new(fakeDisk).usage)) // a small volume would lower the bound
 }
 
 func TestPut_WaitsWhileTheBacklogIsAtItsBound(t *testing.T) {
