@@ -44,7 +44,7 @@ type DirLock struct {
 // necessary. Release does not delete it, and a file left by a killed process does not block anyone.
 //
 // If this process or another already holds the lock, even through a different path, the error is a
-// *LockedError.
+// *LockedError. On a system without open file description locks, it wraps errors.ErrUnsupported.
 func AcquireLock(path string) (*DirLock, error) {
 	l, err := ReserveLock(path)
 	if err != nil {
@@ -185,7 +185,7 @@ func setLock(f *os.File, lockType int16) error {
 	// The kernel does not report who holds an open file description lock. Store the process ID as
 	// the length of the locked range, where checkUnlocked can read it.
 	lock := unix.Flock_t{Type: lockType, Whence: io.SeekStart, Len: int64(os.Getpid())}
-	err := withDescriptor(f, func(fd int) error { return unix.FcntlFlock(uintptr(fd), setLockCommand, &lock) })
+	err := fcntlLock(f, setLockCommand, &lock)
 	if errors.Is(err, unix.EAGAIN) || errors.Is(err, unix.EACCES) {
 		if err := checkUnlocked(f); err != nil { // identifies the holder
 			return err
@@ -204,7 +204,7 @@ func checkUnlocked(f *os.File) error {
 	// Ask whether a write lock could be taken. The kernel overwrites lock with a conflicting lock,
 	// or sets its type to F_UNLCK if there is none.
 	lock := unix.Flock_t{Type: unix.F_WRLCK, Whence: io.SeekStart, Len: 1}
-	err := withDescriptor(f, func(fd int) error { return unix.FcntlFlock(uintptr(fd), getLockCommand, &lock) })
+	err := fcntlLock(f, getLockCommand, &lock)
 	switch {
 	case err != nil:
 		return fmt.Errorf("fsutil: check lock %s: %w", f.Name(), err)
@@ -231,5 +231,21 @@ func writeLockContent(f *os.File) error {
 		return err
 	}
 	_, err = f.WriteAt([]byte(lockContent), 0)
+	return err
+}
+
+// fcntlLockCall is a variable so that tests can simulate a system without the lock commands.
+var fcntlLockCall = unix.FcntlFlock
+
+// fcntlLock runs a command for open file description locks. There is no safe substitute for them.
+// flock does not exclude RocketMQ, and a POSIX lock ends when the program closes any descriptor of
+// the file.
+func fcntlLock(f *os.File, command int, lock *unix.Flock_t) error {
+	err := withDescriptor(f, func(fd int) error { return fcntlLockCall(uintptr(fd), command, lock) })
+	if errors.Is(err, unix.EINVAL) {
+		return fmt.Errorf("%w: a store needs open file description locks (fcntl F_OFD_SETLK), but the system answered %q; "+
+			"use Linux 3.15 or later, outside a sandbox that omits these locks, as old versions of gVisor do",
+			errors.ErrUnsupported, err)
+	}
 	return err
 }
