@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math/bits"
+	"runtime"
 	"time"
 
 	"commitlab/engine/fsutil"
@@ -25,6 +27,8 @@ import (
 // The caller must call [Store.Close]. Options{} selects the defaults, with file sizes taken from
 // the existing files. Symbolic links are followed.
 //
+// A directory that Open creates has the mode 0750, before the umask. An existing one keeps its mode.
+//
 // Until Close, the store keeps to the directory that it has locked, even if the program changes its
 // working directory, or the directory is renamed, or a symbolic link to the directory or to one of
 // its subdirectories is changed. The program may read any file of the store, even the lock file.
@@ -34,14 +38,19 @@ import (
 //
 // In the following cases Open fails and leaves the directory unchanged:
 //
-//	*LockedError       this or another process already has the directory open
-//	*UnsupportedError  the directory uses a RocketMQ feature that this package does not support
-//	*CorruptionError   the commit log is corrupt or incomplete
-//	ErrOption          an option is invalid, or does not suit the existing files or the volume
-//	any other error    the checkpoint, a queue, the index or a file in config/ cannot be read
+//	*LockedError           this or another process already has the directory open
+//	*UnsupportedError      the directory uses a RocketMQ feature that this package does not support
+//	*CorruptionError       the commit log is corrupt or incomplete
+//	ErrOption              an option is invalid, or does not suit the existing files or the volume
+//	ErrInvalidArgument     dir is ""
+//	errors.ErrUnsupported  the build is 32-bit, or the system has no open file description locks
+//	any other error        the checkpoint, a queue, the index or a file in config/ cannot be read
 //
 // The errors are wrapped, so test them with [errors.As] or [errors.Is].
 func Open(dir string, o Options) (*Store, error) {
+	if err := checkPathAndBuild(dir); err != nil {
+		return nil, fmt.Errorf("open store %q: %w", dir, err)
+	}
 	lock, err := makeAndLock(dir, o)
 	if err != nil {
 		return nil, fmt.Errorf("open store %s: %w", dir, err)
@@ -51,6 +60,18 @@ func Open(dir string, o Options) (*Store, error) {
 		return nil, errors.Join(fmt.Errorf("open store %s: %w", dir, err), lock.Release())
 	}
 	return s, nil
+}
+
+// checkPathAndBuild makes the checks of Open and Repair that need no file access.
+func checkPathAndBuild(dir string) error {
+	if dir == "" {
+		return fmt.Errorf(`%w: the path is empty; expected a directory, or "." for the working directory`, ErrInvalidArgument)
+	}
+	if bits.UintSize < 64 {
+		return fmt.Errorf("%w: mapping the commit log needs a 64-bit build, but GOARCH is %s",
+			errors.ErrUnsupported, runtime.GOARCH)
+	}
+	return nil
 }
 
 // makeAndLock locks the directory at path. If it does not exist and the options are valid, it is

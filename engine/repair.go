@@ -32,6 +32,9 @@ var ErrDelayLevels = errors.New("the store's delay levels must be specified")
 // ended by then; later, ctx is ignored. If Repair is killed or fails after its first change,
 // the next Open finishes the work, with its own options.
 func Repair(ctx context.Context, dir string, o Options) (records int64, err error) {
+	if err := checkPathAndBuild(dir); err != nil {
+		return 0, fmt.Errorf("repair store %q: %w", dir, err)
+	}
 	if err := audit.CheckStore(dir); err != nil {
 		return 0, err
 	}
