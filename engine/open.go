@@ -27,6 +27,10 @@ import (
 // The caller must call [Store.Close]. Options{} selects the defaults, with file sizes taken from
 // the existing files. Symbolic links are followed.
 //
+// Run the program as the user who owns the store's files. Open rejects other users, including root,
+// with fs.ErrPermission and without a change. A user other than root is accepted if the files are
+// writable for their group. DESIGN.md has the details.
+//
 // A directory that Open creates has the mode 0750, before the umask. An existing one keeps its mode.
 //
 // Until Close, the store keeps to the directory that it has locked, even if the program changes its
@@ -57,7 +61,7 @@ func Open(dir string, o Options) (*Store, error) {
 	}
 	s, err := openLocked(lock, o)
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("open store %s: %w", dir, err), lock.Release())
+		return nil, errors.Join(fmt.Errorf("open store %s: %w", dir, storedir.ExplainPermission(err)), lock.Release())
 	}
 	return s, nil
 }

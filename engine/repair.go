@@ -21,7 +21,7 @@ import (
 var ErrDelayLevels = errors.New("the store's delay levels must be specified")
 
 // Repair rebuilds the consume queues and the index of a closed store from its commit log, and
-// returns the number of records in the log. Only the owner of dir may call it.
+// returns the number of records in the log. Like [Open], it rejects the store of another user.
 //
 // Repair neither deletes nor delivers messages, and every queue keeps its next offset. Delivery
 // times are computed again from o.DelayLevels. The filter bitmaps of RocketMQ's queue extensions are
@@ -47,7 +47,7 @@ func Repair(ctx context.Context, dir string, o Options) (records int64, err erro
 		err = fmt.Errorf("%w; if the directory is a copy of a running store, or the loss of the last messages is acceptable, remove %s and try again",
 			err, lock.Dir().CheckpointPath())
 	}
-	if err := errors.Join(err, lock.Release()); err != nil {
+	if err := errors.Join(storedir.ExplainPermission(err), lock.Release()); err != nil {
 		return 0, fmt.Errorf("repair store %s: %w", dir, err)
 	}
 	return records, nil

@@ -105,12 +105,13 @@ func TestStoreRepair_ChangesNothingWhenInterrupted(t *testing.T) {
 	})
 }
 
-func TestStoreRepair_RejectsTheDirectoryOfAnotherUser(t *testing.T) {
+func TestStoreRepair_RejectsTheStoreOfAnotherUser(t *testing.T) {
 	dir := sampleStore(t)
-	if err := os.Chown(dir, os.Getuid()+1, -1); err != nil {
-		t.Skipf("only root can give a directory to another user: %v", err)
+	if err := os.Chown(filepath.Join(dir, "checkpoint"), os.Getuid()+1, -1); err != nil {
+		t.Skipf("only root can give a file to another user: %v", err)
 	}
 	dirtest.Unchanged(t, dir, func() { runStore(t, exitFailed, "repair", dir, testLevels) })
+	runStore(t, exitOK, "verify", dir)
 }
 
 func TestStoreRepair_KeepsSymbolicLinks(t *testing.T) {

@@ -59,7 +59,7 @@ func CheckStore(path string) error {
 }
 
 // checkStore returns an error wrapping ErrNoStore unless it finds a commit log or a checkpoint in
-// dir, a path returned by pin. Any error from Stat counts as a missing file.
+// dir, a path returned by pin. A missing permission is reported as such.
 func checkStore(dir string) error {
 	log, logErr := fsutil.Stat(storedir.Layout(dir).CommitLogDir())
 	checkpoint, checkpointErr := fsutil.Stat(storedir.Layout(dir).CheckpointPath())
@@ -67,6 +67,9 @@ func checkStore(dir string) error {
 	hasCheckpoint := checkpointErr == nil && !checkpoint.IsDir()
 	if hasLog || hasCheckpoint {
 		return nil
+	}
+	if errors.Is(logErr, fs.ErrPermission) {
+		return fmt.Errorf("audit: %w", logErr)
 	}
 	return fmt.Errorf("audit: %s: %w: it has no commitlog subdirectory", dir, ErrNoStore)
 }

@@ -10,6 +10,7 @@ import (
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/mmap"
 )
 
@@ -52,7 +53,7 @@ func (d *Dispatcher) setErr(err error) {
 	default:
 		// Use %v for the cause. A reader that found a wrapped CorruptionError would assume that it
 		// can skip one message and continue.
-		d.lastErr.Store(new(fmt.Errorf("%w: %v; %s", ErrStopped, err, remedy(err))))
+		d.lastErr.Store(new(fmt.Errorf("%w: %v; %s", ErrStopped, storedir.ExplainPermission(err), remedy(err))))
 		d.waiters.notifyAll()
 	}
 }

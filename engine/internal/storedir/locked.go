@@ -16,13 +16,17 @@ type Locked struct {
 }
 
 // Lock takes the lock of the store directory at path without writing to the directory; see
-// fsutil.ReserveLock.
+// fsutil.ReserveLock. If the store belongs to another user, the error wraps fs.ErrPermission.
 func Lock(path string) (*Locked, error) {
 	dir, unpin := Pin(path)
+	if err := dir.checkUser(); err != nil {
+		unpin()
+		return nil, err
+	}
 	lock, err := fsutil.ReserveLock(dir.LockPath())
 	if err != nil {
 		unpin()
-		return nil, err
+		return nil, ExplainPermission(err)
 	}
 	return &Locked{lock: lock, dir: dir, unpin: unpin}, nil
 }

@@ -7,8 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
-	"syscall"
 
 	"commitlab/engine/fsutil"
 )
@@ -17,16 +15,9 @@ import (
 // the queues and the index. It holds their RebuildSizes, in big-endian order.
 func (l Layout) RebuildPath() string { return l.join("commitlab-rebuild") }
 
-// CheckRepairable returns an error unless the process owns the store's directory, and may write the
-// checkpoint and the directories that a repair changes.
+// CheckRepairable returns an error unless the process may write the checkpoint and the directories
+// that a repair changes.
 func (l Layout) CheckRepairable() error {
-	info, err := fsutil.Stat(string(l))
-	if err != nil {
-		return err
-	}
-	if owner := int(info.Sys().(*syscall.Stat_t).Uid); owner != os.Geteuid() {
-		return fmt.Errorf("%w: run the repair as user %d, who owns the directory", fs.ErrPermission, owner)
-	}
 	for _, path := range []string{string(l), l.CheckpointPath(), l.CommitLogDir(), l.ConfigDir()} {
 		if err := fsutil.CheckWritable(path); err != nil {
 			return err
@@ -68,8 +59,7 @@ func (l Layout) ReadRebuildMarker() (sizes RebuildSizes, found bool, err error) 
 func (l Layout) RemoveQueuesAndIndex(syncDir func(dir string) error) error {
 	err := l.eachDerivedDir(func(dir string, entries []fs.DirEntry) error {
 		for _, e := range entries {
-			numbered := strings.Trim(e.Name(), "0123456789") == "" // other files are not the store's
-			if e.IsDir() || !numbered {
+			if !isDataFile(e) {
 				continue
 			}
 			if err := fsutil.Unlink(filepath.Join(dir, e.Name())); err != nil {
