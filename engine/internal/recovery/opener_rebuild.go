@@ -38,7 +38,29 @@ func (o *Opener) rebuild() (err error) {
 			o.Log.RaiseQueueOffset(key.Topic, key.ID, span.NextQueueOffset)
 		}
 	}
+	o.warnOfLostQueues()
 	return nil
+}
+
+// warnOfLostQueues logs a warning if even the rebuilt queues do not match their digest in the
+// checkpoint. The digest does not show which queue is lost.
+func (o *Opener) warnOfLostQueues() {
+	saved, logStart := o.loadedCheckpoint.Positions, o.Log.MinOffset()
+	if o.onDisk.QueuesComplete || !saved.Known || logStart == 0 {
+		return
+	}
+	if saved.QueuesDurable < logStart || saved.QueuesDurable > o.result.Dispatch.CompleteBelow() {
+		return // the rebuilt queues do not cover the offset of the digest
+	}
+	for _, deletion := range o.deleted {
+		if !o.onDisk.CleanShutdown && deletion.Last() >= saved.QueuesDurable {
+			return // the digest may still include the deleted topic
+		}
+	}
+	if o.Queues.Sum(saved.QueuesDurable) != saved.QueuesSum {
+		o.cfg.Logger.Warn("a consume queue has lost entries that the commit log cannot restore; if all its messages have expired, its offsets may restart at 0, so check the saved offsets of consumers",
+			"queueDir", o.cfg.Dir.ConsumeQueueDir(), "logStart", logStart)
+	}
 }
 
 // dispatchPlan describes what the queues and the index may be missing.
