@@ -16,7 +16,8 @@ import (
 // does not validate a consumer's saved offset; Get and [Store.Follow] do.
 //
 // The error wraps the cause of ctx being done, [ErrClosing] if the store is closed, or
-// [ErrDispatchStopped] if the message cannot arrive.
+// [ErrDispatchStopped] if the message cannot arrive. If ctx ends while a shortage, such as a full
+// disk, holds up dispatch, the error also wraps [ErrDispatchBehind] and that cause.
 func (s *Store) Wait(ctx context.Context, topic string, queueID int32, offset int64) error {
 	var failure error // set if dispatch stops before the message arrives
 	arrivedOrFailed := func() bool {
@@ -34,6 +35,9 @@ func (s *Store) Wait(ctx context.Context, topic string, queueID int32, offset in
 	err := s.reader.OrClosing(failure)
 	if !conditionMet && ctx.Err() != nil {
 		err = context.Cause(ctx)
+		if dispatchErr := s.dispatch.Err(); dispatchErr != nil {
+			err = fmt.Errorf("%w: %w", err, dispatchErr)
+		}
 	}
 	if err != nil {
 		return fmt.Errorf("wait for queue %s/%d to reach offset %d: %w", topic, queueID, offset, err)

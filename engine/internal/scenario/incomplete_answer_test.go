@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"context"
 	"errors"
 	"math"
 	"os"
@@ -85,4 +86,31 @@ func TestOffsetByTime_ReportsAPlaceholderAtTheAnswer(t *testing.T) {
 	asCorruption(t, err)
 	_, err = s.OffsetByTime("t", 0, lost.StoreTimestamp, Upper)
 	asCorruption(t, err)
+}
+
+func TestWait_ReportsTheShortageThatHoldsUpDispatch(t *testing.T) {
+	t.Parallel()
+	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+	s := openUnaudited(t, scratch(t), small(withSystem(Options{}, disk)), "dispatch fails")
+	newQueue := filepath.Join(layoutOf(s).ConsumeQueueDir(), "new", "0")
+	disk.SetRule(func(_ mmaptest.Op, path string) error {
+		if filepath.Dir(path) == newQueue {
+			return syscall.ENOSPC
+		}
+		return nil
+	})
+	defer disk.SetRule(nil)
+	put(t, s, newMessage("new", 0, "body"))
+	eventually(t, "dispatch fails", func() bool {
+		_, err := countKey(s, "any")
+		return errors.Is(err, ErrDispatchBehind)
+	})
+	ctx, cancel := context.WithTimeout(t.Context(), 0)
+	defer cancel()
+	err := s.Wait(ctx, "other", 0, 0)
+	for _, want := range []error{context.DeadlineExceeded, ErrDispatchBehind, syscall.ENOSPC} {
+		if !errors.Is(err, want) {
+			t.Errorf("got %v, want it to wrap %v", err, want)
+		}
+	}
 }
