@@ -97,7 +97,8 @@ func (p Policy) whyNotForce(s State, disk Disk) string {
 		retry := p.stopsPuts(s, disk) && s.LogEnd-u.logEnd >= p.FileBytes/retryDivisor
 		if !retry {
 			return fmt.Sprintf("deleting %d bytes of the log did not lower the usage, so the rest is kept; "+
-				"look for hard links, snapshots, readers of deleted files and other writers", u.Bytes)
+				"look for hard links, snapshots, readers of deleted files and other writers; "+
+				"to resume, free space on the volume, or reopen the store, which then deletes more of the log", u.Bytes)
 		}
 	}
 	deletable := disk.DeletableBytes

@@ -131,3 +131,22 @@ func TestForcedDeletion_CountsOnlyQueueFilesOnASeparateVolume(t *testing.T) {
 	for m := newMessage("t", 0, ""); put(t, s, m).QueueOffset < 150_000; { // 3 MB of entries
 	}
 }
+
+// The error of a rejected put advises reopening the store.
+func TestForcedDeletion_PassesHardLinksAfterReopening(t *testing.T) {
+	if !inNamespace(t) {
+		return
+	}
+	s, volume := sharedVolume(t)
+	m := newMessage("t", 0, text("body", 50_000))
+	for percentUsed(t, s, volume) < 82 {
+		put(t, s, m)
+	}
+	logDir := layoutOf(s).CommitLogDir()
+	for _, name := range names(t, logDir)[:10] {
+		noErrors(t, os.Link(filepath.Join(logDir, name), filepath.Join(volume, name)))
+	}
+	putUntilFull(t, s)
+	noErrors(t, s.Close())
+	putsResume(t, openStore(t, dirOf(s), s.Options()))
+}
