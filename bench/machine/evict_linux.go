@@ -37,12 +37,12 @@ func (e *Evictor) sweep() error {
 	room := e.cacheBytes
 	var logBytes, oldBytes int64 // the old part of the log should not be cached
 	for _, p := range slices.Backward(pieces) {
-		cached := p.cachedBytes()
-		room -= cached
 		logBytes += int64(p.length)
-		if room < 0 {
+		if room <= 0 {
 			oldBytes += int64(p.length)
 		}
+		cached := p.cachedBytes()
+		room -= cached
 		if room < 0 && cached > 0 && p.evict() {
 			if p.cachedBytes() == 0 {
 				e.worked.Store(true)

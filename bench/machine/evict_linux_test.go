@@ -141,5 +141,8 @@ func TestEvictor_ReportsAStoreThatRefillsTheCache(t *testing.T) {
 		if run.RanWithout(result.FairMemoryLimit) != c.wantUnfair {
 			t.Errorf("%s: got %v, want an unfair limit: %t", c.name, run.NotInEffect, c.wantUnfair)
 		}
+		leftovers := StartEvictor(dir, 4*evictedFileBytes) // a quarter is for the log
+		awaitCached(t, dir, false, false, false, true)
+		leftovers.Stop()
 	}
 }

@@ -282,6 +282,20 @@ func TestExport_BenchHasOneSampleForEachRun(t *testing.T) {
 	}
 }
 
+func TestReport_GivesNoVerdictAfterUnfairEviction(t *testing.T) {
+	r := oneLoad(6, threeStores[:2]...)
+	for _, run := range r.Runs {
+		if run.Config == "plain" {
+			run.NotInEffect = []result.Shortfall{{Feature: result.FairMemoryLimit, Reason: "the reason"}}
+		}
+	}
+	for _, row := range analyze(t, r)[0].Comparisons[0].Rows {
+		if got := row.Cells[1].Verdict; got != compare.NoVerdict {
+			t.Errorf("%v: got the verdict %s", row.Statistic, got)
+		}
+	}
+}
+
 func TestReport_SaysOnceWhatWasNotInEffect(t *testing.T) {
 	if testing.Short() {
 		t.Skip("renders a large study; run without -short")

@@ -77,8 +77,8 @@ type Volume struct {
 	Scheduler      string `json:"scheduler,omitempty"`  // active I/O scheduler
 	WriteCache     string `json:"write_cache,omitempty"`
 	ReadAheadKiB   uint64 `json:"read_ahead_kib,omitempty"`
-	ReadAheadFile  string `json:"-"`                 // the file that sets it, relative to /sys
-	Journal        string `json:"journal,omitempty"` // "yes", "no", or "" if unknown
+	ReadAheadFile  string `json:"read_ahead_file,omitempty"` // the file that sets it, relative to /sys
+	Journal        string `json:"journal,omitempty"`         // "yes", "no", or "" if unknown
 	TotalBytes     uint64 `json:"total_bytes,omitempty"`
 	AvailableBytes uint64 `json:"available_bytes,omitempty"`
 	UsedBytes      uint64 `json:"used_bytes,omitempty"`
