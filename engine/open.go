@@ -28,8 +28,8 @@ import (
 // the existing files. Symbolic links are followed.
 //
 // Run the program as the user who owns the store's files. Open rejects other users, including root,
-// with fs.ErrPermission and without a change. A user other than root is accepted if the files are
-// writable for their group. DESIGN.md has the details.
+// with fs.ErrPermission and without a change. A user other than root is accepted if one group can
+// write both the existing files and new ones. DESIGN.md has the details.
 //
 // A directory that Open creates has the mode 0750, before the umask. An existing one keeps its mode.
 //

@@ -91,8 +91,21 @@ func TestRepair_AcceptsTheOwnerOfTheFilesInADirectoryOfRoot(t *testing.T) {
 // OpenShift may give a service a new user, and makes the volume writable for its group.
 func TestOpenAndRepair_AcceptANewUserOfGroupWritableFiles(t *testing.T) {
 	enterServiceStore(t, 0o002)
-	syscall.Umask(0o022)
 	asUser(t, nextServiceUser, func() { noErrors(t, putHere("new"), repairHere(t), putHere("first")) })
+	asUser(t, serviceUser, func() { noErrors(t, putHere("new")) })
+}
+
+func TestOpenAndRepair_RejectANewUserWhoseFilesTheGroupCannotWrite(t *testing.T) {
+	enterServiceStore(t, 0o002)
+	syscall.Umask(0o022)
+	asUser(t, nextServiceUser, func() {
+		for _, err := range []error{putHere("new"), repairHere(t)} {
+			if !errors.Is(err, fs.ErrPermission) {
+				t.Errorf("got %v, want a refusal", err)
+			}
+		}
+	})
+	asUser(t, serviceUser, func() { noErrors(t, putHere("new")) })
 }
 
 // Some file systems give every new file the same owner. setfsuid has that effect on one thread.

@@ -23,21 +23,27 @@ func (l Layout) checkUser() error {
 		return nil // a new store, or one of root, who can write any file
 	}
 	owner, user := ownerOf(info), os.Geteuid()
-	// On Kubernetes, a service may get a new user ID and reach its old files through their group.
-	sharedWithGroup := user != rootUser && info.Mode()&0o020 != 0
-	if user == owner || sharedWithGroup {
+	if user == owner {
 		return nil
 	}
-	newOwner, err := ownerOfNewFile(filepath.Dir(path))
-	if err == nil && newOwner == owner {
-		return nil // the file system has fixed owners, or maps several users to one
-	}
-	if errors.Is(err, fs.ErrPermission) {
+	// On Kubernetes, a service may get a new user ID and reach its old files through their group.
+	sharesGroup := user != rootUser && writableForGroup(info)
+	created, err := statNewFile(filepath.Dir(path))
+	switch {
+	case errors.Is(err, fs.ErrPermission):
 		err = nil // adds nothing to the refusal
+	case err != nil:
+	case ownerOf(created) == owner: // the file system has fixed owners, or maps several users to one
+		return nil
+	case sharesGroup && writableForGroup(created) && groupOf(created) == groupOf(info):
+		return nil
+	}
+	remedy := fmt.Sprintf("run as user %d", owner)
+	if sharesGroup {
+		remedy += fmt.Sprintf(", or in group %d with umask 002", groupOf(info))
 	}
 	return errors.Join(fmt.Errorf("%w: %s belongs to user %d, who may be unable to write the files that user %d creates; "+
-		"run as user %[3]d, or give the whole store to the right user with chown -R",
-		fs.ErrPermission, path, owner, user), err)
+		"%s, or give the whole store to the right user with chown -R", fs.ErrPermission, path, owner, user, remedy), err)
 }
 
 // fileOfUser returns the file whose owner is the store's user. That is the checkpoint, or else the
@@ -63,24 +69,24 @@ func (l Layout) fileOfUser() (path string, info fs.FileInfo) {
 // isDataFile reports whether e is named like a file of the log, a queue or the index.
 func isDataFile(e fs.DirEntry) bool { return !e.IsDir() && strings.Trim(e.Name(), "0123456789") == "" }
 
-// ownerOfNewFile returns the owner that a new file in dir gets. It leaves no file.
-func ownerOfNewFile(dir string) (int, error) {
+// statNewFile returns the owner, group and mode that a new file in dir gets. It leaves no file.
+func statNewFile(dir string) (fs.FileInfo, error) {
 	f, err := fsutil.CreateNew(filepath.Join(dir, ".owner-"+rand.Text()))
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	info, err := f.Stat()
 	err = errors.Join(err, f.Close())
 	if f.Named() {
 		err = errors.Join(err, fsutil.Unlink(f.Name()))
 	}
-	if err != nil {
-		return 0, err
-	}
-	return ownerOf(info), nil
+	return info, err
 }
 
 func ownerOf(info fs.FileInfo) int { return int(info.Sys().(*syscall.Stat_t).Uid) }
+func groupOf(info fs.FileInfo) int { return int(info.Sys().(*syscall.Stat_t).Gid) }
+
+func writableForGroup(info fs.FileInfo) bool { return info.Mode()&0o020 != 0 }
 
 // ExplainPermission adds the way out to an error with which the system has denied access to a file
 // of the store. It returns other errors unchanged.
