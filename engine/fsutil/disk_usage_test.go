@@ -70,7 +70,7 @@ func TestRatio_FailsForProc(t *testing.T) {
 func TestMapCountLimit_ReadsTheKernelSetting(t *testing.T) {
 	limit, err := MapCountLimit()
 	if errors.Is(err, errors.ErrUnsupported) {
-		t.Skipf("not here: %v", err)
+		t.Skipf("needs vm.max_map_count: %v", err)
 	}
 	if err != nil || limit < 1000 {
 		t.Errorf("got %d, %v", limit, err)

@@ -25,7 +25,7 @@ func TestTruncateUnshared_ToleratesConcurrentOpens(t *testing.T) {
 	const initialSize = 1 << 30
 	err = errors.Join(os.Remove(f.Name()), TruncateUnshared(f, initialSize))
 	if errors.Is(err, errors.ErrUnsupported) {
-		t.Skip(err)
+		t.Skipf("needs a file system on which files can be freed gradually: %v", err)
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -4,30 +4,30 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
-	"syscall"
 	"testing"
+
+	"golang.org/x/sys/unix"
 )
 
-const sharedMemory = "/dev/shm"
-
-// hasAmpleSharedMemory reports whether /dev/shm has room for the tests of several packages at once.
-// In a container, it has only 64 MiB by default.
-var hasAmpleSharedMemory = sync.OnceValue(func() bool {
-	const ampleBytes = 2 << 30
-	var s syscall.Statfs_t
-	return syscall.Statfs(sharedMemory, &s) == nil && s.Bavail*uint64(s.Bsize) >= ampleBytes
+// scratchRoot returns /dev/shm if it has room for the tests of several packages at once, and
+// otherwise the temporary directory. In a container, /dev/shm has only 64 MiB by default.
+var scratchRoot = sync.OnceValue(func() string {
+	const shm, ampleBytes = "/dev/shm", 2 << 30
+	var s unix.Statfs_t
+	if unix.Access(shm, unix.W_OK) == nil && unix.Statfs(shm, &s) == nil && s.Bavail*uint64(s.Bsize) >= ampleBytes {
+		return shm
+	}
+	return os.TempDir()
 })
 
 // Scratch is like t.TempDir, but the directory is in memory if /dev/shm has ample room. Creating
 // and syncing files is much faster there. Tests of the page cache or the disk need t.TempDir.
+// The path does not contain the test's name, so a test can inject faults by words in a path.
 func Scratch(t testing.TB) string {
 	t.Helper()
-	if !hasAmpleSharedMemory() {
-		return t.TempDir()
-	}
-	parent, err := os.MkdirTemp(sharedMemory, "commitlab")
+	parent, err := os.MkdirTemp(scratchRoot(), "commitlab")
 	if err != nil {
-		return t.TempDir()
+		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(parent) }) // including what the test puts next to dir
 	dir := filepath.Join(parent, "dir")

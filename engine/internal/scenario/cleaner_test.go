@@ -464,10 +464,12 @@ func TestRetention_DeletesQueueFilesInBatches(t *testing.T) {
 			t.Errorf("queue %d still starts at a deleted message", e.ID)
 		}
 	}
-	for i, want := range []int{10, 20, 25, 25} {
-		if got := lost(); got != want {
-			t.Fatalf("after %d pauses %d queues have lost files, want %d", i, got, want)
+	for done := 0; done < queues; {
+		batch := lost() - done
+		if batch < 1 || batch > 10 { // on a slow disk, a batch ends early
+			t.Fatalf("after %d queues, a batch cleaned %d, want 1 to 10", done, batch)
 		}
+		done += batch
 		now = now.Add(time.Second)
 		for range 2 { // the second call falls within the pause
 			if _, err := partsOf(s).Cleaner.Step(now); err != nil {

@@ -69,6 +69,7 @@ func TestDeletion_IsSafeUnderReadersAndDispatch(t *testing.T) {
 				taken := &steps{count: make(map[string]int)}
 				force := int64(100)
 				if *long {
+					t.Parallel()
 					force = 500
 				}
 				o := small(Options{

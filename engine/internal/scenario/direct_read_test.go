@@ -22,7 +22,7 @@ import (
 // directOptions make every record old. The block cache then has its smallest size, 4 MiB.
 func directOptions(o Options) Options {
 	o.CommitLogFileBytes, o.ColdAfterBytes = 1<<20, 1
-	return o
+	return ignoringDiskUsage(o)
 }
 
 // putMiB puts about the given number of MiB in messages of 100 to 3,000 bytes, and a few that are

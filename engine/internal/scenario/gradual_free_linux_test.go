@@ -69,7 +69,7 @@ func TestDeleteOldest_FreesALargeFileGraduallyUnlessBlocking(t *testing.T) {
 	noErrors(t, err)
 	defer probe.Close()
 	if err := fsutil.TruncateUnshared(probe, 0); errors.Is(err, errors.ErrUnsupported) {
-		t.Skip(err)
+		t.Skipf("needs a file system on which files can be freed gradually: %v", err)
 	}
 	for _, mode := range []DestroyMode{DestroyBackground, DestroyBlocking} {
 		dir := t.TempDir()

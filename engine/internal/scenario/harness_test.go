@@ -70,12 +70,18 @@ func small(o Options) Options {
 	if o.CommitInterval == 0 {
 		o.CommitInterval = 5 * time.Millisecond
 	}
-	if o.DiskMaxUsedPercent == 0 { // ignore how full the test machine's disk is
-		o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
+	if o.DiskMaxUsedPercent == 0 {
+		o = ignoringDiskUsage(o)
 	}
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.NewTextHandler(io.Discard, nil))
 	}
+	return o
+}
+
+// ignoringDiskUsage makes a store work however full the test machine's disk is.
+func ignoringDiskUsage(o Options) Options {
+	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
 	return o
 }
 
@@ -165,7 +171,7 @@ func auditStore(t testing.TB, s *Store) {
 	o = withDiskUsage(o, (&fakeDisk{percent: 10}).usage) // the audit puts messages, even after a full-disk test
 	o.Replicated = false                                 // nobody confirms them
 	o.OnArrived, o.Logger = nil, slog.New(slog.NewTextHandler(io.Discard, nil))
-	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100 // as in small
+	o = ignoringDiskUsage(o)
 	dir := filepath.Join(scratch(t), "copy")
 	if err := os.CopyFS(dir, os.DirFS(dirOf(s))); err != nil {
 		t.Fatalf("audit: %v", err)

@@ -31,7 +31,7 @@ func brokerStore(t testing.TB, name string) string {
 // unsized returns options that let Open detect the file sizes and that delete nothing.
 func unsized() Options {
 	o := enginetest.HoldLoops(Options{Logger: slog.New(slog.DiscardHandler)}, "schedule", "clean")
-	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
+	o = ignoringDiskUsage(o)
 	return o
 }
 

@@ -27,7 +27,7 @@ func TestSmallStore_TakesLittleDiskWithoutFallocate(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	dir := t.TempDir()
-	o := withDisk(Options{CommitLogFileBytes: 32 << 20, IndexItems: 1000}, plainDisk{})
+	o := withDisk(ignoringDiskUsage(Options{CommitLogFileBytes: 32 << 20, IndexItems: 1000}), plainDisk{})
 	for round := range 3 {
 		s := openUnaudited(t, dir, o, largeFiles)
 		for i := range 3 {

@@ -16,7 +16,7 @@ import (
 func skipUnlessTruncatable(t *testing.T, f *File) {
 	t.Helper()
 	if err := fsutil.TruncateUnshared(f.descriptor.Load(), f.size); errors.Is(err, errors.ErrUnsupported) {
-		t.Skip(err)
+		t.Skipf("needs a file system on which files can be freed gradually: %v", err)
 	}
 }
 
