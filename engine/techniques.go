@@ -18,6 +18,7 @@ const (
 	TechniquePrefaulting    = segment.Prefaulting    // PopulateWindow
 	TechniqueReservedBlocks = segment.ReservedBlocks // AllocateFallocate
 	TechniqueDirectIO       = segment.DirectIO       // ColdDirect
+	TechniquePacedDeletion  = segment.PacedDeletion  // DestroyBackground, for files of over 32 MiB
 )
 
 // A Technique says whether something that the options ask for works on this system. If it does not,
@@ -96,6 +97,8 @@ func explainFailure(name string, e segment.Effect) (reason, remedy string) {
 			return "without fallocate, files are filled with zeros", otherFileSystem
 		}
 		return "the file system ignores fallocate", otherFileSystem
+	case TechniquePacedDeletion:
+		return "on this file system, a file can be freed safely only at once", otherFileSystem
 	default: // TechniqueDirectIO
 		if unsupported {
 			return "the file system rejects O_DIRECT", otherFileSystem

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -38,7 +39,7 @@ func fillLargeFile(t *testing.T, dir string) *Store {
 
 // freeLargeFile reopens that store, reads from its first file and deletes the file. It returns how
 // long the freeing has paused. The log does not grow, so the store is in no hurry.
-func freeLargeFile(t *testing.T, dir string, mode DestroyMode) time.Duration {
+func freeLargeFile(t *testing.T, dir string, mode DestroyMode) (pauses time.Duration, unsupported bool) {
 	t.Helper()
 	paused := make(chan time.Duration, 1)
 	o := Options{Destroy: mode, ColdAfterBytes: 4 << 20}
@@ -59,7 +60,11 @@ func freeLargeFile(t *testing.T, dir string, mode DestroyMode) time.Duration {
 		start, err := s.DeleteOldest(largeFileBytes)
 		return start > 0 && err == nil
 	})
-	return <-paused
+	pauses = <-paused
+	unsupported = slices.ContainsFunc(s.Techniques(), func(t Technique) bool {
+		return t.Name == TechniquePacedDeletion && !t.InEffect
+	})
+	return pauses, unsupported
 }
 
 // The store's own reads with direct I/O do not count as another user of the file.
@@ -68,14 +73,13 @@ func TestDeleteOldest_FreesALargeFileGraduallyUnlessBlocking(t *testing.T) {
 	probe, err := os.CreateTemp(t.TempDir(), "")
 	noErrors(t, err)
 	defer probe.Close()
-	if err := fsutil.TruncateUnshared(probe, 0); errors.Is(err, errors.ErrUnsupported) {
-		t.Skipf("needs a file system on which files can be freed gradually: %v", err)
-	}
+	supported := !errors.Is(fsutil.TruncateUnshared(probe, 0), errors.ErrUnsupported) // not on overlayfs
 	for _, mode := range []DestroyMode{DestroyBackground, DestroyBlocking} {
 		dir := t.TempDir()
 		noErrors(t, fillLargeFile(t, dir).Close())
-		if paused := freeLargeFile(t, dir, mode); (paused > 0) != (mode == DestroyBackground) {
-			t.Errorf("%s: paused for %v", mode, paused)
+		paused, unsupported := freeLargeFile(t, dir, mode)
+		if wanted := mode == DestroyBackground; (paused > 0) != (wanted && supported) || unsupported != (wanted && !supported) {
+			t.Errorf("%s: paused for %v; pacing is reported as not in effect: %t", mode, paused, unsupported)
 		}
 	}
 }

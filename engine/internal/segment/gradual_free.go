@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"errors"
 	"math"
 	"os"
 	"time"
@@ -85,7 +86,11 @@ func (f *File) truncateGradually(file *os.File) (actualPause time.Duration) {
 		piece := pieceBytes(size, rate)
 		size -= piece
 		start := time.Now()
-		if err := fsutil.TruncateUnshared(file, size); err != nil {
+		err := fsutil.TruncateUnshared(file, size)
+		if err == nil || errors.Is(err, errors.ErrUnsupported) { // other errors concern only this file
+			f.opt.OptionalCalls.recordCheck(PacedDeletion, err)
+		}
+		if err != nil {
 			break
 		}
 		end := time.Now()

@@ -17,6 +17,7 @@ const (
 	Prefaulting    = "prefaulting"
 	ReservedBlocks = "reserved blocks"
 	DirectIO       = "direct I/O"
+	PacedDeletion  = "paced deletion"
 )
 
 // ErrNoEffect means that the system calls of a technique succeeded, but changed nothing.
