@@ -4,17 +4,17 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"syscall"
 	"testing"
-
-	"golang.org/x/sys/unix"
 )
 
 // scratchRoot returns /dev/shm if it has room for the tests of several packages at once, and
 // otherwise the temporary directory. In a container, /dev/shm has only 64 MiB by default.
 var scratchRoot = sync.OnceValue(func() string {
 	const shm, ampleBytes = "/dev/shm", 2 << 30
-	var s unix.Statfs_t
-	if unix.Access(shm, unix.W_OK) == nil && unix.Statfs(shm, &s) == nil && s.Bavail*uint64(s.Bsize) >= ampleBytes {
+	const writable = 2 // W_OK
+	var s syscall.Statfs_t
+	if syscall.Access(shm, writable) == nil && syscall.Statfs(shm, &s) == nil && s.Bavail*uint64(s.Bsize) >= ampleBytes {
 		return shm
 	}
 	return os.TempDir()

@@ -177,7 +177,7 @@ func TestRetention_KeepsTheActiveFile(t *testing.T) {
 // A deleted topic whose queues could not be removed used to make DeleteExpired fail, and made every
 // pass clean all queues again.
 func TestRetention_ContinuesAfterAFailedTopicDeletion(t *testing.T) {
-	disk := newSeam()
+	disk := newSeam(t)
 	o := Options{FileReserved: time.Millisecond}
 	o = withSystem(o, disk)
 	s, _ := storeForRetention(t, o, 8)
@@ -238,7 +238,7 @@ func TestDeleteExpired_RunsAtAnyHour(t *testing.T) {
 // A file that was removed from the log is deleted even if munmap fails. It is counted, the failure
 // is logged, and later files are deleted too.
 func TestRetention_ContinuesAfterAFailedUnmap(t *testing.T) {
-	disk, log := newSeam(), &lines{}
+	disk, log := newSeam(t), &lines{}
 	o := Options{FileReserved: time.Millisecond, Destroy: DestroyBlocking}
 	o = withSystem(o, disk)
 	o.Logger = log.logger()
@@ -492,7 +492,7 @@ func TestRetention_DeletesQueueFilesInBatches(t *testing.T) {
 func TestDiskWatch_IsNotDelayedBySlowDeletion(t *testing.T) {
 	t.Parallel()
 	disk := &fakeDisk{percent: 80}
-	seam := newSeam()
+	seam := newSeam(t)
 	const size = 16 << 10
 	s := openStore(t, scratch(t), seam.options(withDiskUsage(Options{
 		DiskMaxUsedPercent:       75,
@@ -532,7 +532,7 @@ func TestDiskWatch_IsNotDelayedBySlowDeletion(t *testing.T) {
 func TestRetention_RetriesAFailedDeletion(t *testing.T) {
 	t.Parallel()
 	const size = 16 << 10
-	seam := newSeam()
+	seam := newSeam(t)
 	o := seam.options(Options{CommitLogFileBytes: size, CleanInterval: never, DeleteFileInterval: time.Millisecond})
 	s := openStore(t, scratch(t), o)
 	var all []PutResult
@@ -778,7 +778,7 @@ func TestRetention_LeavesAnExpiredQueueEmpty(t *testing.T) {
 func TestRetention_WaitsForDispatchAndFlush(t *testing.T) {
 	t.Parallel()
 	const size = 16 << 10
-	seam := newSeam()
+	seam := newSeam(t)
 	s := openStore(t, scratch(t), seam.options(Options{
 		CommitLogFileBytes: size, FlushInterval: never,
 		MaxLogBytes: 2 * size, DeleteFileInterval: time.Millisecond, CleanInterval: time.Millisecond,

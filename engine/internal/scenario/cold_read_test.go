@@ -238,7 +238,7 @@ func TestColdRead_IsSafeWithConcurrentWriters(t *testing.T) {
 	for _, how := range coldReads {
 		for _, path := range syncPaths {
 			t.Run(string(how)+" "+string(path), func(t *testing.T) {
-				o := newSeam().options(Options{ColdRead: how, ColdAfterBytes: 1, SyncPath: path})
+				o := newSeam(t).options(Options{ColdRead: how, ColdAfterBytes: 1, SyncPath: path})
 				s := openStore(t, scratch(t), o)
 				last := new(atomic.Int64) // offset of a recently put record
 				var writing, reading sync.WaitGroup

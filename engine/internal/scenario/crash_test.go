@@ -72,7 +72,7 @@ func TestPowerCut_KeepsAcknowledgedMessages(t *testing.T) {
 			t.Run(fmt.Sprintf("%s appendCRC=%v", path, crc), func(t *testing.T) {
 				for seed := range uint64(cases(25)) {
 					rng := rand.New(rand.NewPCG(seed, 5))
-					m := newSeam()
+					m := newSeam(t)
 					m.LoseNames = true
 					s := openStore(t, scratch(t), m.options(Options{
 						Flush:              FlushSync,
@@ -129,7 +129,7 @@ func TestPowerCut_UnderLoadKeepsAcknowledgedMessages(t *testing.T) {
 	for _, path := range syncPaths {
 		for _, flush := range []FlushMode{FlushSync, FlushAsync} {
 			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
-				m := newSeam()
+				m := newSeam(t)
 				m.LoseNames = true
 				o := m.options(Options{Flush: flush, SyncPath: path, FlushLeastPages: 1})
 				s := openStore(t, scratch(t), o)
@@ -195,7 +195,7 @@ func TestPowerCut_LosesOnlyUnsyncedMessages(t *testing.T) {
 		t.Run(string(path), func(t *testing.T) {
 			for seed := range uint64(cases(25)) {
 				rng := rand.New(rand.NewPCG(seed, 6))
-				m := newSeam()
+				m := newSeam(t)
 				m.LoseNames = true
 				s := openStore(t, scratch(t), m.options(Options{
 					SyncPath:           path,
@@ -252,7 +252,7 @@ func TestPowerCut_IsSafeAtEveryDiskCall(t *testing.T) {
 // whether the script reached that call.
 func powerCutAt(t *testing.T, path SyncPath, cut int) bool {
 	t.Helper()
-	m := newSeam()
+	m := newSeam(t)
 	m.LoseNames = true
 	off := m.powerOffAt(cut)
 	o := m.options(Options{
@@ -299,7 +299,7 @@ func powerCutAt(t *testing.T, path SyncPath, cut int) bool {
 			t.Fatal(err)
 		}
 		dir = clone
-		m = newSeam() // existing file names count as durable
+		m = newSeam(t) // existing file names count as durable
 		o = m.options(o)
 		m.powerOffAt(1 + rng.IntN(8))
 		if s, err := Open(dir, o); err == nil {

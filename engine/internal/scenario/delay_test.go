@@ -261,7 +261,7 @@ func TestPowerCut_KeepsDelayedMessages(t *testing.T) {
 	for _, flush := range []FlushMode{FlushSync, FlushAsync} {
 		for seed := range uint64(8) {
 			rng := rand.New(rand.NewPCG(seed, 7))
-			m := newSeam()
+			m := newSeam(t)
 			o := m.options(Options{
 				DelayLevels:        "1h",
 				Flush:              flush,

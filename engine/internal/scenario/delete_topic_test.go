@@ -118,7 +118,7 @@ func TestDeleteTopic_HandlesUnknownTopics(t *testing.T) {
 // Open removes the queue files left by a crash during a topic deletion.
 func TestDeleteTopic_IsFinishedByOpenAfterACrash(t *testing.T) {
 	t.Parallel()
-	seam := newSeam()
+	seam := newSeam(t)
 	s := openUnaudited(t, scratch(t), seam.options(Options{}), "its disk fails to remove files")
 	for i := range 50 {
 		put(t, s, newMessage("gone", int32(i%4), body(i)))

@@ -13,7 +13,6 @@ import (
 
 	. "commitlab/engine"
 	"commitlab/engine/internal/segment"
-	"commitlab/engine/mmap/mmaptest"
 )
 
 // A steps counts the steps taken to destroy deleted files.
@@ -87,7 +86,7 @@ func TestDeletion_IsSafeUnderReadersAndDispatch(t *testing.T) {
 					IndexItems:            500,
 				})
 				if memory == "heap" {
-					heap := mmaptest.NewHeap()
+					heap := newHeap(t)
 					o = withSystem(o, heap)
 				}
 				s := openUnaudited(t, scratch(t), o, "its cleaner deletes files that the audit reads")

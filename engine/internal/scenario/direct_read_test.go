@@ -44,7 +44,7 @@ func putMiB(t *testing.T, s *Store, mib int64) (all []stored) {
 func TestDirectRead_ConcurrentScansAndLookupsReturnWhatWasPut(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
-	s := openStore(t, scratch(t), newSeam().options(directOptions(Options{})))
+	s := openStore(t, scratch(t), newSeam(t).options(directOptions(Options{})))
 	all := putMiB(t, s, 6)
 	var readers sync.WaitGroup
 	for reader := range 4 {
@@ -161,7 +161,7 @@ func TestDirectRead_HeldMessagesOutliveTheirFileAndTheStore(t *testing.T) {
 				DeleteFileInterval: time.Millisecond,
 				FlushInterval:      time.Millisecond,
 			})
-			s := openStore(t, scratch(t), newSeam().options(o))
+			s := openStore(t, scratch(t), newSeam(t).options(o))
 			all := putMiB(t, s, 6)
 			held := make([]View, len(all))
 			for i := range all {

@@ -28,7 +28,7 @@ func TestPut_SyncsANewFileBeforeAcknowledging(t *testing.T) {
 	t.Parallel()
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {
-			m := newSeam()
+			m := newSeam(t)
 			dir := filepath.Join(scratch(t), "store")
 			o := m.options(Options{
 				Flush:    FlushSync,
@@ -88,7 +88,7 @@ func TestClose_SyncsTheLogBeforeTheCheckpoint(t *testing.T) {
 	t.Parallel()
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {
-			m := newSeam()
+			m := newSeam(t)
 			dir := scratch(t)
 			o := m.options(Options{SyncPath: path, FlushInterval: never, CommitInterval: never})
 			s := openStore(t, dir, o)
@@ -141,7 +141,7 @@ func TestClose_SyncsTheLogBeforeTheCheckpoint(t *testing.T) {
 func TestFailedSync_FailsEveryWaitingPut(t *testing.T) {
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {
-			m := newSeam()
+			m := newSeam(t)
 			o := m.options(Options{Flush: FlushSync, SyncPath: path})
 			s := openUnaudited(t, scratch(t), o, "a sync failed, so it cannot shut down cleanly")
 			put(t, s, newMessage("t", 0, "good"))
@@ -194,7 +194,7 @@ func TestFailedSync_IsPermanent(t *testing.T) {
 	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		for _, path := range syncPaths {
 			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
-				m := newSeam()
+				m := newSeam(t)
 				dir := scratch(t)
 				o := m.options(Options{Flush: flush, SyncPath: path, FlushInterval: never})
 				s := openUnaudited(t, dir, o, "a sync failed, so it cannot shut down cleanly")
@@ -250,7 +250,7 @@ func TestFailedSync_IsPermanent(t *testing.T) {
 func TestFailedSync_IsNotRetriedByClose(t *testing.T) {
 	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		t.Run(string(flush), func(t *testing.T) {
-			m := newSeam()
+			m := newSeam(t)
 			o := m.options(Options{Flush: flush, FlushInterval: never})
 			s := openUnaudited(t, scratch(t), o, "a sync failed, so it cannot shut down cleanly")
 			put(t, s, unwaited("t", 0, "lost"))
@@ -271,7 +271,7 @@ func TestPut_AcknowledgesTheFirstMessageOfAFile(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	for _, path := range syncPaths {
-		o := newSeam().options(Options{
+		o := newSeam(t).options(Options{
 			Flush:              FlushSync,
 			SyncPath:           path,
 			CommitLogFileBytes: 4096,
@@ -297,7 +297,7 @@ func TestPut_RacingWithCloseIsRejectedOrKept(t *testing.T) {
 	t.Parallel()
 	const writers = 8
 	for round := range cases(192) { // every 4 rounds cover all option combinations
-		o := newSeam().options(Options{SyncPath: syncPaths[round/2%2]})
+		o := newSeam(t).options(Options{SyncPath: syncPaths[round/2%2]})
 		if round%2 == 0 {
 			o.Flush = FlushSync
 		}
@@ -339,7 +339,7 @@ func TestPut_RacingWithCloseIsRejectedOrKept(t *testing.T) {
 		if err := diskOf(o).(*seam).CrashClone(dir, clone, nil); err != nil {
 			t.Fatal(err)
 		}
-		again := openStore(t, clone, newSeam().options(Options{}))
+		again := openStore(t, clone, newSeam(t).options(Options{}))
 		got := scan(t, again)
 		if len(got) != len(acknowledged) {
 			t.Fatalf("round %d: %d records after Close, %d acknowledged", round, len(got), len(acknowledged))
@@ -394,7 +394,7 @@ func TestAbortMarker_ExistsWhileTheStoreIsOpen(t *testing.T) {
 // was full. Here puts fail without leaving files, and succeed again once mmap works.
 func TestPut_LeavesNoFilesWhenMappingFails(t *testing.T) {
 	skipIfShort(t)
-	m := newSeam()
+	m := newSeam(t)
 	m.Fail(syscall.ENOMEM, 1<<30, mmaptest.OpMap)
 	s := openStore(t, scratch(t), m.options(Options{}))
 	for i := range 20 {

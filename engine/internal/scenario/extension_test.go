@@ -191,7 +191,7 @@ func TestPowerCut_HidesNoMessageFromAnExtensionFilter(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(20) {
 		rng := rand.New(rand.NewPCG(seed, 15))
-		m := newSeam()
+		m := newSeam(t)
 		m.LoseNames = true
 		s := openUnaudited(t, scratch(t), m.options(extended(true)), "a copy of it is read")
 		tagged(t, s, 0, rng.IntN(100))
@@ -225,7 +225,7 @@ func TestPowerCut_HidesNoMessageFromAnExtensionFilter(t *testing.T) {
 // Readers open and read an extension while the dispatcher writes it.
 func TestExtension_IsReadableWhileWritten(t *testing.T) {
 	t.Parallel()
-	s := openStore(t, scratch(t), newSeam().options(extended(true)))
+	s := openStore(t, scratch(t), newSeam(t).options(extended(true)))
 	var reading sync.WaitGroup
 	for range 2 {
 		reading.Go(func() {

@@ -37,7 +37,7 @@ func TestPut_KeepsItsGuaranteesInEveryMode(t *testing.T) {
 				default:
 					m.Properties = append(m.Properties, "WAIT\x01false\x02"...)
 				}
-				heap := newSeam() // simulates power cuts, but has no page cache that a kill would leave
+				heap := newSeam(t) // simulates power cuts, but has no page cache that a kill would leave
 				s := openStore(t, scratch(t), small(o))
 				killed := openStore(t, scratch(t), small(o))
 				simulated := openStore(t, scratch(t), heap.options(o))
@@ -97,7 +97,7 @@ func TestPut_SurvivesAKillOnceCommitted(t *testing.T) {
 // dispatcher while it creates the first index file, and checks the queue.
 func TestWait_ReturnsOnlyWhenTheKeyIsIndexed(t *testing.T) {
 	t.Parallel()
-	heap := newSeam()
+	heap := newSeam(t)
 	s := openStore(t, scratch(t), heap.options(Options{}))
 	indexing, resume := make(chan struct{}, 1), make(chan struct{})
 	heap.SetRule(func(_ mmaptest.Op, path string) error {

@@ -3,6 +3,7 @@ package scenario
 import (
 	"errors"
 	"sync/atomic"
+	"testing"
 
 	. "commitlab/engine"
 	"commitlab/engine/internal/segment"
@@ -13,7 +14,7 @@ import (
 // calls.
 type seam struct{ *mmaptest.Heap }
 
-func newSeam() *seam { return &seam{mmaptest.NewHeap()} }
+func newSeam(t testing.TB) *seam { return &seam{newHeap(t)} }
 
 var errPowerOff = errors.New("the power is off")
 

@@ -28,6 +28,7 @@ import (
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
+	"commitlab/engine/mmap/mmaptest"
 )
 
 func TestMain(m *testing.M) {
@@ -83,6 +84,13 @@ func small(o Options) Options {
 func ignoringDiskUsage(o Options) Options {
 	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
 	return o
+}
+
+// newHeap returns a heap mapper that is closed when the test ends.
+func newHeap(t testing.TB) *mmaptest.Heap {
+	heap := mmaptest.NewHeap()
+	t.Cleanup(heap.Close)
+	return heap
 }
 
 // scratch returns a new directory in memory. Real syncs would only slow down tests that simulate

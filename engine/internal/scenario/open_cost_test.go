@@ -251,7 +251,7 @@ func TestOpen_AfterAPowerCutOmitsTheRecordsAfterAnOldKey(t *testing.T) {
 	if !*long {
 		t.Skip("needs -long")
 	}
-	disk := newSeam()
+	disk := newSeam(t)
 	dir := scratch(t)
 	o := Options{CommitLogFileBytes: 4 << 20}
 	s := openUnaudited(t, dir, disk.options(o), "only its copy matters")

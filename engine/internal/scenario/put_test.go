@@ -198,7 +198,7 @@ func TestPut_StoresIPv4AndIPv6Hosts(t *testing.T) {
 // A put whose sync exceeds the flush timeout returns an error together with a valid result, because
 // the message is stored.
 func TestPut_KeepsTheMessageAfterAFlushTimeout(t *testing.T) {
-	m := newSeam()
+	m := newSeam(t)
 	o := m.options(Options{
 		Flush:      FlushSync,
 		SyncPath:   "msync",

@@ -12,7 +12,7 @@ import (
 // have the same hash, and the log file of a closed store is unmapped with its last reference.
 func TestQuery_HoldsOnlyWhatItReturns(t *testing.T) {
 	t.Parallel()
-	heap := mmaptest.NewHeap()
+	heap := newHeap(t)
 	s := openStore(t, scratch(t), small(withSystem(Options{CommitLogFileBytes: 1 << 20}, heap)))
 	keys := colliding(40)
 	var want []int64

@@ -21,7 +21,7 @@ func TestReads_AreSafeDuringPutDispatchAndClose(t *testing.T) {
 		o.DelayLevels = "0s 1h"
 		o.ConsumeQueueFileBytes, o.IndexSlots, o.IndexItems = 7*consumequeue.EntryBytes, 5, 30
 		o.FlushIntervalConsumeQueue = 3 * time.Millisecond
-		s := openStore(t, scratch(t), newSeam().options(o))
+		s := openStore(t, scratch(t), newSeam(t).options(o))
 		const writers, messages = 2, 250
 		var writing, reading sync.WaitGroup
 		for w := range writers {

@@ -23,7 +23,7 @@ func TestStore_IsSafeForConcurrentPutFlushAndClose(t *testing.T) {
 			{SyncPath: path, Flush: FlushSync, WarmUp: true},
 		} {
 			t.Run(fmt.Sprintf("%s %s warmUp=%v", o.Flush, path, o.WarmUp), func(t *testing.T) {
-				s := openStore(t, scratch(t), newSeam().options(o))
+				s := openStore(t, scratch(t), newSeam(t).options(o))
 				const writers, each = 4, 60
 				var last atomic.Int64 // offset of a recently put record
 				var writing, reading sync.WaitGroup

@@ -574,7 +574,7 @@ func TestOpen_KeepsQueuesConsistentAfterTwoTruncations(t *testing.T) {
 // a power cut did not restore the entries that were lost.
 func TestOpen_RebuildsQueuesThatWereNeverSynced(t *testing.T) {
 	t.Parallel()
-	m := newSeam()
+	m := newSeam(t)
 	s := openUnaudited(t, scratch(t), m.options(Options{
 		ConsumeQueueFileBytes: 300 * consumequeue.EntryBytes,
 	}), "its queues are never synced")
@@ -612,7 +612,7 @@ func TestPowerCut_LeavesQueuesAndIndexConsistent(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(30) {
 		rng := rand.New(rand.NewPCG(seed, 3))
-		m := newSeam()
+		m := newSeam(t)
 		m.LoseNames = true
 		s := openUnaudited(t, scratch(t), m.options(Options{
 			DelayLevels:               "1h",
@@ -658,7 +658,7 @@ func TestDispatch_ResumesAfterADiskError(t *testing.T) {
 	t.Parallel()
 	for _, part := range []string{"consumequeue", "index"} {
 		t.Run(part, func(t *testing.T) {
-			m := newSeam()
+			m := newSeam(t)
 			s := openStore(t, scratch(t), m.options(Options{
 				ConsumeQueueFileBytes: 5 * consumequeue.EntryBytes,
 				IndexSlots:            5,

@@ -161,7 +161,7 @@ func TestOpen_FailsUntilTruncatedFilesAreRemoved(t *testing.T) {
 		patch(t, dir, fileBytes, r.offset, func(b []byte) { clear(b[:8]) })
 	}
 	forgetDurable(t, dir)
-	m := newSeam()
+	m := newSeam(t)
 	log := storedir.Layout(dir).CommitLogDir()
 	noErrors(t, os.RemoveAll(filepath.Join(log, segment.FileName(5*fileBytes)))) // preallocated
 	refused := errors.New("injected failure to remove a file")
@@ -198,7 +198,7 @@ func TestOpen_FailsUntilTruncatedFilesAreRemoved(t *testing.T) {
 // index first, so that the next Open rebuilds nothing.
 func TestClose_SyncsQueuesAndIndexBeforeRemovingTheAbortMarker(t *testing.T) {
 	t.Parallel()
-	m := newSeam()
+	m := newSeam(t)
 	dir := scratch(t)
 	o := m.options(Options{FlushIntervalConsumeQueue: never, FlushConsumeQueueThoroughInterval: never})
 	s := openStore(t, dir, o)

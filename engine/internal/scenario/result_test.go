@@ -11,7 +11,6 @@ import (
 
 	. "commitlab/engine"
 	"commitlab/engine/internal/segment"
-	"commitlab/engine/mmap/mmaptest"
 )
 
 // A heldRead is a result of any kind that holds the first message of a store made by
@@ -184,7 +183,7 @@ func TestResult_CopiesThatAreReusedDoNotShareMessages(t *testing.T) {
 // The heap mapper lets the race detector see the bytes of the log.
 func TestRelease_IsSafeConcurrently(t *testing.T) {
 	t.Parallel()
-	heap := mmaptest.NewHeap()
+	heap := newHeap(t)
 	s, _ := storeForRetention(t, withSystem(Options{}, heap), 2)
 	var other, r GetResult
 	mustGet := func(r *GetResult) {

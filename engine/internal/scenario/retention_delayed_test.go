@@ -70,7 +70,7 @@ func TestOpen_KeepsDelayedMessagesOnAFullDisk(t *testing.T) {
 func TestPowerCut_KeepsDeliveredMessagesWhoseOriginalsWereDeleted(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
-	m := newSeam()
+	m := newSeam(t)
 	o := m.options(Options{FlushInterval: never, Populate: PopulateNone})
 	s, want := withDelayedInOldestFile(t, o)
 	saveCheckpoint(t, s)

@@ -137,7 +137,7 @@ func TestWait_LosesNoWakeUp(t *testing.T) {
 	t.Parallel()
 	const queues, readersEach, messages = 2, 3, 300
 	for _, o := range []Options{{}, {Flush: FlushSync}, {SyncPath: "pwrite"}} {
-		m := newSeam() // makes the log's memory visible to the race detector
+		m := newSeam(t) // makes the log's memory visible to the race detector
 		s := openStore(t, scratch(t), m.options(o))
 		var group sync.WaitGroup
 		for id := range int32(queues) {

@@ -204,3 +204,13 @@ func (f *file) sync() (err error) {
 	f.lengthSynced = true
 	return nil
 }
+
+// Close closes the descriptors with which h keeps track of files. h must not be used afterwards.
+func (h *Heap) Close() {
+	m := h.memory
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, tracked := range m.files {
+		tracked.osFile.Close()
+	}
+}
