@@ -26,6 +26,7 @@ type store struct {
 	engine         *engine.Store
 	topics         []string
 	queuesPerTopic uint32
+	requested      []string // the techniques that the settings select explicitly
 	finishProfiles func() error
 	evictor        *machine.Evictor // nil unless Setup.Evict is set
 
@@ -40,6 +41,7 @@ const forever = 10 * 365 * 24 * time.Hour
 // open opens the engine for a setup, and prepares to record profiles on request.
 func open(setup target.Setup, events *target.Events) (target.Store, target.Opened, error) {
 	s := &store{queuesPerTopic: uint32(setup.Queues), heldViews: make(map[uint32]engine.View)}
+	s.requested = techniquesIn(setup.Settings)
 	for i := range setup.Topics {
 		s.topics = append(s.topics, "topic-"+strconv.Itoa(i))
 	}
@@ -148,11 +150,34 @@ func (s *store) shortfallsJSON() ([]byte, error) {
 			shortfalls = append(shortfalls, result.Shortfall{Feature: t.Name, Reason: t.Reason, Remedy: t.Remedy})
 		}
 	}
+	if s.lastTechniques != nil {
+		shortfalls = append(shortfalls, s.unusedTechniques(currentTechniques)...)
+	}
 	s.lastTechniques = currentTechniques
 	if s.evictor != nil {
 		shortfalls = append(shortfalls, s.evictor.Shortfalls()...)
 	}
 	return json.Marshal(shortfalls)
+}
+
+// unusedTechniques lists the requested techniques that the load has given the engine no reason to use.
+func (s *store) unusedTechniques(now map[string]engine.Technique) (unused []result.Shortfall) {
+	// Only a store that prefaults just ahead of its writer checks its pages all the time.
+	o := s.engine.Options()
+	checksPages := o.Populate == engine.PopulateWindow && !o.WarmUp && !o.MemoryLock
+	for _, name := range s.requested {
+		switch name {
+		case engine.TechniqueHugePages, engine.TechniquePrefaulting:
+			if checksPages && now[name] == s.lastTechniques[name] {
+				unused = append(unused, result.Shortfall{Feature: name, Reason: "the store wrote too little", Remedy: "raise --rate"})
+			}
+		case engine.TechniqueDirectIO:
+			if _, used := now[name]; !used {
+				unused = append(unused, result.Shortfall{Feature: name, Reason: "no read went to the disk", Remedy: "lower --memory"})
+			}
+		}
+	}
+	return unused
 }
 
 // Close writes the profiles, releases the held records and closes the engine, even if the profiles

@@ -82,6 +82,19 @@ func TestServe_ReportsIfMemoryCannotBeLocked(t *testing.T) {
 	}
 }
 
+func TestServe_ReportsARequestedTechniqueThatItNeverUsed(t *testing.T) {
+	t.Parallel()
+	plan := tinyPlan(t, "tuned", "async") // its files are smaller than a huge page
+	if run := generatortest.MustRun(t, plan); run.RanWithout(engine.TechniqueHugePages) {
+		t.Errorf("got %v for the defaults", run.NotInEffect)
+	}
+	plan = tinyPlan(t, "tuned", "async")
+	plan.Program.Settings["advise"] = string(engine.AdviseHugePage)
+	if run := generatortest.MustRun(t, plan); !run.RanWithout(engine.TechniqueHugePages) {
+		t.Errorf("got %v, want huge pages", run.NotInEffect)
+	}
+}
+
 func TestWithProfiles_RecordsOnlyAfterReady(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for -short")

@@ -13,24 +13,28 @@ import (
 // MemoryLock is the name under which a store reports that it could not lock its files.
 const MemoryLock = engine.TechniqueMemoryLock
 
-// RequestedTechniques returns the engine techniques, such as huge pages, that an override selects.
-// It also lists mlock if the built-in configuration enables it. It returns nil if config or an
-// override is invalid.
-func RequestedTechniques(config string, overrides map[string]string) (techniques []string) {
+// RequestedTechniques returns the engine techniques, such as huge pages, that a configuration or an
+// override selects explicitly. It returns nil if config or an override is invalid.
+func RequestedTechniques(config string, overrides map[string]string) []string {
 	p, err := Program("", config, overrides) // no executable, because only the settings are needed
 	if err != nil {
 		return nil
 	}
+	return techniquesIn(p.Settings)
+}
+
+// techniquesIn returns the techniques that settings select, without those of the defaults.
+func techniquesIn(settings map[string]string) (techniques []string) {
 	addIf := func(asked bool, technique string) {
 		if asked {
 			techniques = append(techniques, technique)
 		}
 	}
-	addIf(p.Settings["memoryLock"] == "on", MemoryLock)
-	addIf(overrides["advise"] == string(engine.AdviseHugePage), engine.TechniqueHugePages)
-	addIf(overrides["populate"] == string(engine.PopulateWindow), engine.TechniquePrefaulting)
-	addIf(overrides["allocate"] == string(engine.AllocateFallocate), engine.TechniqueReservedBlocks)
-	addIf(overrides["coldRead"] == string(engine.ColdDirect), engine.TechniqueDirectIO)
+	addIf(settings["memoryLock"] == "on", MemoryLock)
+	addIf(settings["advise"] == string(engine.AdviseHugePage), engine.TechniqueHugePages)
+	addIf(settings["populate"] == string(engine.PopulateWindow), engine.TechniquePrefaulting)
+	addIf(settings["allocate"] == string(engine.AllocateFallocate), engine.TechniqueReservedBlocks)
+	addIf(settings["coldRead"] == string(engine.ColdDirect), engine.TechniqueDirectIO)
 	return techniques
 }
 
