@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"commitlab/bench/report"
+	"commitlab/bench/study"
 	"commitlab/cmd/internal/commandline"
 	"commitlab/engine/audit"
 )
@@ -63,7 +64,10 @@ func (c console) run(ctx context.Context, args []string) error {
 	}
 	parsed, err := c.program().Parse(args)
 	if err != nil {
-		return usageError(fmt.Errorf("%w; see loadgen --help", err))
+		if _, notStudy := study.Load(args[0]); notStudy == nil {
+			err = fmt.Errorf("%s is a study; run it with: loadgen study %s", args[0], report.Quote(args))
+		}
+		return usageError(err)
 	}
 	if parsed == nil { // the help or the version was printed
 		return nil

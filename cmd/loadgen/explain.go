@@ -8,6 +8,7 @@ import (
 	"math"
 	"path/filepath"
 	"reflect"
+	"strconv"
 	"time"
 
 	"commitlab/bench/explain"
@@ -83,6 +84,9 @@ func (c *explainCommand) trace(
 	defaultStudy := study.Builtin[0]
 	spec, err := study.Load(cmp.Or(c.Study, defaultStudy))
 	if err != nil {
+		if pid, _ := strconv.Atoi(c.Study); pid > 0 {
+			err = fmt.Errorf("there is no study %d; to watch that process, run: loadgen explain --pid %[1]d", pid)
+		}
 		return study.Traces{}, usageError(err)
 	}
 	if err := c.overrideSpec(&spec); err != nil {

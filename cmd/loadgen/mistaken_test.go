@@ -32,3 +32,13 @@ func TestStoreCommands_RejectWhatIsNotAStore(t *testing.T) {
 		}
 	}
 }
+
+func TestCommands_ShowTheRightFormAfterAMistake(t *testing.T) {
+	for args, want := range map[string]string{
+		"production --blocks 3": "loadgen study production --blocks 3",
+		"explain 1234":          "loadgen explain --pid 1234",
+		"--no-such-flag":        "loadgen study --help",
+	} {
+		wantUsageError(t, want, strings.Fields(args)...)
+	}
+}

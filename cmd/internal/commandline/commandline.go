@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/alecthomas/kong"
 
@@ -43,7 +44,18 @@ func (p Program) Parse(args []string) (parsed *kong.Context, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return parser.Parse(args)
+	if len(args) > 0 && args[0] == "help" {
+		args = append(slices.Clone(args[1:]), "--help")
+	}
+	parsed, err = parser.Parse(args)
+	if wrong, ok := errors.AsType[*kong.ParseError](err); ok {
+		command := p.Name
+		if wrong.Context != nil && wrong.Context.Selected() != nil {
+			command = wrong.Context.Selected().FullPath()
+		}
+		return nil, fmt.Errorf("%w; see %s --help", err, command)
+	}
+	return parsed, err
 }
 
 // Parser returns the kong parser for the program's subcommands and flags.

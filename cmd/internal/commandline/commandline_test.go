@@ -22,6 +22,7 @@ func TestParse_PrintsHelpAndVersion(t *testing.T) {
 		want string
 	}{
 		{[]string{"--help"}, "Go on foot."},
+		{[]string{"help", "walk"}, "How fast"},
 		{[]string{"--version"}, "walker " + Release + "\ncommit "},
 	} {
 		var out bytes.Buffer
