@@ -50,12 +50,13 @@ latest() {
 measure() {
   local out=(--out "results/$1") stores=plain,random,tuned,rocketmq
   local ablation=scripts/ablation.yaml doubtful=tuned,no-huge-pages,no-fallocate
+  local useful=no-prefaulting,no-direct-io,no-paced-deletion
   case $1 in
     quick | techniques) loadgen study "$1" "${out[@]}" ;;
     explanation) loadgen explain "${out[@]}" ;;
-    ablation) loadgen study $ablation "${out[@]}" ;;
+    ablation) loadgen study $ablation --config $doubtful,$useful,plain,file "${out[@]}" ;;
     ablation-fast) loadgen study $ablation --config $doubtful --rate 30k --duration 15s "${out[@]}" ;;
-    ablation-gp3) loadgen study $ablation --config file,$doubtful --disk gp3 "${out[@]}" ;;
+    ablation-gp3) loadgen study $ablation --config $doubtful,file --disk gp3 "${out[@]}" ;;
     production) loadgen study production --config $stores --blocks 6 "${out[@]}" ;;
     production-gp3) loadgen study production --config $stores --blocks 6 --disk gp3 "${out[@]}" ;;
     writer) loadgen study production --pressure page-writer=100MB/s --blocks 6 "${out[@]}" ;;

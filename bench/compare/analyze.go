@@ -37,7 +37,7 @@ func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
 	}
 	for i, d := range r.Study.Disks {
 		runsOnDisk := filter(runs, func(run *result.Run) bool { return r.Study.DiskIndex(run) == i })
-		t := &Table{Dirs: r.Dirs, Study: r.Study.ForDisk(d), Disk: d, WithoutLogs: withoutLogs}
+		t := &Table{Dirs: r.Dirs, Study: r.Study, Disk: d, WithoutLogs: withoutLogs}
 		t.evaluate(configNames, runsOnDisk)
 		// The highest rates on each further disk are compared with those on the first.
 		if i > 0 && t.HasRateSearch() {
@@ -104,9 +104,7 @@ func (t *Table) evaluate(configs []string, runs []*result.Run) {
 	t.tallyRuns(runs)
 	t.addShortfalls(runs)
 	for _, name := range configs {
-		if t.Disk.RunsConfig(name) {
-			t.Rows = append(t.Rows, t.newRow(name, runs))
-		}
+		t.Rows = append(t.Rows, t.newRow(name, runs))
 	}
 	for i := range t.Rows {
 		if t.comparesRateOf(i) {
@@ -115,66 +113,48 @@ func (t *Table) evaluate(configs []string, runs []*result.Run) {
 		}
 	}
 	t.compareConfigs()
-	t.compareTechniques()
 	t.addNotes(runs)
 }
 
 // comparesRateOf reports whether the highest rate of t.Rows[row] is compared with that of the
-// baseline, which is row 0. The study must have searched for the highest rates. A configuration
-// that tests a single technique, such as mlock, is compared only by its latencies.
-func (t *Table) comparesRateOf(row int) bool {
-	return row > 0 && t.HasRateSearch() && t.config(t.Rows[row].Config).Technique == nil
-}
+// baseline, which is row 0.
+func (t *Table) comparesRateOf(row int) bool { return row > 0 && t.HasRateSearch() }
 
-// config returns the configuration with a name, which must exist.
-func (t *Table) config(name string) result.Config { return t.Study.Configs[t.Study.ConfigIndex(name)] }
-
-// compareConfigs adds one latency comparison between the configurations to t.Comparisons. It skips
-// the configurations that test a single technique, because compareTechniques compares those.
+// compareConfigs compares the latencies of the configurations that have valid runs.
 func (t *Table) compareConfigs() {
 	var sides []Side
 	for _, row := range t.Rows {
-		if len(row.Runs) > 0 && t.config(row.Config).Technique == nil {
+		if len(row.Runs) > 0 {
 			sides = append(sides, row.side())
 		}
 	}
-	hasTechniques := slices.ContainsFunc(t.Study.Configs, func(c result.Config) bool { return c.Technique != nil })
-	if len(sides) <= 1 && hasTechniques {
-		return // nothing to compare here; the study is about its techniques
-	}
-	var noTechnique *result.Technique
-	t.addComparison(noTechnique, sides)
+	t.Comparison = newComparison(t.Study, t.Disk, sides)
 }
 
-// addComparison compares the latencies of the sides under a load that they all reached, and appends
-// the comparison to t.Comparisons. It adds nothing if there is no such load.
-//
-// technique is the one difference between the sides, or nil. It gives the comparison its subject,
-// and adds the metric that the technique should improve.
-func (t *Table) addComparison(technique *result.Technique, sides []Side) {
+// newComparison compares the latencies of sides from one study, under a load that they all reached.
+// It returns nil if there is no such load.
+func newComparison(study result.Study, d result.Disk, sides []Side) *Comparison {
 	load, ok := commonLoad(sides)
 	if !ok {
-		return
+		return nil
 	}
 	var runs []*result.Run
 	for _, s := range sides {
 		runs = append(runs, s.runs...)
 	}
-	c := &Comparison{
-		Technique:        technique,
-		Load:             load,
-		Workload:         t.Study.Workload,
-		Disk:             t.Disk,
-		MemoryLimitBytes: lowestMemoryLimit(runs),
-		Paired:           true,
+	c := &Comparison{Load: load, Workload: study.Workload, Disk: d, MemoryLimitBytes: lowestMemoryLimit(runs), Paired: true}
+	c.evaluate(sides, statisticsWith(study.ExtraMetrics...))
+	return c
+}
+
+// Comparisons returns the comparisons of latencies that the tables have.
+func Comparisons(tables []*Table) (all []*Comparison) {
+	for _, t := range tables {
+		if t.Comparison != nil {
+			all = append(all, t.Comparison)
+		}
 	}
-	extraMetrics := t.Study.ExtraMetrics
-	if technique != nil {
-		c.Subject = technique.Name
-		extraMetrics = append([]result.Metric{technique.TargetMetric}, extraMetrics...)
-	}
-	c.evaluate(sides, statisticsWith(extraMetrics...), Operations)
-	t.Comparisons = append(t.Comparisons, c)
+	return all
 }
 
 // lowestMemoryLimit returns the lowest memory limit of one or more runs, or 0 if any had no limit.

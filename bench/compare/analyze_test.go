@@ -115,7 +115,7 @@ func TestAnalyze_ComparesLatenciesAtASustainedStep(t *testing.T) {
 		[]result.Step{good(100), step(200, 1, 5*ms), bad(400)})
 	r.Runs[1] = newRun("b", 1, good(100), step(200, 1, 10*ms), bad(400))
 	table := analyze(t, r, "")
-	c := table.Comparisons[0]
+	c := table.Comparison
 	if c.Load.Offered != 200 || c.Sides[1].RunsMet != 6 || table.CompleteBlocks != 6 || len(table.Notes) > 0 {
 		t.Fatalf("got %v/s, %d runs within the objective, %d blocks, notes %q",
 			c.Load.Offered, c.Sides[1].RunsMet, table.CompleteBlocks, table.Notes)
@@ -136,7 +136,7 @@ func TestAnalyze_ComparesLatenciesAtASustainedStep(t *testing.T) {
 	}
 
 	neverSustained := repeated(1, []result.Step{good(200), good(100)}, []result.Step{bad(200), bad(100)})
-	c = analyze(t, neverSustained, "").Comparisons[0]
+	c = analyze(t, neverSustained, "").Comparison
 	if c.Load.Offered != 100 || c.Sides[1].RunsMet != 0 {
 		t.Errorf("got %v/s, %d runs within the objective; want the lowest rate, not sustained",
 			c.Load.Offered, c.Sides[1].RunsMet)
@@ -147,7 +147,7 @@ func TestAnalyze_KeepsAVerdictAfterOneDisturbedRun(t *testing.T) {
 	r := repeated(9, []result.Step{step(100, 1, 8*ms)}, []result.Step{step(100, 1, 2*ms)})
 	r.Runs[1] = newRun("b", 1, step(100, 1, time.Second))
 	table := analyze(t, r, "")
-	if put := table.Comparisons[0].Row(result.Append).Cells[1]; put.Verdict != Better || put.Value != 2*ms {
+	if put := table.Comparison.Row(result.Append).Cells[1]; put.Verdict != Better || put.Value != 2*ms {
 		t.Errorf("got %+v with the ratio %+v", put, put.Ratio)
 	}
 	if b := table.Rows[1]; b.Ratio != nil || b.HighestRate != (Rate{}) || b.Bottleneck.Resource != "" {
@@ -160,7 +160,7 @@ func TestAnalyze_ReportsABusyOrStalledMachine(t *testing.T) {
 	r := repeated(9, []result.Step{step(100, 1, 8*ms, late)}, []result.Step{step(100, 1, 12*ms, late)})
 	r.Runs[0].MachineBusy = true
 	table := analyze(t, r, "")
-	put := table.Comparisons[0].Row(result.Append).Cells
+	put := table.Comparison.Row(result.Append).Cells
 	if put[0].Lateness != 5*ms || put[1].Lateness != 0 || len(table.Notes) > 0 {
 		t.Errorf("got %+v and the notes %q, want lateness only where it is over half, and no note for one run",
 			put, table.Notes)
@@ -190,9 +190,9 @@ func TestAnalyze_ListsFailedRuns(t *testing.T) {
 	for i := 0; i < len(r.Runs); i += 2 {
 		r.Runs[i].Status = result.Crashed
 	}
-	if table = analyze(t, r, ""); table.Rows[1].Ratio != nil || table.Comparisons[0].Sides[0].RunsMet == 0 {
+	if table = analyze(t, r, ""); table.Rows[1].Ratio != nil || table.Comparison.Sides[0].RunsMet == 0 {
 		t.Errorf("without a baseline, got the ratio %+v and %d runs within the objective",
-			table.Rows[1].Ratio, table.Comparisons[0].Sides[0].RunsMet)
+			table.Rows[1].Ratio, table.Comparison.Sides[0].RunsMet)
 	}
 	r.Runs = r.Runs[:2]
 	if _, err := Analyze(r, ""); !errors.Is(err, ErrNothing) {
@@ -212,7 +212,7 @@ func TestAnalyze_KeepsHoldsApartFromTheLadder(t *testing.T) {
 	r := repeated(1, searching(100, 110), searching(100, 110))
 	r.Study.Disks[0].Steps = append(r.Study.Disks[0].Steps, result.Load{Offered: 2000})
 	table := analyze(t, r, "")
-	if at, last := table.Comparisons[0].Load.Offered, table.Rows[0].Steps[2]; at != 10 || last.RunsReached != 0 {
+	if at, last := table.Comparison.Load.Offered, table.Rows[0].Steps[2]; at != 10 || last.RunsReached != 0 {
 		t.Errorf("got latencies at %v/s and the last step %+v; want the step below the failed hold, and no run",
 			at, last)
 	}
@@ -229,7 +229,12 @@ func TestRatio_IsTheQuotientOfTheMediansAndNeverContradictsTheVerdict(t *testing
 			r.Runs[2*i] = newRun("a", i+1, step(100, 1, baseline[i]*ms))
 			r.Runs[2*i+1] = newRun("b", i+1, step(100, 1, other[i]*ms))
 		}
-		cells := analyze(t, r, "").Comparisons[0].Row(result.Append).Cells
+		r.Study.HoldDuration = 0
+		table := analyze(t, r, "")
+		if err := (Gate{50}).CheckStudy([]*Table{table}).Err(); !errors.Is(err, ErrWorse) {
+			t.Errorf("%v: the gate returned %v, although most pairs differ by a factor of 2 or more", other, err)
+		}
+		cells := table.Comparison.Row(result.Append).Cells
 		quotient := float64(cells[1].Value) / float64(cells[0].Value)
 		if got := cells[1]; got.Ratio.Value != quotient || got.Ratio.Low <= 1 || got.Verdict != want {
 			t.Errorf("got %+v, %s; want %v with an interval above 1, %s", got.Ratio, got.Verdict, quotient, want)

@@ -5,15 +5,12 @@ import (
 	"time"
 
 	"commitlab/bench/result"
-	"commitlab/bench/result/hist"
 )
 
 // A Comparison holds the latencies of one or more sides under one load. It is read-only.
 type Comparison struct {
-	// Subject is what the comparison is about, such as a technique, if its sides do not say that.
+	// Subject is what the comparison is about, such as a tag of the logs, if its sides do not say that.
 	Subject string
-	// Technique, if not nil, is what the second of two sides has and the first has not.
-	Technique *result.Technique
 	// Load is zero for logs that are compared by their tags.
 	Load result.Load
 	// Workload, Disk and MemoryLimitBytes describe the runs of a study. MemoryLimitBytes is their
@@ -28,8 +25,6 @@ type Comparison struct {
 
 	Sides []Side // the first is the baseline
 	Rows  []LatencyRow
-	// Distributions is empty if the runs were read without their logs.
-	Distributions []Distribution
 }
 
 // ByTag reports whether c compares logs by their tags. It then has no load and no counters.
@@ -70,43 +65,15 @@ type Cell struct {
 // unavailable reports whether the store has declared that it cannot provide the value.
 func (c Cell) unavailable() bool { return c.Unmeasured || c.Unsupported }
 
-// A Distribution holds all values of a metric, merged over the runs of each side.
-type Distribution struct {
-	Metric result.Metric
-	Sides  []Latency
-}
-
 // evaluate computes the comparison of the sides, the first of which is the baseline. It fills in
-// c.Sides, a row for each statistic, and a distribution for each plotted metric. The caller must
-// have set c.Load and c.Paired.
-func (c *Comparison) evaluate(sides []Side, statistics []Statistic, plotted []result.Metric) {
+// c.Sides and a row for each statistic. The caller must have set c.Load and c.Paired.
+func (c *Comparison) evaluate(sides []Side, statistics []Statistic) {
 	for _, s := range sides {
 		c.Sides = append(c.Sides, s.summarizeAt(c.Load))
 	}
 	for _, statistic := range statistics {
 		c.Rows = append(c.Rows, c.newRow(statistic))
 	}
-	for _, s := range c.Sides {
-		if slices.ContainsFunc(s.runs, logMissing) {
-			return // distributions from only some of the runs would be misleading
-		}
-	}
-	for _, m := range plotted {
-		c.Distributions = append(c.Distributions, c.newDistribution(m))
-	}
-}
-
-// newDistribution merges the values of a metric under c.Load over the runs of each side.
-func (c *Comparison) newDistribution(m result.Metric) Distribution {
-	d := Distribution{Metric: m}
-	for _, s := range c.Sides {
-		var runDists []*hist.Dist
-		for _, run := range s.runs {
-			runDists = append(runDists, run.MergedDist(stepIndex(run, c.Load), m))
-		}
-		d.Sides = append(d.Sides, newLatency(runDists))
-	}
-	return d
 }
 
 func logMissing(run *result.Run) bool { return run.LogMissing }
@@ -138,4 +105,26 @@ func (s Side) newCell(load result.Load, statistic Statistic) Cell {
 		cell.Lateness = s.Lateness
 	}
 	return cell
+}
+
+// Extremes returns the rows in which a side has its largest clear gain and its largest clear loss.
+// Either is nil if there is none. With estimates, it needs no verdict, but a difference of over 10 %.
+// A subset of the operations is chosen only if no earlier row differs in that direction.
+func Extremes(rows []LatencyRow, side int, estimates bool) (gain, loss *LatencyRow) {
+	for _, row := range rows {
+		cell := row.Cells[side]
+		if cell.Ratio == nil || cell.Ratio.Bound == Unknown || !row.getsVerdict() {
+			continue
+		}
+		ratio := cell.Ratio.Value
+		faster := cell.Verdict == Better || estimates && ratio < 1/(1+sameTolerance)
+		slower := cell.Verdict == Worse || estimates && ratio > 1+sameTolerance
+		if faster && (gain == nil || !row.IsSubset() && ratio < gain.Cells[side].Ratio.Value) {
+			gain = &row
+		}
+		if slower && (loss == nil || !row.IsSubset() && ratio > loss.Cells[side].Ratio.Value) {
+			loss = &row
+		}
+	}
+	return gain, loss
 }

@@ -65,3 +65,27 @@ func (c *Comparison) Curve(side int, m result.Metric) (curve []CurvePoint) {
 	last.Value = last.Highest
 	return curve
 }
+
+// Values returns every value of a metric in the runs of a side, in nanoseconds. ok is false if there
+// are more than limit, or if a run has several but no latency log.
+func (c *Comparison) Values(side int, m result.Metric, limit int64) (values []float64, ok bool) {
+	for _, run := range c.Sides[side].runs {
+		step := stepIndex(run, c.Load)
+		summary := run.Steps[step].Latency[m]
+		if int64(len(values))+summary.Count > limit {
+			return nil, false
+		}
+		switch dist := run.MergedDist(step, m); summary.Count {
+		case 1:
+			values = append(values, float64(summary.Max))
+		case dist.Count():
+			for rank := range summary.Count {
+				ns, _ := dist.Percentile(100 * float64(rank+1) / float64(summary.Count))
+				values = append(values, float64(ns))
+			}
+		default:
+			return nil, false
+		}
+	}
+	return values, true
+}

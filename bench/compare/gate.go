@@ -16,8 +16,9 @@ var (
 	ErrUndecided = errors.New("cannot check for a regression")
 )
 
-// A Gate fails a comparison that has the verdict Worse with a factor above 1 + Percent/100. A
-// missing verdict is never a pass.
+// A Gate fails a comparison whose runs are clearly worse, by a factor above 1 + Percent/100. It uses
+// the ratios of the single runs, not the quotient of the medians that a report shows. A missing
+// verdict is never a pass.
 type Gate struct{ Percent float64 }
 
 // CheckPlan returns an error that wraps ErrUndecided if a study could not give verdicts.
@@ -43,7 +44,7 @@ func (g Gate) CheckStudy(tables []*Table) *Findings {
 	f := &Findings{gate: g}
 	for _, t := range tables {
 		f.undecided = append(f.undecided, t.failedRuns()...)
-		for _, c := range t.Comparisons {
+		if c := t.Comparison; c != nil {
 			f.checkLatencies(c)
 			// If the study searched for the highest rates, checkRate finds a loss of capacity.
 			if !t.HasRateSearch() {
@@ -67,6 +68,10 @@ func (g Gate) CheckStudy(tables []*Table) *Findings {
 // the baseline searched for its highest rate, it adds a caveat about that omission.
 func (g Gate) CheckSources(s *Sources) *Findings {
 	f := &Findings{gate: g, undecided: slices.Clone(s.missingData)}
+	if len(s.SpeedChanges) > 0 {
+		f.addUndecided("the machine's speed differed", "measure both sides in one study")
+		return f
+	}
 	for _, c := range s.Comparisons {
 		f.checkLatencies(c)
 		f.checkHigherLoads(c)
@@ -214,11 +219,10 @@ func (f *Findings) checkRate(name string, row Row) {
 		}
 		return
 	}
-	// Half the rate is a slowdown of 2. Inverting the ratio swaps the ends of its interval, and
-	// checkSlowdown needs only the high end.
-	slowdown := Ratio{Value: 1 / ratio.Value, High: 1 / ratio.Low, Bound: ratio.Bound}
+	// Half the rate is a slowdown of 2. Inverting the ratio swaps the ends of its interval.
+	slowdown := Ratio{runsValue: 1 / ratio.runsValue, Low: 1 / ratio.High, High: 1 / ratio.Low, Bound: ratio.Bound}
 	slowdownMayBeLarger := ratio.Bound == Below // the true ratio is at most ratio.Value
-	if slowdownMayBeLarger && !f.exceedsLimit(slowdown.Value) {
+	if slowdownMayBeLarger && !f.exceedsLimit(slowdown.runsValue) {
 		f.addUndecided(name, "the ratio is only an upper bound")
 		return
 	}
@@ -228,14 +232,13 @@ func (f *Findings) checkRate(name string, row Row) {
 // checkSlowdown records a slowdown factor as undecided, worse or passed. A pass gets a caveat if
 // the confidence interval reaches beyond the gate's limit.
 func (f *Findings) checkSlowdown(name string, slowdown Ratio, verdict Verdict) {
-	hasVerdict := slices.Contains([]Verdict{Better, Worse, Same, Inconclusive}, verdict)
 	switch {
-	case !hasVerdict:
+	case !verdict.Decided():
 		f.addUndecided(name, string(verdict)) // a reason, such as "too few runs"
 	case slowdown.Bound == Unknown:
 		f.addUndecided(name, "the values give no ratio")
-	case verdict == Worse && f.exceedsLimit(slowdown.Value):
-		f.worse = append(f.worse, fmt.Sprintf("%s: %.2f× worse", name, slowdown.Value))
+	case slowdown.Low > 1 && slowdown.runsValue > 1+leastDifference && f.exceedsLimit(slowdown.runsValue):
+		f.worse = append(f.worse, fmt.Sprintf("%s: %.2f× worse", name, slowdown.runsValue))
 	default:
 		f.Passed++
 		if f.exceedsLimit(slowdown.High) {

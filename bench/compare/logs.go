@@ -65,7 +65,7 @@ func (s *Sources) compareTags(sources []Source, logsBySource [][]log) error {
 // keeps its verdict. The error is always nil; compareMatching requires this signature.
 func (s *Sources) addTagComparison(subject string, matched []group) error {
 	c := &Comparison{Subject: subject}
-	c.evaluate(sidesOf(matched), tagStatistics, []result.Metric{tagMetric})
+	c.evaluate(sidesOf(matched), tagStatistics)
 	for _, row := range c.Rows {
 		if row.getsVerdict() {
 			continue

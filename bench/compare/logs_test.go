@@ -37,8 +37,8 @@ func TestCompare_ReadsEveryEncoding(t *testing.T) {
 		"ycsb.logV1.hlog":           {300056, 1546},
 	} {
 		source := Source{Path: filepath.Join(strings.TrimSpace(string(dir)), "test", name), Unit: 1}
-		l := loadLogs(t, source, source).Comparisons[0].Distributions[0].Sides[0]
-		if got := [2]int64{l.Count, l.Max.Round(time.Microsecond).Microseconds()}; got != want {
+		l := loadLogs(t, source, source).Comparisons[0].Row(tagMetric).Cells[0]
+		if got := [2]int64{l.Count, l.Value.Round(time.Microsecond).Microseconds()}; got != want {
 			t.Errorf("%s: got the count and maximum %v, want %v", name, got, want)
 		}
 	}

@@ -3,8 +3,11 @@ package compare
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"commitlab/bench/compare/internal/stat"
+	"commitlab/bench/internal/human"
+	"commitlab/bench/machine/host"
 	"commitlab/bench/result"
 )
 
@@ -24,6 +27,7 @@ func (t *Table) addNotes(runs []*result.Run) {
 		t.addNote("The plots have only a few percentiles, because latency.hlog is missing in some runs.")
 	}
 	t.noteLateEmulator()
+	t.noteReadAhead()
 }
 
 func (t *Table) addNote(format string, args ...any) {
@@ -56,4 +60,37 @@ func (t *Table) noteUnknownBacklogs() {
 			t.addNote("%s does not report its unflushed bytes, so they may have grown while the rate was held.", name)
 		}
 	}
+}
+
+// noteReadAhead names the configurations that read far more than they were asked for, if the disk has
+// a large read-ahead.
+func (t *Table) noteReadAhead() {
+	readAheadKiB := t.Study.Machine.Dir.ReadAheadKiB
+	if t.Disk.Model != nil || readAheadKiB <= host.MaxReadAheadKiB {
+		return
+	}
+	var names []string
+	for _, row := range t.Rows {
+		wasteful := filter(row.Runs, func(r RunRate) bool { return readFarTooMuch(t.Study.Workload, &r.Run.Steps[0]) })
+		if 2*len(wasteful) > len(row.Runs) {
+			names = append(names, row.Config)
+		}
+	}
+	if len(names) > 0 {
+		t.addNote("With the disk's large read-ahead of %s, %s read far more than the clients asked for, "+
+			"so expect other results with Linux's default of 128 KiB.",
+			human.Size(int64(readAheadKiB<<10)), strings.Join(names, ", "))
+	}
+}
+
+// readFarTooMuch reports whether a store read several times as much from the disk as a step can
+// need. That is a record for each lookup, and a pass over the log for each lagging group.
+func readFarTooMuch(w result.Workload, s *result.Step) bool {
+	const factor, noiseBytesPerSecond = 4, 1e6
+	seconds := s.Usage.Elapsed.Seconds()
+	needed := noiseBytesPerSecond*seconds + float64(s.Latency[result.Lookup].Count)*(w.RecordBytes+blockBytes)
+	for _, share := range w.LaggingShares {
+		needed += s.CatchUpOffered * seconds / share * w.RecordBytes / w.BodyBytes
+	}
+	return float64(s.Usage.StoreReadBytes) > factor*needed
 }

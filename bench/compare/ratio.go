@@ -27,6 +27,8 @@ type Ratio struct {
 	// SampleCount is the number of blocks, or for unpaired runs the number on the side that has
 	// fewer.
 	SampleCount int
+
+	runsValue float64 // the estimate from the single runs, to which Low and High belong
 }
 
 // MarshalJSON writes null for the numbers that are not known, since JSON has no infinity.
@@ -107,6 +109,7 @@ func newRatio(lower, upper stat.Estimate, n int) *Ratio {
 	case hasUpper:
 		r.Value, r.Bound = math.Exp(upper.Center), Below
 	}
+	r.runsValue = r.Value
 	return r
 }
 

@@ -36,6 +36,16 @@ type Row struct {
 	missingTechnique bool // see Table.missedRequiredFeature
 }
 
+// StepAt returns the first step with the rates of load, or an empty step if there is none.
+func (r *Row) StepAt(load result.Load) Step {
+	for _, s := range r.Steps {
+		if s.Offered == load.Offered && s.CatchUpOffered == load.CatchUpOffered {
+			return s
+		}
+	}
+	return Step{}
+}
+
 // side returns the valid runs of r, for comparing latencies.
 func (r *Row) side() Side {
 	s := Side{Name: r.Config, Objective: r.objective, missingTechnique: r.missingTechnique}

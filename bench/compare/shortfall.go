@@ -43,10 +43,10 @@ func (t *Table) addShortfalls(runs []*result.Run) {
 }
 
 // missedRequiredFeature reports whether a feature that a configuration requires, such as mlock, was
-// not in effect. It checks the configuration's RequiredFeatures, extraFeatures and the fairness of
+// not in effect. It checks the configuration's RequiredFeatures and the fairness of
 // its memory limit. addShortfalls must have filled t.NotInEffect.
-func (t *Table) missedRequiredFeature(config string, extraFeatures ...string) bool {
-	required := slices.Concat(t.config(config).RequiredFeatures, extraFeatures, []string{result.FairMemoryLimit})
+func (t *Table) missedRequiredFeature(config string) bool {
+	required := append([]string{result.FairMemoryLimit}, t.Study.Configs[t.Study.ConfigIndex(config)].RequiredFeatures...)
 	for _, shortfall := range t.NotInEffect {
 		if slices.Contains(shortfall.Configs, config) && slices.Contains(required, shortfall.Feature) {
 			return true

@@ -41,6 +41,9 @@ type Sources struct {
 	Names, Paths []string // of each source; the names are those of the sides
 	// Differences lists the conditions in which a source differs from the first, one sentence each.
 	Differences []string
+	// SpeedChanges lists the sources that ran on an evidently faster or slower machine than the first.
+	// They get no verdicts.
+	SpeedChanges []SpeedChange
 	// Comparisons has one element for each configuration or tag that all sources have, at least
 	// one.
 	Comparisons []*Comparison
@@ -165,7 +168,9 @@ func (s *Sources) compareResults() error {
 		}
 		groups = append(groups, groupsByName)
 	}
-	return s.compareMatching(groups, byConfig, s.addConfigComparison)
+	err := s.compareMatching(groups, byConfig, s.addConfigComparison)
+	s.withdrawVerdicts()
+	return err
 }
 
 // addConfigComparison adds the comparison of one configuration, given its group in each result, and
@@ -181,7 +186,15 @@ func (s *Sources) addConfigComparison(subject string, matched []group) error {
 			c.Paired = false
 		}
 	}
-	return s.addAtCommonLoad(c, matched, statisticsWith(baseline.table.Study.ExtraMetrics...))
+	if err := s.addAtCommonLoad(c, matched, statisticsWith(baseline.table.Study.ExtraMetrics...)); err != nil {
+		return err
+	}
+	for i, g := range matched {
+		if !g.sharesBlock(baseline) && g.sameGeneratorWork(baseline) {
+			s.checkSpeed(c, i)
+		}
+	}
+	return nil
 }
 
 // sharesBlock reports whether g and other have runs in the same block of one study.
@@ -214,7 +227,7 @@ func (s *Sources) addAtCommonLoad(c *Comparison, groups []group, statistics []St
 		return s.unequalLoadsError(c.Subject, sides)
 	}
 	c.Load = load
-	c.evaluate(sides, statistics, Operations)
+	c.evaluate(sides, statistics)
 	s.Comparisons = append(s.Comparisons, c)
 	return nil
 }

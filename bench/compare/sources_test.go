@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"commitlab/bench/result"
 )
@@ -90,6 +91,33 @@ func TestCompare_WarnsIfMemoryWasLimitedByDifferentMethods(t *testing.T) {
 	for byEviction, want := range map[bool]int{true: 0, false: 1} {
 		if got := loadLogs(t, limited(true), limited(byEviction)).Differences; len(got) != want {
 			t.Errorf("got the differences %q, want %d", got, want)
+		}
+	}
+}
+
+func TestCompare_GivesNoVerdictIfTheMachinesSpeedDiffered(t *testing.T) {
+	measured := func(p99, generatorCPU time.Duration, workload string) Source {
+		steps := []result.Step{step(100, 1, p99)}
+		steps[0].Usage.Messages, steps[0].Usage.GeneratorCPU = 1000, generatorCPU
+		r := repeated(MinRuns, steps, steps)
+		r.Study.Workload.Definition = []byte(workload)
+		return Source{Path: saved(t, r)}
+	}
+	baseline := measured(2*ms, 40*ms, "{}")
+	for name, c := range map[string]struct {
+		other   Source
+		verdict Verdict
+		gate    error
+	}{
+		"a slower store":   {measured(4*ms, 44*ms, "{}"), Worse, ErrWorse},
+		"a slower machine": {measured(4*ms, 55*ms, "{}"), UnequalSpeed, ErrUndecided},
+		"a faster machine": {measured(2*ms, 30*ms, "{}"), UnequalSpeed, ErrUndecided},
+		"larger messages":  {measured(4*ms, 55*ms, `{"size": "8KiB"}`), Worse, ErrWorse},
+	} {
+		s := loadLogs(t, baseline, c.other)
+		verdict, err := s.Comparisons[0].Row(result.Append).Cells[1].Verdict, Gate{50}.CheckSources(s).Err()
+		if verdict != c.verdict || !errors.Is(err, c.gate) {
+			t.Errorf("%s: got %q and %v, want %q and %v", name, verdict, err, c.verdict, c.gate)
 		}
 	}
 }

@@ -38,6 +38,12 @@ func (s Statistic) IsResponseTime() bool {
 	return false
 }
 
+// IsSubset reports whether s covers only some of the operations of another row, such as the appends
+// during a deletion.
+func (s Statistic) IsSubset() bool {
+	return s.Metric == result.AppendDeleting || s.Metric == result.AppendOther || s.Metric == result.LookupDeleting
+}
+
 // Operations lists the four latencies that the lab is about, in the order of display.
 var Operations = []result.Metric{result.Append, result.Dispatch, result.Lookup, result.Destroy}
 

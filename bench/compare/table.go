@@ -25,11 +25,9 @@ type Table struct {
 	WithoutLogs bool `json:"without_logs,omitempty"`
 	// Rows has the baseline first, and then the other configurations in the order of the study.
 	Rows []Row `json:"rows"`
-	// Comparisons holds the latencies of the configurations that have valid runs, at the highest
-	// step that they all sustained, or else at the lowest. A configuration that declares a
-	// technique has a comparison of its own. In a condition, the last configuration is compared
-	// with each of the others.
-	Comparisons []*Comparison `json:"-"`
+	// Comparison holds the latencies of the configurations that have valid runs, at the highest
+	// step that they all sustained, or else at the lowest. It is nil if there is no such step.
+	Comparison *Comparison `json:"-"`
 
 	// NotInEffect lists what was asked for but was not in effect, each kind once.
 	NotInEffect []result.Shortfall `json:"-"`

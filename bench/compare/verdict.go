@@ -17,7 +17,11 @@ const (
 	TooFewRuns   Verdict = "too few runs"   // fewer than stat.MinRuns, so there is no verdict
 	TooFewValues Verdict = "too few values" // fewer than Statistic.MinValues, so there is none either
 	NoVerdict    Verdict = "no verdict"     // a side ran without the technique that defines it
+	UnequalSpeed Verdict = "unequal speed"  // of the machine in separate studies, so there is none
 )
+
+// Decided reports whether v is a conclusion, and not a reason why there is none.
+func (v Verdict) Decided() bool { return v == Better || v == Worse || v == Same || v == Inconclusive }
 
 const (
 	leastDifference = 0.05 // a smaller difference is neither better nor worse

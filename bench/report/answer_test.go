@@ -6,17 +6,78 @@ import (
 	"testing"
 
 	"commitlab/bench/compare"
+	"commitlab/bench/machine/host"
 	"commitlab/bench/result"
 )
 
-func TestAnswer_OpensWithTheWinsAndLossesOfEachConfiguration(t *testing.T) {
-	tables := analyze(t, oneLoad(6, model{"base", 1e5}, model{"loser", 15e3}, model{"winner", 2e6}))
-	first, _, _ := strings.Cut(render(t, wide.Text, tables), "\n")
-	if !regexp.MustCompile(`loser\D+0\D+8\D+8\D+winner\D+8\D+8\D+0`).MatchString(first) {
-		t.Errorf("got %q, want 8 losses and 8 wins", first)
+func TestAnswer_OpensWithTheLargestClearGainsAndLosses(t *testing.T) {
+	tables := analyze(t, oneLoad(6, threeStores[:2]...))
+	rows := tables[0].Comparison.Rows
+	for i, ratio := range []float64{1 / 2.0, 1 / 3.0, 1 / 9.0, 5, 4, 8, 1 / 1.5, 1.6} { // the last two are a client's
+		cell := &rows[i].Cells[1]
+		cell.Ratio.Value, cell.Verdict = ratio, compare.Better
+		if ratio > 1 {
+			cell.Verdict = compare.Worse
+		}
 	}
-	if top, _, _ := strings.Cut(html(t, tables), "<table"); !strings.Contains(top, first) {
+	rows[2].Cells[1].Verdict, rows[5].Cells[1].Verdict = compare.Inconclusive, compare.TooFewValues
+	first, _, _ := strings.Cut(render(t, wide.Text, tables), "\n")
+	if got := strings.Join(factorPattern.FindAllString(first, -1), " "); got != "3.0× 5.0× 1.5× 1.6×" {
+		t.Errorf("got the factors %s in %q", got, first)
+	}
+	if top, _, _ := strings.Cut(html(t, tables), "<svg"); !strings.Contains(top, first) {
 		t.Errorf("the page does not open with %q", first)
+	}
+}
+
+var factorPattern = regexp.MustCompile(`[\d.]+×`)
+
+func TestAnswer_OpensWithEstimatesIfThereAreTooFewRuns(t *testing.T) {
+	first, _, _ := strings.Cut(render(t, wide.Text, analyze(t, oneLoad(1, threeStores...))), "\n")
+	if !factorPattern.MatchString(first) || !strings.Contains(first, "estimate") {
+		t.Errorf("got %q", first)
+	}
+}
+
+func TestAnswer_HasOneLineOfFactorsForEachOfManyConfigurations(t *testing.T) {
+	tables := analyze(t, oneLoad(6, eightStores()...))
+	text := render(t, Terminal{Columns: lineWidth}.Text, tables)
+	for _, m := range eightStores()[1:] {
+		if !regexp.MustCompile(`(?m)^` + m.name + `( +([\d.]+×[↓↑]|~|same)){8}$`).MatchString(text) {
+			t.Fatalf("%s has no such line:\n%s", m.name, text)
+		}
+	}
+	value := formatDuration(tables[0].Comparison.Rows[0].Cells[7].Value)
+	for _, full := range []string{render(t, Terminal{Columns: lineWidth, ShowIntervals: true}.Text, tables), html(t, tables)} {
+		if !strings.Contains(full, value) {
+			t.Errorf("%s is missing in:\n%.2000s", value, full)
+		}
+	}
+}
+
+func TestAnswer_GivesTheLimitsAndTheDisksSettings(t *testing.T) {
+	r := oneLoad(1, threeStores[0])
+	r.Study.Machine.Cgroup = host.CgroupLimits{CPUs: 1.75, MemoryBytes: 3 << 30}
+	r.Study.Machine.Dir = host.Volume{FileSystem: "ext4", Device: "vda", MountOptions: "discard", Journal: "no", ReadAheadKiB: 512}
+	text := render(t, wide.Text, analyze(t, r))
+	for _, want := range []string{"1.75", "3 GiB", "discard", "journal", "512 KiB"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("%s is missing:\n%s", want, text)
+		}
+	}
+}
+
+func TestAnswer_NotesALargeReadAheadOnlyIfItWastedReads(t *testing.T) {
+	for _, c := range []struct {
+		readAheadKiB uint64
+		readBytes    int64
+		wantNotes    int
+	}{{4096, 1 << 30, 1}, {4096, 1 << 20, 0}, {128, 1 << 30, 0}} {
+		r := oneLoad(1, threeStores[0])
+		r.Study.Machine.Dir.ReadAheadKiB, r.Runs[0].Steps[0].Usage.StoreReadBytes = c.readAheadKiB, c.readBytes
+		if notes := analyze(t, r)[0].Notes; len(notes) != c.wantNotes {
+			t.Errorf("%+v: got the notes %q", c, notes)
+		}
 	}
 }
 
@@ -28,7 +89,7 @@ func TestAnswer_SeparatesTheStoreFromTheClient(t *testing.T) {
 		for m, part := range map[result.Metric]string{
 			result.AppendService: store, result.LookupService: store, result.Append: client, result.Lookup: client,
 		} {
-			if want := formatDuration(tables[0].Comparisons[0].Row(m).Cells[0].Value); !strings.Contains(part, want) {
+			if want := formatDuration(tables[0].Comparison.Row(m).Cells[0].Value); !strings.Contains(part, want) {
 				t.Errorf("%s of %s is missing from its part:\n%.2000s", m, want, part)
 			}
 		}
@@ -41,7 +102,7 @@ func TestAnswer_HasATableThatIsLongerThanItsFooter(t *testing.T) {
 		r.Study.Configs[i].Doc = "a store"
 	}
 	tables, out := analyze(t, r), Terminal{Columns: lineWidth}
-	table := out.tableLines(latencyGrid(tables[0].Comparisons[0], hideIntervals))
+	table := out.tableLines(latencyGrid(tables[0].Comparison, hideIntervals))
 	_, footer, found := strings.Cut(render(t, out.Text, tables), strings.Join(table, "\n")+"\n")
 	if !found || strings.Count(footer, "\n") >= len(table) {
 		t.Errorf("a table of %d lines has the footer:\n%s", len(table), footer)
@@ -72,13 +133,5 @@ func TestAnswer_OmitsWhatTheWorkloadOrABrokerDoesNotHave(t *testing.T) {
 	text := render(t, wide.Text, analyze(t, r))
 	if strings.Contains(text, "lookup") || strings.Contains(text, notMeasured) || strings.Contains(text, storeHeading+"\n") {
 		t.Errorf("want no lookups, and a reason instead of the service times:\n%s", text)
-	}
-}
-
-func TestTechniques_AreEvaluatedByTheTailOfTheirMetric(t *testing.T) {
-	r := techniques()
-	r.Study.Configs[1].Technique.TargetMetric = result.AppendService
-	if got := compare.Effects(analyze(t, r))[0].Gain.Percentile; got != 99.9 {
-		t.Errorf("got the percentile %v, want 99.9", got)
 	}
 }

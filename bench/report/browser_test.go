@@ -35,7 +35,7 @@ func TestHTML_RendersInBrowser(t *testing.T) {
 	pages := map[string]string{}
 	for name, r := range map[string]*result.Result{
 		"quick": oneLoad(9, threeStores...), "study": synthetic(6, threeStores...), "troubled": troubled(),
-		"disks": withDisk(synthetic(2, threeStores...)), "techniques": withDisk(techniques()), "long": long,
+		"disks": withDisk(synthetic(2, threeStores...)), "eight": oneLoad(6, eightStores()...), "long": long,
 		"production": production,
 	} {
 		pages[name] = filepath.Join(t.TempDir(), PageFile)

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,37 +11,22 @@ import (
 	"commitlab/bench/result"
 )
 
-// studyConclusion returns the sentence that opens the answer of a study. It covers every
-// configuration, and gives the losses next to the wins.
-func studyConclusion(tables []*compare.Table) string {
-	techniques := techniqueClauses(compare.Effects(tables))
-	if len(techniques) > 0 && hasConditions(tables) {
-		return sentence(techniques) // the overview shows nothing else
-	}
-	var rates, failed []string
-	var comparisons []*compare.Comparison
+// studyConclusion returns the paragraphs that open the answer of a study.
+func studyConclusion(tables []*compare.Table) (paragraphs []string) {
 	for _, t := range tables {
-		rates = append(rates, rateClauses(t)...)
-		comparisons = append(comparisons, t.Comparisons...)
+		paragraphs = append(paragraphs, rateConclusion(t)...)
 		for _, row := range t.Rows {
 			if len(row.Runs) == 0 {
-				failed = append(failed, withDiskName(row.Config, t)+" has no valid run")
+				paragraphs = append(paragraphs, withDiskName(row.Config, t)+" has no valid run.")
 			}
 		}
 	}
-	return sentence(slices.Concat(rates, latencyClauses(comparisons), techniques, failed))
+	return append(paragraphs, latencyConclusion(compare.Comparisons(tables))...)
 }
 
-func sentence(clauses []string) string {
-	if len(clauses) == 0 {
-		return ""
-	}
-	return strings.Join(clauses, "; ") + "."
-}
-
-// rateClauses gives the highest rates on a disk. Without those, a configuration that ran alone can
+// rateConclusion gives the highest rates on a disk. Without those, a configuration that ran alone can
 // only be compared with the objective.
-func rateClauses(t *compare.Table) []string {
+func rateConclusion(t *compare.Table) []string {
 	var parts []string
 	for _, row := range t.Rows {
 		switch {
@@ -62,66 +48,105 @@ func rateClauses(t *compare.Table) []string {
 	if len(parts) == 0 {
 		return nil
 	}
-	return []string{withDiskName(strings.Join(parts, ", "), t)}
+	return []string{withDiskName(strings.Join(parts, ", "), t) + "."}
 }
 
-// latencyClauses counts the verdicts of each side against its baseline, over all comparisons that
-// are not about a technique.
-func latencyClauses(comparisons []*compare.Comparison) (clauses []string) {
-	type pair struct{ name, baseline string }
-	var pairs []pair
-	counts := map[pair]map[compare.Verdict]int{}
+// latencyConclusion returns a paragraph for each side that is compared with a baseline.
+func latencyConclusion(comparisons []*compare.Comparison) (paragraphs []string) {
 	for _, c := range comparisons {
-		if c.Technique != nil {
-			continue
-		}
-		for i := 1; i < len(c.Sides); i++ {
-			p := pair{sideName(c.Sides[i]), sideName(c.Sides[0])}
-			if counts[p] == nil {
-				pairs, counts[p] = append(pairs, p), map[compare.Verdict]int{}
-			}
-			for _, row := range c.Rows {
-				counts[p][row.Cells[i].Verdict]++
-			}
+		for side := 1; side < len(c.Sides); side++ {
+			name := joinNonEmpty(subjectOf(c), versus(c, side)+c.Disk.LabelSuffix())
+			paragraphs = append(paragraphs, name+": "+sideConclusion(c, side))
 		}
 	}
-	var undecided []string
-	for _, p := range pairs {
-		n := counts[p]
-		if decided(n) == 0 {
-			undecided = result.AppendNew(undecided, p.name)
-			continue
-		}
-		clauses = append(clauses, fmt.Sprintf("%s is faster than %s in %d of %d latencies, and slower in %d",
-			p.name, p.baseline, n[compare.Better], decided(n), n[compare.Worse]))
-	}
-	if len(undecided) > 0 {
-		clauses = append(clauses, strings.Join(undecided, " and ")+" got no verdict from these runs")
-	}
-	return clauses
+	return paragraphs
 }
 
-// decided returns how many comparisons had enough data for a verdict.
-func decided(n map[compare.Verdict]int) int {
-	return n[compare.Better] + n[compare.Worse] + n[compare.Same] + n[compare.Inconclusive]
+func versus(c *compare.Comparison, side int) string {
+	return sideName(c.Sides[side]) + " vs " + sideName(c.Sides[0])
 }
 
-// techniqueClauses counts the techniques that had their intended gain, and those that had a loss.
-func techniqueClauses(effects []compare.Effect) (clauses []string) {
-	gains, losses := map[compare.Verdict]int{}, 0
-	for _, e := range effects {
-		gain := e.Gain.Cells[1].Verdict
-		gains[gain]++
-		if gain == compare.Worse || e.Cost != nil && e.Cost.Cells[1].Verdict == compare.Worse {
-			losses++
+// sideConclusion gives the largest gain and the largest loss of a side, first inside the store and
+// then for a client. If no row has a verdict, it gives the estimates.
+func sideConclusion(c *compare.Comparison, side int) string {
+	anyCell := func(rows []compare.LatencyRow, wanted func(compare.Cell) bool) bool {
+		return slices.ContainsFunc(rows, func(row compare.LatencyRow) bool { return wanted(row.Cells[side]) })
+	}
+	hasVerdict := func(v compare.Cell) bool { return v.Verdict.Decided() }
+	hasRatio := func(v compare.Cell) bool { return showsRatio(v.Ratio, v.Verdict) }
+	if !anyCell(c.Rows, hasRatio) {
+		return "these runs cannot be compared; see below."
+	}
+	estimates := !anyCell(c.Rows, hasVerdict)
+	text, nothing, counts := "", "no clear difference", hasVerdict
+	if estimates {
+		text, nothing, counts = "as an estimate only, ", "little difference", hasRatio
+	}
+	store, client := storeAndClientRows(c)
+	inStore := gainAndLoss(store, side, estimates, storePhrase)
+	forClient := gainAndLoss(client, side, estimates, clientPhrase)
+	switch {
+	case c.ByTag():
+		return text + cmp.Or(inStore, nothing+" in the p99") + "."
+	case inStore == "" && forClient == "":
+		return text + nothing + "."
+	case inStore == "":
+		text += "clients see " + forClient + "."
+	case anyCell(client, counts):
+		text += "inside the store, " + inStore + ". Clients see " + cmp.Or(forClient, nothing) + "."
+	default:
+		text += "inside the store, " + inStore + "."
+	}
+	if !estimates && !anyCell(c.Rows, func(v compare.Cell) bool { return v.Verdict == compare.Worse }) {
+		text += " Nothing is clearly slower."
+	}
+	return text
+}
+
+// gainAndLoss describes the largest gain and the largest loss among the rows. It returns "" if there
+// is neither.
+func gainAndLoss(rows []compare.LatencyRow, side int, estimates bool, phrase func(compare.Statistic, string) string) string {
+	var phrases []string
+	gain, loss := compare.Extremes(rows, side, estimates)
+	for _, row := range []*compare.LatencyRow{gain, loss} {
+		if row != nil {
+			phrases = append(phrases, phrase(row.Statistic, latencyScale.formatEstimate(row.Cells[side].Ratio)))
 		}
 	}
-	if decided(gains)+losses > 0 {
-		clauses = append(clauses, fmt.Sprintf("%d of %s helped as intended, and %d made a latency worse",
-			gains[compare.Better], human.Count(len(effects), "technique"), losses))
+	return strings.Join(phrases, ", but ")
+}
+
+// storePhrase returns words such as "slow appends (p99.9) are 8.2× faster".
+func storePhrase(s compare.Statistic, factor string) string {
+	switch {
+	case s.Metric == "": // from the log of another tool
+		return fmt.Sprintf("the p%v is %s", s.Percentile, factor)
+	case s.Percentile == 50:
+		return fmt.Sprintf("typical %s are %s", plural(s.Metric), factor)
 	}
-	if n := len(effects) - decided(gains); n > 0 {
-		clauses = append(clauses, human.Count(n, "technique")+" got no verdict from these runs")
+	return fmt.Sprintf("slow %s (p%v) are %s", plural(s.Metric), s.Percentile, factor)
+}
+
+// clientPhrase returns words such as "1.3× faster lookups (p99)".
+func clientPhrase(s compare.Statistic, factor string) string {
+	return fmt.Sprintf("%s %s (p%v)", factor, plural(s.Metric), s.Percentile)
+}
+
+// plural returns the name of the operations that a metric times, for use in a sentence.
+func plural(m result.Metric) string {
+	switch m {
+	case result.Dispatch:
+		return "dispatches"
+	case result.Destroy, result.DestroyService:
+		return "deletions"
+	case result.EndToEnd:
+		return "deliveries to consumers"
+	case result.Lateness:
+		return "wake-ups of the generator"
+	case result.AppendDeleting, result.LookupDeleting:
+		return plural(operationOf(m)) + " during a deletion"
+	case result.AppendOther:
+		return "appends between deletions"
 	}
-	return clauses
+	return metricName(operationOf(m)) + "s"
 }

@@ -131,21 +131,19 @@ func perStepGrid(t *compare.Table, columnNames []string, cellsOf func(compare.St
 }
 
 // allLatenciesGrid returns a table with the percentiles of every metric and configuration. It
-// covers only the steps at which the report compares the configurations.
+// covers only the step at which the report compares the configurations.
 func allLatenciesGrid(t *compare.Table) *grid {
 	g := newGrid(leftAligned+"configuration", "offered", leftAligned+"metric", "p50", "p99", "p99.9", "max", "count")
-	for step, load := range t.Disk.Steps {
-		isCompared := slices.ContainsFunc(t.Comparisons, func(c *compare.Comparison) bool { return c.Load == load })
-		if !isCompared {
-			continue
-		}
-		for _, m := range result.Metrics {
-			for i, row := range t.Rows {
-				if l := row.Steps[step].Latency[m]; l.Count > 0 {
-					g.addConfigRow(t, i, formatOffered(t, load), metricName(m),
-						formatPercentile(l, 50), formatP99(l), formatPercentile(l, 99.9), formatPercentile(l, 100),
-						chart.Count(l.Count))
-				}
+	if t.Comparison == nil {
+		return g
+	}
+	load := t.Comparison.Load
+	for _, m := range result.Metrics {
+		for i, row := range t.Rows {
+			if l := row.StepAt(load).Latency[m]; l.Count > 0 {
+				g.addConfigRow(t, i, formatOffered(t, load), metricName(m),
+					formatPercentile(l, 50), formatP99(l), formatPercentile(l, 99.9), formatPercentile(l, 100),
+					chart.Count(l.Count))
 			}
 		}
 	}

@@ -54,7 +54,6 @@ type jsonLatency struct {
 	Percentile float64         `json:"percentile"`
 	Config     string          `json:"config"`
 	Disk       string          `json:"disk,omitempty"`
-	Condition  string          `json:"condition,omitempty"`
 	Offered    float64         `json:"offered"`
 	Count      int64           `json:"count"` // in all runs together
 	Value      *time.Duration  `json:"value_ns,omitempty"`
@@ -79,7 +78,6 @@ func jsonLatencies(c *compare.Comparison) (latencies []jsonLatency) {
 				Percentile:  row.Percentile,
 				Config:      c.Sides[i].Name,
 				Disk:        c.Disk.String(),
-				Condition:   c.Disk.Condition.Name,
 				Offered:     c.Load.Offered,
 				Count:       cell.Count,
 				Lateness:    cell.Lateness,
@@ -146,11 +144,9 @@ func exportJSON(w io.Writer, tables []*compare.Table) error {
 		Study:       tables[0].Study,
 		Tables:      tables,
 	}
-	for _, t := range tables {
-		for _, c := range t.Comparisons {
-			s.Latencies = append(s.Latencies, jsonLatencies(c)...)
-			s.Notes = append(s.Notes, latencyNotes(c)...)
-		}
+	for _, c := range compare.Comparisons(tables) {
+		s.Latencies = append(s.Latencies, jsonLatencies(c)...)
+		s.Notes = append(s.Notes, latencyNotes(c)...)
 	}
 	s.Notes = append(s.Notes, warnings(tables)...)
 	return writeJSON(w, s)
@@ -167,7 +163,7 @@ func exportCSV(w io.Writer, tables []*compare.Table) error {
 		"config", "disk", "highest_rate", "highest_rate_bound", "step",
 		"offered", "achieved", "catch_up_offered", "catch_up_achieved",
 		"runs", "runs_met",
-		"metric", "count", "p50_ns", "p99_ns", "p999_ns", "max_ns", "condition",
+		"metric", "count", "p50_ns", "p99_ns", "p999_ns", "max_ns",
 	}}
 	for _, t := range tables {
 		for _, row := range t.Rows {
@@ -202,7 +198,7 @@ func csvRecords(d result.Disk, row compare.Row) (records [][]string) {
 			for _, n := range []int64{l.Count, int64(l.P50), int64(l.P99), int64(l.P999), int64(l.Max)} {
 				record = append(record, strconv.FormatInt(n, 10))
 			}
-			records = append(records, append(record, d.Condition.Name))
+			records = append(records, record)
 		}
 	}
 	return records
@@ -228,9 +224,6 @@ func exportBench(w io.Writer, tables []*compare.Table) error {
 	fmt.Fprintf(&b, "workload: %s\nUnit msgs/s better=higher\n", oneLine(s.Workload.Name))
 	for _, t := range tables {
 		fmt.Fprintf(&b, "disk: %s\n", oneLine(t.Disk.String()))
-		if c := t.Disk.Condition; c.Name != "" {
-			fmt.Fprintf(&b, "condition: %s\nworkload: %s\n", oneLine(c.Name), oneLine(c.Workload.Name))
-		}
 		for _, row := range t.Rows {
 			writeBenchmarks(&b, row)
 		}
@@ -279,39 +272,38 @@ func benchmarkValues(s result.Step) string {
 // plots of each disk that has several steps. The first comparison gives the file its title. A later
 // one shows its own title only if that differs.
 func exportSVG(w io.Writer, tables []*compare.Table) error {
-	setup := fmt.Sprintf("Workload %s; %s.", tables[0].Study.Workload.Name, describeMethod(tables))
-	var figures, loadFigures []chart.Figure
+	setup := fmt.Sprintf("Workload %s; %s. %s.", tables[0].Study.Workload.Name, describeMethod(tables), describeMachine(tables))
+	var figures []chart.Figure
 	fileTitle := ""
-	for _, t := range tables {
-		for _, c := range t.Comparisons {
-			if fileTitle == "" {
-				fileTitle = latencyTitle(c)
-			}
-			for _, f := range latencyFigures(c, configColors(t)) {
-				if latencyTitle(c) != fileTitle {
-					f.Title = latencyTitle(c) + ". " + f.Title
-				}
-				figures = append(figures, f)
-			}
+	for _, c := range compare.Comparisons(tables) {
+		if fileTitle == "" {
+			fileTitle = latencyTitle(c)
 		}
+		for _, f := range latencyFigures(c, configColors(tables[0])) {
+			if latencyTitle(c) != fileTitle {
+				f.Title = latencyTitle(c) + ". " + f.Title
+			}
+			figures = append(figures, f)
+		}
+	}
+	for _, t := range tables {
 		if t.HasSeveralSteps() && !t.WithoutLogs {
 			f := loadFigure(t)
 			f.Title = ratesTitle(t)
-			loadFigures = append(loadFigures, f)
+			figures = append(figures, f)
 		}
 	}
-	figures = append(figures, loadFigures...)
 	if len(figures) == 0 {
 		return errors.New("the result has no latencies to plot")
 	}
-	_, err := io.WriteString(w, chart.Standalone(fileTitle, []string{setup, latencyCaption}, figures...))
+	_, err := io.WriteString(w, chart.Standalone(fileTitle, setup+"\n"+latencyCaption, figures...))
 	return err
 }
 
 // loadFigure returns the main chart of a disk, with any highest rates in its legend.
 func loadFigure(t *compare.Table) (f chart.Figure) {
 	f.Panels = loadPlots(t)
-	chart.AlignFigures(f)
+	f.AlignPanels()
 	for _, row := range t.Rows {
 		suffix := ""
 		if len(row.Runs) == 0 {

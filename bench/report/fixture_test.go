@@ -1,6 +1,7 @@
 package report
 
 import (
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -20,6 +21,13 @@ type model struct {
 }
 
 var threeStores = []model{{"plain", 31_000}, {"locked", 52_000}, {"tuned", 400_000}}
+
+func eightStores() (models []model) {
+	for i := range 8 {
+		models = append(models, model{fmt.Sprint("a-long-variant-", i), 2e4 * float64(1+(i+3)%8)})
+	}
+	return models
+}
 
 // synthetic returns a study of the models on a ladder of seven steps, followed by two holds.
 func synthetic(blocks int, models ...model) *result.Result {

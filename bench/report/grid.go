@@ -14,6 +14,7 @@ type grid struct {
 	Rows    [][]cell
 
 	repeatedColumns int // how many leading columns each part repeats if a wide grid is split
+	gap             int // spaces between two columns
 }
 
 type column struct {
@@ -36,7 +37,7 @@ const unnamedColumn = leftAligned
 // newGrid returns a grid with the named columns. A column is aligned to the right unless its name
 // has the prefix leftAligned.
 func newGrid(names ...string) *grid {
-	g := &grid{repeatedColumns: 1} // if the grid is split, every part has the first column
+	g := &grid{repeatedColumns: 1, gap: columnGap} // if the grid is split, every part has the first column
 	for _, name := range names {
 		name, left := strings.CutPrefix(name, leftAligned)
 		g.Columns = append(g.Columns, column{name, left})
@@ -62,7 +63,7 @@ func (g *grid) addHeading(text string) { g.addRow(text)[0].Class = headingClass 
 
 func isHeading(row []cell) bool { return row[0].Class == headingClass }
 
-// columnGap is the number of spaces between two columns.
+// columnGap is the usual number of spaces between two columns.
 const columnGap = 2
 
 // Legend explains the marks and terms that appear in the cells.
@@ -82,10 +83,52 @@ func (g *grid) withHeader() [][]cell {
 	return append([][]cell{header}, g.Rows...)
 }
 
+// lines is like withHeader, but a row whose cells have several lines becomes a row for each line.
+func (g *grid) lines() (lines [][]cell) {
+	for _, row := range g.withHeader() {
+		first := len(lines)
+		for column, c := range row {
+			for i, text := range strings.Split(c.Text, "\n") {
+				if first+i == len(lines) {
+					lines = append(lines, make([]cell, len(row)))
+				}
+				lines[first+i][column] = cell{Text: text, Class: c.Class}
+			}
+		}
+	}
+	return lines
+}
+
+// folded returns a copy of g in which long texts continue on another line of their column. A name
+// from --set is broken before each setting and value, and a verdict before its interval.
+func (g *grid) folded(cellWidth int) *grid {
+	folded := &grid{repeatedColumns: g.repeatedColumns, gap: g.gap}
+	for _, c := range g.Columns {
+		if textWidth(c.Name) > cellWidth {
+			lines := strings.Fields(strings.NewReplacer("+", " +", "=", " =").Replace(c.Name))
+			for i := range lines {
+				lines[i] = Shorten(lines[i], cellWidth)
+			}
+			c.Name = strings.Join(lines, "\n")
+		}
+		folded.Columns = append(folded.Columns, c)
+	}
+	for _, row := range g.Rows {
+		row = slices.Clone(row)
+		for i, c := range row {
+			if verdict, interval, ok := strings.Cut(c.Text, " ["); ok && textWidth(c.Text) > cellWidth {
+				row[i].Text = verdict + "\n" + strings.Join(wrapLines("["+interval, cellWidth), "\n")
+			}
+		}
+		folded.Rows = append(folded.Rows, row)
+	}
+	return folded
+}
+
 // widths returns the width of each column on a terminal.
 func (g *grid) widths() []int {
 	widths := make([]int, len(g.Columns))
-	for _, row := range slices.DeleteFunc(g.withHeader(), isHeading) {
+	for _, row := range slices.DeleteFunc(g.lines(), isHeading) {
 		for i, c := range row {
 			widths[i] = max(widths[i], textWidth(c.Text))
 		}
@@ -94,12 +137,14 @@ func (g *grid) widths() []int {
 }
 
 // width returns the width of the whole grid on a terminal.
-func (g *grid) width() int {
-	total := columnGap * (len(g.Columns) - 1)
-	for _, w := range g.widths() {
-		total += w
+func (g *grid) width() int { return g.columnStart(len(g.Columns)) - g.gap }
+
+// columnStart returns the number of characters before a column.
+func (g *grid) columnStart(column int) (start int) {
+	for _, w := range g.widths()[:column] {
+		start += w + g.gap
 	}
-	return total
+	return start
 }
 
 // columnGroups returns the indexes of the columns that must stay together, such as a value and its
@@ -137,7 +182,7 @@ func (g *grid) split(width int) (parts []*grid) {
 
 // selectColumns returns a grid with the columns that have the given indexes.
 func (g *grid) selectColumns(indexes []int) *grid {
-	part := &grid{Rows: make([][]cell, len(g.Rows))}
+	part := &grid{Rows: make([][]cell, len(g.Rows)), gap: g.gap}
 	for _, i := range indexes {
 		part.Columns = append(part.Columns, g.Columns[i])
 		for j, row := range g.Rows {

@@ -6,18 +6,18 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"commitlab/bench/compare"
+	"commitlab/bench/result"
 	"commitlab/bench/result/hist"
 )
 
-// WritePercentileTables writes a file CONFIG.OPERATION.hgrm to dir for each distribution of the
-// comparisons, and returns the paths. The format is the one that HdrHistogram's plotter reads,
+// WritePercentileTables writes a file CONFIG.METRIC.hgrm to dir for each latency that is
+// compared, and returns the paths. The format is the one that HdrHistogram's plotter reads,
 // with values in milliseconds. It creates dir if necessary, and replaces files of the same names.
 func WritePercentileTables(dir string, tables []*compare.Table) (paths []string, err error) {
 	var files []percentileFile
@@ -32,9 +32,6 @@ func WritePercentileTables(dir string, tables []*compare.Table) (paths []string,
 	}
 	for _, file := range files {
 		path := filepath.Join(dir, file.name)
-		if slices.Contains(paths, path) { // a configuration can be in several comparisons
-			continue
-		}
 		if err := writePercentileTable(path, file.values); err != nil {
 			return paths, err // the files written so far
 		}
@@ -51,20 +48,21 @@ type percentileFile struct {
 // percentileFiles returns a file for each distribution that has values. Its name has the
 // configuration, the disk, the load if there are several, and the metric.
 func percentileFiles(t *compare.Table) (files []percentileFile) {
+	c := t.Comparison
+	if c == nil {
+		return nil
+	}
 	sanitizer := strings.NewReplacer(" ", "-", "/", "_")
-	for _, c := range t.Comparisons {
-		loadSuffix := ""
-		if t.HasSeveralSteps() {
-			loadSuffix = fmt.Sprintf(" at %.0f", c.Load.Offered)
-		}
-		for _, distribution := range c.Distributions {
-			for side, latency := range distribution.Sides {
-				if latency.Count == 0 {
-					continue
-				}
-				configOnDisk := withDiskName(c.Sides[side].Name, t)
-				name := fmt.Sprintf("%s%s.%s.hgrm", configOnDisk, loadSuffix, distribution.Metric)
-				files = append(files, percentileFile{sanitizer.Replace(name), latency.Values})
+	suffix := diskSuffix(t)
+	if t.HasSeveralSteps() {
+		suffix += fmt.Sprintf(" at %.0f", c.Load.Offered)
+	}
+	for _, row := range t.Rows {
+		step := row.StepAt(c.Load)
+		for _, m := range result.Metrics {
+			if l := step.Latency[m]; l.Count > 0 && c.Row(m).Cells != nil {
+				name := fmt.Sprintf("%s%s.%s.hgrm", row.Config, suffix, m)
+				files = append(files, percentileFile{sanitizer.Replace(name), l.Values})
 			}
 		}
 	}

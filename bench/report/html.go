@@ -44,24 +44,24 @@ func cellHTML(text string) template.HTML {
 
 // A page holds what page.html shows.
 type page struct {
-	Name      string
-	Overview  *overview
-	Before    []string // the conditions, which precede the first table
-	Warnings  []string // follow the first table
-	Configs   []fact   // follow the first table
-	Latencies []latencySection
-	Disks     []diskSection
-	Partial   []partialSection
-	Stalls    *stallsPage
-	Facts     []fact
-
-	Conclusion string // opens the page
+	Name       string
+	Conclusion []string // follows the title
+	Before     []string // the conditions, which follow the conclusion
+	Warnings   []string // follow the first table
+	Configs    []fact   // follow the first table
+	Latencies  []latencySection
+	Disks      []diskSection
+	Partial    []partialSection
+	Stalls     *stallsPage
+	Facts      []fact
 }
 
 // A latencySection shows one comparison of latencies.
 type latencySection struct {
 	Title, Method string
-	Grid          *grid
+	Factors       []chart.Factors
+	Grids         []*grid // the parts of one table
+	Legend        []fact
 	Notes         []string
 	Plots         []figure
 }
@@ -94,12 +94,16 @@ func (p *page) addLatencies(c *compare.Comparison, colors map[string]string) {
 	for _, f := range latencyFigures(c, colors) {
 		figures = append(figures, figure{f, latencyCaption})
 	}
+	const pageColumns = 160 // about as many characters as fit across the page
+	g := latencyGrid(c, showIntervals)
 	p.Latencies = append(p.Latencies, latencySection{
-		Title:  bindUnitsToNumbers(latencyTitle(c)),
-		Method: howCompared(c),
-		Grid:   latencyGrid(c, showIntervals),
-		Notes:  latencyNotes(c),
-		Plots:  figures,
+		Title:   bindUnitsToNumbers(latencyTitle(c)),
+		Method:  howCompared(c),
+		Factors: factorCharts(c, colors),
+		Grids:   g.split(pageColumns),
+		Legend:  g.Legend(),
+		Notes:   latencyNotes(c),
+		Plots:   figures,
 	})
 }
 
@@ -107,13 +111,12 @@ func (p *page) addLatencies(c *compare.Comparison, colors map[string]string) {
 // is unchanged. If tables is empty, the page shows only the partial runs.
 func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) error {
 	if len(tables) == 0 {
-		return page{Name: "partial result", Partial: partialSections(partial)}.write(path)
+		return page{Name: "Partial result", Partial: partialSections(partial)}.write(path)
 	}
 	first := tables[0]
 	p := page{
-		Name:     first.Study.Name,
-		Overview: newOverview(tables, hideIntervals), // the later sections show the intervals
-		Before:   append([]string{describeWorkload(first), describeMethod(tables)}, describeEviction(tables)...),
+		Name:     "Study " + first.Study.Name,
+		Before:   append([]string{describeWorkload(first), describeMethod(tables), describeMachine(tables)}, describeEviction(tables)...),
 		Warnings: append(shortfallLines(tables), warnings(tables)...),
 		Configs:  describeConfigs(tables),
 		Partial:  partialSections(partial),
@@ -121,13 +124,10 @@ func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) err
 
 		Conclusion: studyConclusion(tables),
 	}
-	if hasConditions(tables) {
-		p.Before = describeConditions(tables)
+	for _, c := range compare.Comparisons(tables) {
+		p.addLatencies(c, configColors(first))
 	}
 	for _, t := range tables {
-		for _, c := range t.Comparisons {
-			p.addLatencies(c, configColors(t))
-		}
 		s := diskSection{On: diskSuffix(t), Details: details(t), RunNotes: t.RunNotes}
 		s.Details = slices.DeleteFunc(s.Details, func(d detail) bool { return len(d.Grid.Rows) == 0 })
 		if !t.WithoutLogs {

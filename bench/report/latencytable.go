@@ -17,7 +17,7 @@ import (
 // sizes of the log and the memory if the log does not fit in memory.
 func latencyTitle(c *compare.Comparison) string {
 	if c.ByTag() {
-		return "Latency of " + oneLine(c.Subject)
+		return strings.TrimSuffix("Latency of "+subjectOf(c), " of ")
 	}
 	title := "Latency"
 	if c.Subject != "" {
@@ -28,6 +28,14 @@ func latencyTitle(c *compare.Comparison) string {
 		title += ", with " + strings.Join(sizes, " and ")
 	}
 	return title
+}
+
+// subjectOf returns the configuration or tag that c is about, or "" if it needs no name.
+func subjectOf(c *compare.Comparison) string {
+	if c.Subject == compare.Untagged {
+		return ""
+	}
+	return oneLine(c.Subject)
 }
 
 // pressureSizes returns the sizes of the log and the memory, or nil if the log fits in memory.
@@ -88,19 +96,7 @@ func formatLatency(s compare.Statistic, cell compare.Cell) string {
 	return formatDuration(cell.Value)
 }
 
-// serviceLegend explains why a service time can be far below the other latencies.
-var serviceLegend = fact{"service", "time inside the store's call, without the time spent queueing"}
-
-// nameCell returns a cell with the short name of a statistic, and any legend that it needs.
-func nameCell(s compare.Statistic) cell {
-	name := cell{Text: statisticName(s)}
-	if strings.HasSuffix(string(s.Metric), ".service") {
-		name.Legend = []fact{serviceLegend}
-	}
-	return name
-}
-
-func sideName(s compare.Side) string { return Shorten(oneLine(s.Name), 32) }
+func sideName(s compare.Side) string { return Shorten(oneLine(s.Name), 64) }
 
 // shownRows returns the rows of c, without those that no store lets the lab measure, and without
 // the operations that the workload does not have.
@@ -113,6 +109,19 @@ func shownRows(c *compare.Comparison) []compare.LatencyRow {
 		absent := optional && !slices.ContainsFunc(c.Row(operation).Cells, requested)
 		return absent || !slices.ContainsFunc(row.Cells, measurable)
 	})
+}
+
+// storeAndClientRows divides the shown rows into the latencies inside the store and those of a
+// client. The rows of another tool's logs count as the former.
+func storeAndClientRows(c *compare.Comparison) (store, client []compare.LatencyRow) {
+	for _, row := range shownRows(c) {
+		if row.IsResponseTime() {
+			client = append(client, row)
+		} else {
+			store = append(store, row)
+		}
+	}
+	return store, client
 }
 
 // These are the headings of the two parts of a latencyGrid.
@@ -144,17 +153,13 @@ func latencyGrid(c *compare.Comparison, withIntervals bool) *grid {
 		heading += " (the calls inside a whole broker cannot be timed)"
 	}
 	g.addHeading(heading)
-	rows := shownRows(c)
-	for _, row := range rows {
-		if !row.IsResponseTime() {
-			g.addLatencyRow(c, row, withIntervals)
-		}
+	store, client := storeAndClientRows(c)
+	for _, row := range store {
+		g.addLatencyRow(c, row, withIntervals)
 	}
 	g.addHeading(clientHeading)
-	for _, row := range rows {
-		if row.IsResponseTime() {
-			g.addLatencyRow(c, row, withIntervals)
-		}
+	for _, row := range client {
+		g.addLatencyRow(c, row, withIntervals)
 	}
 	g.addValuesRow(c, "longest append", func(side int) string { return formatIfKnown(c.Sides[side].LongestAppend) })
 	g.addValuesRow(c, "generator late, p99", func(side int) string { return formatIfKnown(c.Sides[side].Lateness) })
@@ -254,13 +259,8 @@ func (g *grid) addCounters(c *compare.Comparison) {
 
 // howCompared says how the values of a comparison come about. It is empty for a single run.
 func howCompared(c *compare.Comparison) string {
-	const medians = "Each percentile is the median of the runs."
-	hasSeveralRuns := slices.ContainsFunc(c.Sides, func(s compare.Side) bool { return s.RunCount > 1 })
-	switch {
-	case !hasSeveralRuns:
+	if !slices.ContainsFunc(c.Sides, func(s compare.Side) bool { return s.RunCount > 1 }) {
 		return ""
-	case len(c.Sides) == 1 || c.Paired:
-		return medians
 	}
-	return medians + " The columns were measured separately, so a factor includes any drift of the machine."
+	return "Each percentile is the median of the runs."
 }

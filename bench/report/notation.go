@@ -37,8 +37,7 @@ func (s scale) ratioCell(ratio *compare.Ratio, verdict compare.Verdict, withInte
 	if verdict == compare.Better || verdict == compare.Worse {
 		c.Class = string(verdict) // colors the cell
 	}
-	// compare.NoVerdict means that a side ran without its technique, so even the ratio is hidden.
-	showRatio := ratio != nil && ratio.Bound != compare.Unknown && verdict != compare.NoVerdict
+	showRatio := showsRatio(ratio, verdict)
 	switch {
 	case verdict == compare.Inconclusive:
 		c.Text = unclearMark
@@ -53,18 +52,30 @@ func (s scale) ratioCell(ratio *compare.Ratio, verdict compare.Verdict, withInte
 		c.Text = "(" + s.formatEstimate(ratio) + ")"
 		c.Legend = []fact{{"( )", "only an estimate: " + whyNoVerdict(verdict)}}
 	}
-	if withInterval && showRatio && ratio.SampleCount >= compare.MinRuns {
+	if withInterval && hasInterval(ratio, verdict) {
 		c.Text += " [" + s.formatInterval(ratio) + "]"
 		c.Legend = append(c.Legend, fact{"[ ]", "95 % confidence interval"})
 	}
 	return c
 }
 
-// whyNoVerdict explains why a ratio is shown only as an estimate. Either there is too little data,
-// or it comes from a comparison of latency logs, which evaluates only the p99.
+// showsRatio reports whether a ratio is worth showing. It is not if a side ran without its technique.
+func showsRatio(r *compare.Ratio, v compare.Verdict) bool {
+	return r != nil && r.Bound != compare.Unknown && v != compare.NoVerdict
+}
+
+// hasInterval reports whether a ratio has a meaningful confidence interval.
+func hasInterval(r *compare.Ratio, v compare.Verdict) bool {
+	return showsRatio(r, v) && r.SampleCount >= compare.MinRuns && v != compare.UnequalSpeed
+}
+
+// whyNoVerdict explains why a ratio is shown only as an estimate.
 func whyNoVerdict(v compare.Verdict) string {
-	if v == compare.TooFewRuns || v == compare.TooFewValues {
+	switch v {
+	case compare.TooFewRuns, compare.TooFewValues:
 		return fmt.Sprintf("a verdict needs %d runs of each, with enough values", compare.MinRuns)
+	case compare.UnequalSpeed:
+		return "the machine's speed differed"
 	}
 	return "logs get a verdict for the p99 alone"
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"commitlab/bench/compare"
@@ -82,7 +83,7 @@ func loadSeries(t *compare.Table, row compare.Row, m result.Metric) chart.Series
 	return series
 }
 
-// latencyFigures returns the percentile plots of a comparison, all on the same scales. Each part of
+// latencyFigures returns the percentile plots of a comparison. Each part of
 // the answer has one figure, unless it has no values. colors maps the name of a side to its CSS
 // class.
 func latencyFigures(c *compare.Comparison, colors map[string]string) (figures []chart.Figure) {
@@ -93,7 +94,11 @@ func latencyFigures(c *compare.Comparison, colors map[string]string) (figures []
 	add := func(title string, metrics ...result.Metric) {
 		f := chart.Figure{Title: title, Legend: legend}
 		for _, m := range metrics {
-			if plot := percentilePlot(c, m, colors); len(plot.Series) > 0 {
+			plot, ok := dotPlot(c, m, colors)
+			if !ok {
+				plot = percentilePlot(c, m, colors)
+			}
+			if len(plot.Series) > 0 {
 				f.Panels = append(f.Panels, plot)
 			}
 		}
@@ -107,23 +112,21 @@ func latencyFigures(c *compare.Comparison, colors map[string]string) (figures []
 		add("Inside the store", result.AppendService, result.Dispatch, result.LookupService, result.Destroy)
 		add("As a client sees it, with queueing", result.Append, result.Lookup)
 	}
-	chart.AlignFigures(figures...)
 	return figures
 }
 
-const latencyCaption = "Curves are medians of the runs, and bands span all runs. Dots mark the values in the table. " +
-	"The dotted end leads to the longest operation."
+const latencyCaption = "Curves are medians of the runs, and any bands span all runs. " +
+	"Dots on a curve mark the values in the table. The dotted end leads to the longest operation."
 
 // percentilePlot plots a metric against the percentile, with a curve for each side that has values.
 func percentilePlot(c *compare.Comparison, m result.Metric, colors map[string]string) chart.Plot {
-	title := cmp.Or(metricTitles[m], Shorten(c.Subject, 40)) // latency logs may have no metric
-	plot := chart.Plot{Title: title, Axis: chart.Percentile, XLabel: "percentile"}
+	plot := chart.Plot{Title: plotTitle(c, m), Axis: chart.Percentile, XLabel: "percentile"}
 	for i, side := range c.Sides {
 		series := chart.Series{Class: colors[side.Name]}
 		for _, p := range c.Curve(i, m) {
-			point := chart.Point{
-				X: p.OneIn, Y: p.Value, Low: p.Lowest, High: p.Highest,
-				Uncertain: p.TooFewValues || p.Percentile == 100,
+			point := chart.Point{X: p.OneIn, Y: p.Value, Uncertain: p.TooFewValues || p.Percentile == 100}
+			if len(c.Sides) <= maxSideBySide { // more bands would hide the curves
+				point.Low, point.High = p.Lowest, p.Highest
 			}
 			for _, row := range c.Rows {
 				if row.Metric == m && row.Percentile == p.Percentile && p.Percentile < 100 {
@@ -138,4 +141,62 @@ func percentilePlot(c *compare.Comparison, m result.Metric, colors map[string]st
 		}
 	}
 	return plot
+}
+
+func plotTitle(c *compare.Comparison, m result.Metric) string {
+	return cmp.Or(metricTitles[m], Shorten(subjectOf(c), 40), "Latency") // another tool's log has no metric
+}
+
+// dotPlot draws a dot for each value of a metric, in a column for each side. ok is false unless the
+// values are few and all known.
+func dotPlot(c *compare.Comparison, m result.Metric, colors map[string]string) (plot chart.Plot, ok bool) {
+	const maxDots = 100
+	plot = chart.Plot{Title: plotTitle(c, m), Axis: chart.Columns, XLabel: "one dot for each operation"}
+	for i, side := range c.Sides {
+		values, ok := c.Values(i, m, maxDots)
+		if !ok {
+			return plot, false
+		}
+		series := chart.Series{Name: Shorten(side.Name, max(42/len(c.Sides), 1)), Class: colors[side.Name]}
+		for _, ns := range values {
+			series.Points = append(series.Points, chart.Point{Y: ns, Tip: side.Name + ": " + chart.Duration(ns)})
+		}
+		if len(values) > 0 {
+			plot.Series = append(plot.Series, series)
+		}
+	}
+	return plot, true
+}
+
+// factorCharts returns a panel of factors for each side except the baseline, all on one scale.
+func factorCharts(c *compare.Comparison, colors map[string]string) (panels []chart.Factors) {
+	store, client := storeAndClientRows(c)
+	for side := 1; side < len(c.Sides); side++ {
+		panel := chart.Factors{Title: Shorten(versus(c, side), 50), Class: colors[c.Sides[side].Name]}
+		add := func(heading string, rows []compare.LatencyRow) {
+			if !c.ByTag() {
+				panel.Rows = append(panel.Rows, chart.Factor{Name: heading, IsHeading: true})
+			}
+			for _, row := range rows {
+				panel.Rows = append(panel.Rows, factorOf(rowName(c, row.Statistic), row.Cells[side]))
+			}
+		}
+		add(storeHeading, store)
+		add("as a client sees it", client)
+		panels = append(panels, panel)
+	}
+	chart.AlignFactors(panels)
+	return panels
+}
+
+func factorOf(name string, v compare.Cell) chart.Factor {
+	f := chart.Factor{Name: name, Text: chart.NoData, Clear: v.Verdict == compare.Better || v.Verdict == compare.Worse}
+	if showsRatio(v.Ratio, v.Verdict) {
+		f.Ratio = v.Ratio.Value
+		f.Text = strings.Replace(latencyScale.ratioCell(v.Ratio, v.Verdict, hideIntervals).Text, unclearMark, "unclear", 1)
+	}
+	if hasInterval(v.Ratio, v.Verdict) {
+		f.Low, f.High = v.Ratio.Low, v.Ratio.High
+	}
+	return f
 }

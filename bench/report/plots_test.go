@@ -2,7 +2,6 @@ package report
 
 import (
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -14,7 +13,7 @@ func TestPlots_MarkTheValuesOfTheTable(t *testing.T) {
 	r := oneLoad(3, threeStores[:2]...)
 	addOperations(r.Runs[0], result.Lookup, time.Second, 1000) // would decide the p99 of the merged runs
 	for _, logs := range []string{"with logs", "without logs"} {
-		c := analyze(t, r)[0].Comparisons[0]
+		c := analyze(t, r)[0].Comparison
 		for _, row := range c.Rows {
 			for side, series := range percentilePlot(c, row.Metric, nil).Series {
 				isDot := func(p chart.Point) bool { return p.Tip != "" && time.Duration(p.Y) == row.Cells[side].Value }
@@ -27,14 +26,22 @@ func TestPlots_MarkTheValuesOfTheTable(t *testing.T) {
 	}
 }
 
-func TestPlots_ShowBothPartsFromOneMicrosecondEvenWithoutLogs(t *testing.T) {
-	r := oneLoad(1, threeStores[0])
-	r.Runs[0].DropLog()
-	tables := analyze(t, r)
-	label := ">" + chart.RoundDuration(float64(time.Microsecond)) + "<"
-	for name, text := range map[string]string{"page": html(t, tables), "svg": export(t, "svg", tables)} {
-		if got := strings.Count(text, label); got != 6 {
-			t.Errorf("the %s has %d plots with the label %s, want 4 of the store and 2 of the client", name, got, label)
-		}
+func TestPlots_DrawFewValuesAsOneDotEach(t *testing.T) {
+	r := oneLoad(3, threeStores[0])
+	c := analyze(t, r)[0].Comparison
+	if _, ok := dotPlot(c, result.Append, nil); ok {
+		t.Error("thousands of appends are drawn as dots")
+	}
+	var got, want []time.Duration
+	plot, _ := dotPlot(c, result.Destroy, nil)
+	for _, p := range plot.Series[0].Points {
+		got = append(got, time.Duration(p.Y))
+	}
+	for _, run := range r.Runs {
+		both := run.Steps[0].Latency[result.Destroy]
+		want = append(want, both.P50, both.Max)
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got dots at %v, want %v", got, want)
 	}
 }

@@ -34,9 +34,9 @@ var readmes = map[string][]part{
 	"../../results/README.md": {
 		{marker: "file", reference: "ablation", columns: []string{"file", "tuned"}, show: detailedTable},
 		{marker: "file-gp3", reference: "ablation-gp3", columns: []string{"file", "tuned"}, show: detailedTable},
-		{marker: "ablation", reference: "ablation", show: ablationTable},
-		{marker: "ablation-fast", reference: "ablation-fast", show: ablationTable},
-		{marker: "ablation-gp3", reference: "ablation-gp3", show: ablationTable},
+		{marker: "ablation", reference: "ablation", columns: removals, show: overviewTable},
+		{marker: "ablation-fast", reference: "ablation-fast", show: overviewTable},
+		{marker: "ablation-gp3", reference: "ablation-gp3", columns: removals[:3], show: overviewTable},
 		{marker: "production", reference: "ablation", columns: []string{"plain", "tuned"}, show: detailedTable},
 		{marker: "random", reference: "production", columns: []string{"plain", "random"}, show: detailedTable},
 		{marker: "rocketmq", reference: "production", columns: []string{"rocketmq", "tuned"}, show: detailedTable},
@@ -45,10 +45,11 @@ var readmes = map[string][]part{
 		{marker: "mlock", reference: "mlock", show: detailedTable},
 		{marker: "writer", reference: "writer", columns: []string{"plain", "tuned"}, show: detailedTable},
 		{marker: "quick", reference: "quick", show: detailedTable},
-		{marker: "techniques", reference: "techniques", show: briefTable},
 		{marker: "capacity", reference: "capacity", baseline: "plain", show: briefTable},
 	},
 }
+
+var removals = []string{"tuned", "no-huge-pages", "no-fallocate", "no-prefaulting", "no-direct-io", "no-paced-deletion"}
 
 var detailedTable, briefTable = mainTable(showIntervals), mainTable(hideIntervals)
 
@@ -84,7 +85,7 @@ func TestReferences_CanBeOpened(t *testing.T) {
 	}
 	for _, path := range plans {
 		whole := part{reference: strings.TrimPrefix(filepath.Dir(path), references)}
-		text := render(t, wide.Text, whole.tables(t))
+		text := render(t, Terminal{Columns: lineWidth, ShowIntervals: true}.Text, whole.tables(t))
 		if !strings.Contains(text, statisticName(compare.Statistic{Metric: result.Append, Percentile: 99})) {
 			t.Errorf("%s gives no latencies:\n%s", path, text)
 		}
@@ -139,41 +140,23 @@ func terminalOutput(t *testing.T, tables []*compare.Table) string {
 	return "```\n" + render(t, Terminal{Columns: lineWidth}.Text, tables) + "```"
 }
 
-// mainTable shows a study's first table: its techniques, its highest rates or its latencies.
+// mainTable shows a study's first table: its highest rates or its latencies.
 func mainTable(withIntervals bool) func(*testing.T, []*compare.Table) string {
 	return func(_ *testing.T, tables []*compare.Table) string {
-		if o := newOverview(tables, withIntervals); o != nil {
-			return markdown(o.Grid)
-		}
 		if tables[0].HasRateSearch() {
 			return markdown(highestRatesGrid(tables[0], withIntervals))
 		}
-		return markdown(latencyGrid(tables[0].Comparisons[0], withIntervals))
+		return markdown(latencyGrid(tables[0].Comparison, withIntervals))
 	}
 }
 
-// ablationTable shows the verdict on each latency, with a column for each technique.
-func ablationTable(_ *testing.T, tables []*compare.Table) string {
-	names := []string{unnamedColumn}
-	var rows [][]cell
-	for _, c := range tables[0].Comparisons {
-		if c.Technique == nil {
-			continue
-		}
-		names = append(names, c.Technique.Name)
-		for i, row := range latencyGrid(c, hideIntervals).Rows {
-			label, verdict := row[0], row[len(row)-1]
-			if verdict.Text == "" && label.Class != headingClass { // no later row has a verdict
-				break
-			}
-			if i == len(rows) {
-				rows = append(rows, []cell{label})
-			}
-			rows[i] = append(rows[i], verdict)
-		}
+// overviewTable shows the factors, with a row for each configuration.
+func overviewTable(_ *testing.T, tables []*compare.Table) string {
+	g := overviewGrid(tables[0].Comparison)
+	store, _ := storeAndClientRows(tables[0].Comparison)
+	for i := 1 + len(store); i < len(g.Columns); i++ {
+		g.Columns[i].Name = "a client's " + g.Columns[i].Name
 	}
-	g := newGrid(names...)
-	g.Rows = rows
 	return markdown(g)
 }
 
@@ -183,7 +166,7 @@ func markdown(g *grid) string {
 	for _, row := range g.withHeader() {
 		line := "|"
 		for _, c := range row {
-			c.Text = strings.Replace(strings.TrimSpace(c.Text), unclearMark, "no clear difference", 1)
+			c.Text = strings.Replace(oneLine(c.Text), unclearMark, "no clear difference", 1)
 			if c.Class == headingClass {
 				c.Text = "*" + c.Text + "*"
 			}

@@ -117,9 +117,9 @@ func TestText_SaysWhatWouldProvideEnoughValues(t *testing.T) {
 	}
 }
 
-func TestColors_DependOnTheNameAndAreDistinct(t *testing.T) {
+func TestColors_AreDistinctAndFixedForBuiltInNames(t *testing.T) {
 	a, b := colorsOf([]string{"plain", "mine", "tuned"}), colorsOf([]string{"tuned", "rocketmq", "mine"})
-	if a["tuned"] != b["tuned"] || a["mine"] != b["mine"] {
+	if a["tuned"] != b["tuned"] {
 		t.Errorf("got %v and %v", a, b)
 	}
 	names := strings.Fields("plain a b c d e f g h i j k l m n")
@@ -130,17 +130,19 @@ func TestColors_DependOnTheNameAndAreDistinct(t *testing.T) {
 
 func TestPercentileTables_EndAtTheMaximum(t *testing.T) {
 	tables := analyze(t, oneLoad(1, threeStores[0]))
-	paths, err := WritePercentileTables(t.TempDir(), tables)
+	dir := t.TempDir()
+	_, err := WritePercentileTables(dir, tables)
 	must(t, err)
-	for i, d := range tables[0].Comparisons[0].Distributions {
-		rows := regexp.MustCompile(`(?m)^ *([\d.]+) +1\.0+ +(\d+)`).FindAllStringSubmatch(readFile(t, paths[i]), -1)
+	for _, s := range compare.Statistics {
+		path := filepath.Join(dir, "plain."+string(s.Metric)+".hgrm")
+		rows := regexp.MustCompile(`(?m)^ *([\d.]+) +1\.0+ +(\d+)`).FindAllStringSubmatch(readFile(t, path), -1)
 		if len(rows) == 0 {
-			t.Fatalf("%s has no row for 100 %%", paths[i])
+			t.Fatalf("%s has no row for 100 %%", path)
 		}
 		got, err := time.ParseDuration(rows[0][1] + "ms")
-		want := d.Sides[0]
+		want := tables[0].Rows[0].Steps[0].Latency[s.Metric]
 		if err != nil || math.Abs(float64(got)/float64(want.Max)-1) > 0.01 || rows[0][2] != fmt.Sprint(want.Count) {
-			t.Errorf("%s ends with %q, want %v and %d values", paths[i], rows[0][0], want.Max, want.Count)
+			t.Errorf("%s ends with %q, want %v and %d values", path, rows[0][0], want.Max, want.Count)
 		}
 	}
 }
@@ -177,9 +179,9 @@ func TestReport_GivesEachStatisticOneValue(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := tables[0].Comparisons[0]
+	c := tables[0].Comparison
 	for i, row := range tables[0].Rows {
-		l := c.Distributions[0].Sides[i]
+		l := row.StepAt(c.Load).Latency[result.Append]
 		highest, median := formatHighestRate(row.HighestRate), formatDuration(c.Row(result.Append).Cells[i].Value)
 		hasHighest := strings.Contains(text, highest) && strings.Contains(page, highest)
 		hasMedian := strings.Contains(text, median) && strings.Contains(page, median)
@@ -289,7 +291,7 @@ func TestReport_GivesNoVerdictAfterUnfairEviction(t *testing.T) {
 			run.NotInEffect = []result.Shortfall{{Feature: result.FairMemoryLimit, Reason: "the reason"}}
 		}
 	}
-	for _, row := range analyze(t, r)[0].Comparisons[0].Rows {
+	for _, row := range analyze(t, r)[0].Comparison.Rows {
 		if got := row.Cells[1].Verdict; got != compare.NoVerdict {
 			t.Errorf("%v: got the verdict %s", row.Statistic, got)
 		}
@@ -318,7 +320,7 @@ func TestReport_SaysOnceWhatWasNotInEffect(t *testing.T) {
 			}
 		}
 	}
-	for _, row := range tables[0].Comparisons[0].Rows {
+	for _, row := range tables[0].Comparison.Rows {
 		if row.Cells[1].Verdict != compare.NoVerdict || row.Cells[2].Verdict != compare.Better {
 			t.Errorf("%v: got %s and %s, want a verdict only for tuned",
 				row.Statistic, row.Cells[1].Verdict, row.Cells[2].Verdict)

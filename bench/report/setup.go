@@ -21,38 +21,58 @@ func completeBlocks(tables []*compare.Table) int {
 	return slices.MinFunc(tables, byBlocks).CompleteBlocks
 }
 
-// describeMethod says how much was measured, and where.
+// describeMethod says how much was measured.
 func describeMethod(tables []*compare.Table) string {
 	t := tables[0]
 	runs := human.Count(completeBlocks(tables), "run")
 	if len(t.Rows) > 1 {
 		runs += " of each"
 	}
-	machine := t.Study.Machine
-	if diskTitle(t) != "" {
-		machine.Dir.FileSystem = "" // the disk's title already shows the file system
-	}
-	text := fmt.Sprintf("%s, %s; machine: %s", runs, describeLength(t), describeMachine(machine))
+	text := runs + ", " + describeLength(t)
 	if t.Study.Pressure != "" {
 		text += "; pressure: " + t.Study.Pressure
 	}
 	return text
 }
 
-func describeMachine(m host.Facts) string {
-	return joinNonEmpty(human.Count(m.CPUs, "CPU"), formatMemory(m), m.Dir.FileSystem)
+// describeMachine returns a line with the properties of the machine that change results the most.
+func describeMachine(tables []*compare.Table) string {
+	m := tables[0].Study.Machine
+	cpus, memory := human.Count(m.CPUs, "CPU"), formatMemory(m)
+	if quota := m.Cgroup.CPUs; quota > 0 {
+		cpus += fmt.Sprintf(" (limited to %.3g)", quota)
+	}
+	if limit := m.Cgroup.MemoryBytes; limit > 0 {
+		memory += " (limited to " + human.Size(limit) + ")"
+	}
+	parts := []string{cpus, memory}
+	if slices.ContainsFunc(tables, func(t *compare.Table) bool { return t.Disk.Model == nil }) {
+		parts = append(parts, describeFileSystem(m.Dir))
+	}
+	return "Machine: " + joinNonEmpty(parts...)
+}
+
+// describeFileSystem returns words such as "ext4 with discard, no journal, read-ahead 512 KiB".
+func describeFileSystem(v host.Volume) string {
+	text := v.FileSystem
+	if text == "" || v.InMemory() {
+		return text
+	}
+	if v.Discards() {
+		text += " with discard"
+	}
+	if v.Journal == "no" {
+		text += ", no journal"
+	}
+	if v.Device == "" { // as on overlayfs
+		return text + ", read-ahead unknown"
+	}
+	return text + ", read-ahead " + human.Size(v.ReadAheadKiB<<10)
 }
 
 // describeVolume lists what is known of a disk and its file system.
 func describeVolume(v host.Volume) string {
-	var readAhead, journal string
-	if v.ReadAheadKiB > 0 {
-		readAhead = fmt.Sprintf("read-ahead: %d KiB", v.ReadAheadKiB)
-	}
-	if v.Journal != "" {
-		journal = "journal: " + v.Journal
-	}
-	return joinNonEmpty(v.Device, v.DeviceModel, readAhead, v.FileSystem, journal, v.MountOptions)
+	return joinNonEmpty(v.Device, v.DeviceModel, describeFileSystem(v), v.MountOptions)
 }
 
 // describeLength says how long the steps of a run last, such as "2.5 s long" or
@@ -78,17 +98,11 @@ func describeLength(t *compare.Table) string {
 	return text
 }
 
-// describeConfigs returns a short description of each configuration for the legend. It omits a
-// configuration that only turns one technique (such as mlock) on or off, because the title of its
-// comparison already describes it.
+// describeConfigs returns a short description of each configuration for the legend.
 func describeConfigs(tables []*compare.Table) (descriptions []fact) {
-	for _, t := range tables {
-		for _, c := range t.Study.Configs {
-			text := describeConfig(c)
-			saysMoreThanName := text != "" && text != c.Name
-			if saysMoreThanName && c.Technique == nil {
-				descriptions = result.AppendNew(descriptions, fact{c.Name, text})
-			}
+	for _, c := range tables[0].Study.Configs {
+		if text := describeConfig(c); text != "" && text != c.Name {
+			descriptions = append(descriptions, fact{c.Name, text})
 		}
 	}
 	return descriptions
@@ -103,12 +117,14 @@ func describeConfig(c result.Config) string {
 		text = "the running broker at " + c.Target
 	} else if len(c.Command) > 0 {
 		text = "the program " + Shorten(oneLine(Quote(c.Command)), widestCommand)
+	} else if len(c.Set) > 0 {
+		text = c.Base // its description may name a technique that a setting turns off
 	}
 	switch {
 	case len(c.Set) > maxSettings:
-		text += "; " + human.Count(len(c.Set), "setting") + " changed"
+		text += " with " + human.Count(len(c.Set), "setting") + " changed"
 	case len(c.Set) > 0:
-		text += "; changed: " + formatSettings(c.Set)
+		text += " with " + formatSettings(c.Set)
 	}
 	return text
 }

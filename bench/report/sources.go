@@ -1,8 +1,10 @@
 package report
 
 import (
+	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"commitlab/bench/compare"
 )
@@ -11,7 +13,8 @@ import (
 // for each configuration or tag.
 func (out Terminal) SourcesText(w io.Writer, s *compare.Sources) error {
 	a := &answer{Terminal: out}
-	a.addProse(sentence(latencyClauses(s.Comparisons)))
+	a.addProse(separationNotes(s)...)
+	a.addProse(latencyConclusion(s.Comparisons)...)
 	a.addProse(sourceList(s)...)
 	a.addProse(prefixed("differs: ", s.Differences)...)
 	for _, c := range s.Comparisons {
@@ -28,7 +31,7 @@ func (out Terminal) SourcesText(w io.Writer, s *compare.Sources) error {
 // in [Export].
 func SourcesJSON(w io.Writer, s *compare.Sources) error {
 	var latencies []jsonLatency
-	notes := []string{} // encodes as [] rather than null
+	notes := append([]string{}, separationNotes(s)...) // encodes as [] rather than null
 	for _, c := range s.Comparisons {
 		for _, l := range jsonLatencies(c) {
 			l.Disk = "" // the sources may have used different disks
@@ -49,15 +52,30 @@ func SourcesJSON(w io.Writer, s *compare.Sources) error {
 // distributions. After an error, an existing file is unchanged.
 func WriteSourcesHTML(path string, s *compare.Sources) error {
 	p := page{
-		Name:       "Comparison",
+		Name:       "Comparison of " + strings.Join(s.Names, ", "),
 		Before:     slices.Concat(sourceList(s), prefixed("Differs: ", s.Differences)),
 		Warnings:   s.Notes,
-		Conclusion: sentence(latencyClauses(s.Comparisons)),
+		Conclusion: append(separationNotes(s), latencyConclusion(s.Comparisons)...),
 	}
 	for _, c := range s.Comparisons {
 		p.addLatencies(c, colorsOf(s.Names))
 	}
 	return p.write(path)
+}
+
+// separationNotes says that the sources were measured separately, and whether the machine's speed
+// differed. It returns nothing for the parts of one study.
+func separationNotes(s *compare.Sources) (sentences []string) {
+	if c := s.Comparisons[0]; c.Paired || len(c.Sides) == 1 {
+		return nil
+	}
+	sentences = []string{"These are separate measurements, so a factor includes any drift of the machine."}
+	for _, change := range s.SpeedChanges {
+		sentences = append(sentences, fmt.Sprintf("The machine's speed differed, so the factors are only estimates. "+
+			"The generator's own CPU time per message was %s in %s, and %s in %s.",
+			formatDuration(change.Baseline), s.Names[0], formatDuration(change.Other), s.Names[change.Source]))
+	}
+	return sentences
 }
 
 func sourceList(s *compare.Sources) (lines []string) {

@@ -57,7 +57,8 @@ func (t Traced) Conclusion() (sentence string, blamed []explain.Cause) {
 	}
 	if !worst.Trouble {
 		longest := slices.MaxFunc(findings, func(a, b explain.Finding) int { return cmp.Compare(a.Longest, b.Longest) })
-		return fmt.Sprintf("No trouble is visible in %s: it had only short stalls, such as %q for up to %s.",
+		return fmt.Sprintf("No trouble is visible in %s, but this tool cannot see every kind of stall. "+
+			"The longest that it saw was %q, for %s.",
 			t.name(), longest.Cause, t.loss(longest.Lost, longest.Longest).longestText()), nil
 	}
 	lost := t.loss(worst.Lost, worst.Longest)
@@ -149,7 +150,7 @@ func blindSpots(traced []Traced) string {
 	short := "stalls of up to " + chart.RoundDuration(float64(traced[0].Explanation.Threshold))
 	const waits = "waits for locks, pipes and sockets, asynchronous I/O, CPU work"
 	if traced[0].Run == nil {
-		return "Not visible: " + waits + ", and " + short + "."
+		return "Not visible: " + waits + ", a frozen cgroup (docker pause), and " + short + "."
 	}
 	return "Not visible: " + short + ". Outside the calls of a Go store, also " + waits + "."
 }

@@ -3,6 +3,7 @@ package report
 import (
 	"io"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -66,22 +67,28 @@ func (out Terminal) definitionLines(terms []fact) (lines []string) {
 }
 
 // tableLines returns the lines of a grid. Columns for which there is no room continue in further
-// tables. If even those would be too wide, each row becomes a list.
+// tables. If those are still too wide, their cells are folded. As a last resort, each row becomes a
+// list.
 func (out Terminal) tableLines(g *grid) []string {
-	var sections [][]string
-	for _, part := range g.split(out.Columns) {
-		if part.width() > out.Columns {
-			return out.rowsAsLists(g)
+	const narrowestCell = 14
+	for cellWidth := out.Columns; cellWidth >= narrowestCell; cellWidth-- {
+		parts := g.folded(cellWidth).split(out.Columns)
+		if slices.ContainsFunc(parts, func(part *grid) bool { return part.width() > out.Columns }) {
+			continue
 		}
-		sections = append(sections, out.alignedLines(part))
+		var sections [][]string
+		for _, part := range parts {
+			sections = append(sections, out.alignedLines(part))
+		}
+		return joinSections(sections...)
 	}
-	return joinSections(sections...)
+	return out.rowsAsLists(g)
 }
 
 // alignedLines returns the header and the rows of a grid, however wide they are.
 func (out Terminal) alignedLines(g *grid) (lines []string) {
 	widths := g.widths()
-	for _, row := range g.withHeader() {
+	for _, row := range g.lines() {
 		if isHeading(row) {
 			lines = append(lines, out.wrapSentences(row[0].Text)...)
 			continue
@@ -91,7 +98,7 @@ func (out Terminal) alignedLines(g *grid) (lines []string) {
 			padded := pad(c.Text, widths[i], g.Columns[i].Left)
 			texts = append(texts, out.highlight(padded, c))
 		}
-		line := strings.Join(texts, strings.Repeat(" ", columnGap))
+		line := strings.Join(texts, strings.Repeat(" ", g.gap))
 		lines = append(lines, strings.TrimRight(line, " "))
 	}
 	return lines

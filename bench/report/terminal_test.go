@@ -19,13 +19,12 @@ func TestText_FitsTheTerminalAndKeepsEveryValue(t *testing.T) {
 		t.Skip("renders a large study; run without -short")
 	}
 	for name, r := range map[string]*result.Result{
-		"one load":   firstStep(troubled()),
-		"verdicts":   oneLoad(6, threeStores...),
-		"four":       oneLoad(6, append(slices.Clone(threeStores), model{"rocketmq", 2e4})...),
-		"run":        synthetic(1, threeStores[1]),
-		"troubled":   troubled(),
-		"disks":      withDisk(synthetic(2, threeStores...)),
-		"techniques": inConditions(techniques()),
+		"one load": firstStep(troubled()),
+		"verdicts": oneLoad(6, threeStores...),
+		"four":     oneLoad(6, append(slices.Clone(threeStores), model{"rocketmq", 2e4})...),
+		"run":      synthetic(1, threeStores[1]),
+		"troubled": troubled(),
+		"disks":    withDisk(synthetic(2, threeStores...)),
 	} {
 		tables := analyze(t, r)
 		values := regexp.MustCompile(`[\d.]+( [µm]s|×)`).FindAllString(render(t, wide.Text, tables), -1)
@@ -53,14 +52,13 @@ func TestText_ShowsThreeConfigurationsSideBySideIn80Columns(t *testing.T) {
 	}
 }
 
-func TestText_KeepsAVerdictNextToItsValueDespiteALongName(t *testing.T) {
-	const value, verdict = "52.7 ms", "(2.1× slower)"
-	g := newGrid(unnamedColumn, "broker.conf", strings.Repeat("x", 32), unnamedColumn)
+func TestText_KeepsATableDespiteALongNameOrInterval(t *testing.T) {
+	g := newGrid(unnamedColumn, "broker.conf", "rocketmq-2+useReentrantLockWhenPutMessage=false", unnamedColumn)
 	g.repeatedColumns = 2
-	g.addRow("append service p99.9", "25.4 ms", value, verdict)
+	g.addRow("  lookup p99 in a destroy", "25.4 ms", "52.7 ms", "(2.1× slower) [7.6× faster to 5.9× slower]")
 	text := strings.Join(Terminal{Columns: 80}.tableLines(g), "\n")
-	if !strings.Contains(text, value+"  "+verdict) {
-		t.Errorf("the value and its verdict are not on one line:\n%s", text)
+	if !regexp.MustCompile(`25.4 ms +52.7 ms +\(2.1× slower\)`).MatchString(text) || !strings.Contains(text, "5.9×") {
+		t.Errorf("the values and the verdict are not on one line, or the interval is lost:\n%s", text)
 	}
 }
 
@@ -87,7 +85,7 @@ func TestReport_ShowsAStallThatThePercentilesHide(t *testing.T) {
 
 		tables := analyze(t, r)
 		want := []compare.Stall{{Metric: m, Length: length, RunNumber: run.Block, At: (in.Start + in.End) / 2}}
-		if got := tables[0].Comparisons[0].Sides[0].Stalls; !slices.Equal(got, want) {
+		if got := tables[0].Comparison.Sides[0].Stalls; !slices.Equal(got, want) {
 			t.Errorf("got the stalls %+v, want %+v", got, want)
 		}
 		if text := render(t, wide.Text, tables); !strings.Contains(text, formatDuration(length)) {

@@ -31,26 +31,21 @@ func (a *answer) addDefinitions(terms []fact) {
 	a.sections = append(a.sections, a.definitionLines(terms))
 }
 
+// addLatencies adds the values and factors of a comparison, or only an overview if it has many sides.
 func (a *answer) addLatencies(c *compare.Comparison) {
+	if len(c.Sides) > maxSideBySide && !a.ShowIntervals && !c.ByTag() && a.addOverview(c) {
+		return
+	}
 	a.addProse(latencyTitle(c))
 	a.addTable(latencyGrid(c, a.ShowIntervals))
 }
 
 // Text writes the summary of a study for a terminal: the conclusion, the results, the warnings, the
-// legend and the setup. If the study tests techniques in several conditions, the results are one
-// overview table. Otherwise they are the rates and latencies on each disk or in each condition.
+// legend and the setup.
 func (out Terminal) Text(w io.Writer, tables []*compare.Table) error {
 	a := &answer{Terminal: out}
-	a.addProse(studyConclusion(tables))
-	var setup []string
-	if o := newOverview(tables, out.ShowIntervals); o != nil {
-		a.addProse(o.Title)
-		a.addTable(o.Grid)
-		a.addProse(o.Notes...)
-		setup = o.Conditions
-	} else {
-		setup = a.addDisks(tables)
-	}
+	a.addProse(studyConclusion(tables)...)
+	setup := a.addDisks(tables)
 	a.addProse(slices.Concat(shortfallLines(tables), prefixed("note: ", warnings(tables)))...)
 	a.addDefinitions(slices.Concat(describeConfigs(tables), a.legend))
 	a.addProse(setup...)
@@ -66,20 +61,17 @@ func (a *answer) addDisks(tables []*compare.Table) (setup []string) {
 	}
 	for _, t := range tables {
 		a.addRates(t)
-		for _, c := range t.Comparisons {
+		if c := t.Comparison; c != nil {
 			a.addLatencies(c)
 			a.addProse(latencyNotes(c)...)
 			inTitle = pressureSizes(c)
 		}
 	}
-	if hasConditions(tables) {
-		return describeConditions(tables)
-	}
 	method := describeMethod(tables)
 	if completeBlocks(tables) > 1 {
 		method = "Medians of " + method
 	}
-	return append([]string{describeWorkload(tables[0], inTitle...), method}, describeEviction(tables)...)
+	return append([]string{describeWorkload(tables[0], inTitle...), method, describeMachine(tables)}, describeEviction(tables)...)
 }
 
 // addRates adds the description of a disk, and shows how much load each configuration sustained on
@@ -105,21 +97,17 @@ func (a *answer) addRates(t *compare.Table) {
 	}
 }
 
-// Provisional writes the main values of a study that is still running: the overview if it has
-// one, the highest rates if it searches for them, and otherwise the latencies.
+// Provisional writes the main values of a study that is still running: the highest rates if it
+// searches for them, and otherwise the latencies.
 func (out Terminal) Provisional(w io.Writer, tables []*compare.Table) error {
 	a := &answer{Terminal: out}
 	blocks := human.Count(tables[0].Study.Blocks, "block")
 	a.addProse(fmt.Sprintf("Provisional result after %d of %s:", completeBlocks(tables), blocks))
-	if o := newOverview(tables, hideIntervals); o != nil {
-		a.addTable(o.Grid)
-	} else if tables[0].HasRateSearch() {
+	if tables[0].HasRateSearch() {
 		a.addTable(provisionalRates(tables))
 	} else {
-		for _, t := range tables {
-			for _, c := range t.Comparisons {
-				a.addLatencies(c)
-			}
+		for _, c := range compare.Comparisons(tables) {
+			a.addLatencies(c)
 		}
 	}
 	a.addDefinitions(a.legend)

@@ -118,21 +118,21 @@ func lockDir(path string) (*Dir, error) {
 func (d *Dir) Path() string { return d.path }
 
 // RunDir returns the path of the directory for the files of one run. Record creates the directory.
-func (d *Dir) RunDir(config, diskKey string, block int) string {
-	return filepath.Join(d.path, runsDir, configDirName(config, diskKey), strconv.Itoa(block))
+func (d *Dir) RunDir(config, disk string, block int) string {
+	return filepath.Join(d.path, runsDir, configDirName(config, disk), strconv.Itoa(block))
 }
 
 // configDirName returns the name of the directory for the runs of a configuration on a disk.
-func configDirName(config, diskKey string) string {
-	if diskKey == "" { // the real disk
+func configDirName(config, disk string) string {
+	if disk == "" { // the real disk
 		return config
 	}
-	return config + "@" + strings.ReplaceAll(diskKey, "/", "_")
+	return config + "@" + strings.ReplaceAll(disk, "/", "_")
 }
 
 // Save stores a whole run at once; see Record.
 func (d *Dir) Save(r *Run) error {
-	w, err := d.Record(r.Config, r.diskKey(), r.Block)
+	w, err := d.Record(r.Config, r.Disk, r.Block)
 	if err != nil {
 		return err
 	}

@@ -2,62 +2,28 @@ package result
 
 import (
 	"cmp"
-	"slices"
 	"time"
 )
 
 // RealDisk is how a user names the disk under the directory of the stores.
 const RealDisk = "real"
 
-// A Disk is one of the disks of a study. Name and Model are zero for the real disk. A study with
-// conditions has one for each of them.
+// A Disk is one of the disks of a study. Name and Model are zero for the real disk.
 type Disk struct {
-	Name      string     `json:"name,omitempty"` // as the user gave it
-	Model     *DiskModel `json:"model,omitempty"`
-	Steps     []Load     `json:"steps"` // of every run on this disk
-	Condition Condition  `json:"condition,omitzero"`
+	Name  string     `json:"name,omitempty"` // as the user gave it
+	Model *DiskModel `json:"model,omitempty"`
+	Steps []Load     `json:"steps"` // of every run on this disk
 }
 
 func (d Disk) String() string { return cmp.Or(d.Name, RealDisk) }
 
-// Key distinguishes d from the other disks of its study.
-func (d Disk) Key() string { return cmp.Or(d.Condition.Name, d.Name) }
-
 // LabelSuffix returns the words that say where a configuration ran, such as " on gp3". It is empty
 // for the real disk.
 func (d Disk) LabelSuffix() string {
-	switch {
-	case d.Condition.Name != "":
-		return " in condition " + d.Condition.Name
-	case d.Model != nil:
-		return " on " + d.Name
+	if d.Name == "" {
+		return ""
 	}
-	return ""
-}
-
-// A Condition replaces some fields of a study for the runs on one of its disks.
-type Condition struct {
-	Name     string   `json:"name"`
-	Configs  []string `json:"configs"` // those that run in it
-	Workload Workload `json:"workload"`
-	Pressure string   `json:"pressure,omitempty"`
-}
-
-// RunsConfig reports whether a configuration runs on d. All do, unless d has a condition.
-func (d Disk) RunsConfig(config string) bool {
-	return d.Condition.Name == "" || slices.Contains(d.Condition.Configs, config)
-}
-
-// ForDisk returns a copy of the study with the settings that apply to the runs on d. A disk may
-// have a condition, which overrides some settings and selects a subset of the configurations.
-func (s Study) ForDisk(d Disk) Study {
-	if d.Condition.Name == "" {
-		return s
-	}
-	s.Workload = d.Condition.Workload
-	s.Pressure = d.Condition.Pressure
-	s.Configs = slices.DeleteFunc(slices.Clone(s.Configs), func(c Config) bool { return !d.RunsConfig(c.Name) })
-	return s
+	return " on " + d.Name
 }
 
 // MaxRequestBytes is the size of the largest request. A larger one counts as several.

@@ -37,7 +37,6 @@ func ReadPart(path string) (*Result, error) {
 func (s *Study) narrowTo(run *Run) {
 	s.Disks = []Disk{s.Disks[s.DiskIndex(run)]}
 	s.Configs = slices.DeleteFunc(s.Configs, func(c Config) bool { return c.Name != run.Config })
-	s.Configs[0].Technique = nil // the configuration to compare it with has been removed
 	s.NotInEffect = slices.DeleteFunc(s.NotInEffect, func(missing Shortfall) bool {
 		concernsAll := len(missing.Configs) == 0
 		return !concernsAll && !slices.Contains(missing.Configs, run.Config)
@@ -55,7 +54,7 @@ func Locate(path string) (root string, containsRun func(*Run) bool, ok bool) {
 		return "", nil, false
 	}
 	containsRun = func(r *Run) bool {
-		logPath := []string{runsDir, configDirName(r.Config, r.diskKey()), strconv.Itoa(r.Block), LogFile}
+		logPath := []string{runsDir, configDirName(r.Config, r.Disk), strconv.Itoa(r.Block), LogFile}
 		return slices.Equal(subpath, logPath[:len(subpath)]) // subpath is a prefix of logPath
 	}
 	return root, containsRun, isLogPathPrefix(subpath)

@@ -102,7 +102,7 @@ func (s *Study) mergeShard(other Study) error {
 	case s.Pressure != other.Pressure:
 		differingPart = "pressure"
 	case !reflect.DeepEqual(s.Disks, other.Disks) || s.HoldDuration != other.HoldDuration:
-		differingPart = "disks, conditions or steps"
+		differingPart = "disks or steps"
 	case s.Objective != other.Objective:
 		differingPart = "objective"
 	}
@@ -110,14 +110,9 @@ func (s *Study) mergeShard(other Study) error {
 		return fmt.Errorf("they differ in their %s, so they are not shards of one study", differingPart)
 	}
 	s.Shard = ""
-	s.AddNotes(other)
-	return nil
-}
-
-// AddNotes adds the notes and shortfalls of another plan that s does not have yet.
-func (s *Study) AddNotes(other Study) {
 	s.Notes = AppendNew(s.Notes, other.Notes...)
 	s.NotInEffect = AppendNew(s.NotInEffect, other.NotInEffect...)
+	return nil
 }
 
 // AppendNew appends those items, such as notes, that the list does not have yet.
@@ -143,7 +138,7 @@ func readRuns(dir string, s *Study, wanted func(*Run) bool) (runs []*Run, err er
 	}
 	for _, d := range s.Disks {
 		for _, c := range s.Configs {
-			found, err := readConfigRuns(dir, c.Name, d.Key(), wanted)
+			found, err := readConfigRuns(dir, c.Name, d.Name, wanted)
 			if err != nil {
 				return nil, err
 			}
@@ -155,8 +150,8 @@ func readRuns(dir string, s *Study, wanted func(*Run) bool) (runs []*Run, err er
 
 // readConfigRuns returns the wanted runs of one configuration on one disk. A configuration without
 // a directory has no runs, which is not an error.
-func readConfigRuns(dir, config, diskKey string, wanted func(*Run) bool) (runs []*Run, err error) {
-	configDir := configDirName(config, diskKey)
+func readConfigRuns(dir, config, disk string, wanted func(*Run) bool) (runs []*Run, err error) {
+	configDir := configDirName(config, disk)
 	parent := filepath.Join(dir, runsDir, configDir)
 	entries, err := os.ReadDir(parent)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -167,7 +162,7 @@ func readConfigRuns(dir, config, diskKey string, wanted func(*Run) bool) (runs [
 		if err != nil {
 			continue // not a run, such as a file of a file manager
 		}
-		if !wanted(&Run{Config: config, Disk: diskKey, Block: block}) {
+		if !wanted(&Run{Config: config, Disk: disk, Block: block}) {
 			continue
 		}
 		run, err := readRun(filepath.Join(parent, e.Name()), configDir, block)
@@ -196,7 +191,7 @@ func readRun(dir, configDir string, block int) (*Run, error) {
 	if err := json.Unmarshal(text, &stored); err != nil {
 		return nil, fmt.Errorf("read %s: the file is truncated or corrupt: %w", path, err)
 	}
-	if got := configDirName(stored.Config, stored.diskKey()); got != configDir || stored.Block != block {
+	if got := configDirName(stored.Config, stored.Disk); got != configDir || stored.Block != block {
 		return nil, fmt.Errorf("read %s: got block %d of %q, want block %d of %q",
 			path, stored.Block, got, block, configDir)
 	}
@@ -254,7 +249,7 @@ func readUnfinished(path, configDir string, block int) (run *Run, err error) {
 	if len(run.Intervals) == 0 {
 		return nil, nil
 	}
-	if configDirName(run.Config, run.diskKey()) != configDir || run.Block != block {
+	if configDirName(run.Config, run.Disk) != configDir || run.Block != block {
 		return nil, fmt.Errorf("read %s: the log is not that of block %d of %q", path, block, configDir)
 	}
 	return run, nil

@@ -25,8 +25,8 @@ type Recording struct {
 
 // Record creates the log of a run, after deleting the log and the run.json of any earlier attempt.
 // Other files in the run's directory are kept. The caller must call Close.
-func (d *Dir) Record(config, diskKey string, block int) (*Recording, error) {
-	dir := d.RunDir(config, diskKey, block)
+func (d *Dir) Record(config, disk string, block int) (*Recording, error) {
+	dir := d.RunDir(config, disk, block)
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return nil, fmt.Errorf("record a run: %w", err)
 	}

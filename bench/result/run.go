@@ -11,13 +11,12 @@ import (
 // A Run is the record of one configuration under a list of steps. It is stored as run.json, and its
 // Intervals as latency.hlog.
 type Run struct {
-	Config    string    `json:"config"`
-	Disk      string    `json:"disk,omitempty"` // the Name of a Disk
-	Condition string    `json:"condition,omitempty"`
-	Block     int       `json:"block"`   // from 1
-	Started   time.Time `json:"started"` // of the first step, if there was one; Intervals count from it
-	Status    Status    `json:"status"`
-	Error     string    `json:"error,omitempty"` // the details of any Status but OK
+	Config  string    `json:"config"`
+	Disk    string    `json:"disk,omitempty"` // the Name of a Disk
+	Block   int       `json:"block"`          // from 1
+	Started time.Time `json:"started"`        // of the first step, if there was one; Intervals count from it
+	Status  Status    `json:"status"`
+	Error   string    `json:"error,omitempty"` // the details of any Status but OK
 
 	Store Store `json:"store"`
 	// MemoryLimitBytes is the limit on the store's memory, or 0 if there was none.

@@ -1,7 +1,6 @@
 package result
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -53,9 +52,12 @@ func (s *Study) validate() error {
 	if len(s.Configs) == 0 || len(s.Disks) == 0 {
 		return errors.New("a study needs at least one configuration and one disk")
 	}
-	for _, d := range s.Disks {
-		if len(d.Steps) == 0 || len(s.ForDisk(d).Configs) == 0 {
-			return fmt.Errorf("the disk %s has no steps or no configurations", d)
+	for i, d := range s.Disks {
+		if len(d.Steps) == 0 {
+			return fmt.Errorf("the disk %s has no steps", d)
+		}
+		if s.DiskIndex(&Run{Disk: d.Name}) < i {
+			return fmt.Errorf("the disk %s is listed twice; only version 0.4 reads a study with conditions", d)
 		}
 	}
 	for i, c := range s.Configs {
@@ -66,7 +68,7 @@ func (s *Study) validate() error {
 			return fmt.Errorf("two configurations have the name %q", c.Name)
 		}
 	}
-	return s.CheckTechniques()
+	return nil
 }
 
 // ConfigIndex returns the index in Configs of the configuration with a name, or -1.
@@ -76,12 +78,8 @@ func (s *Study) ConfigIndex(name string) int {
 
 // DiskIndex returns the index in Disks of the disk of a run, or -1.
 func (s *Study) DiskIndex(r *Run) int {
-	return slices.IndexFunc(s.Disks, func(d Disk) bool { return d.Key() == r.diskKey() })
+	return slices.IndexFunc(s.Disks, func(d Disk) bool { return d.Name == r.Disk })
 }
-
-// diskKey returns the [Disk.Key] of the disk on which r ran. A study with conditions has one Disk
-// for each condition, so the condition's name is then the key.
-func (r *Run) diskKey() string { return cmp.Or(r.Condition, r.Disk) }
 
 func checkName(kind, name string) error {
 	if name == "." || !filepath.IsLocal(name) || filepath.Base(name) != name {
@@ -103,8 +101,7 @@ type Config struct {
 
 	// RequiredFeatures lists the techniques that define the configuration. Without them it gets no
 	// verdict.
-	RequiredFeatures []string   `json:"needs,omitempty"`
-	Technique        *Technique `json:"technique,omitempty"`
+	RequiredFeatures []string `json:"needs,omitempty"`
 }
 
 // Workload describes the workload of a study to a reader, and holds its definition for resuming.

@@ -93,7 +93,7 @@ func (s *Study) insertSummary(runs []*Run, line []byte) ([]*Run, error) {
 	if err != nil {
 		return runs, err
 	}
-	name := configDirName(run.Config, run.diskKey())
+	name := configDirName(run.Config, run.Disk)
 	if s.ConfigIndex(run.Config) < 0 || s.DiskIndex(run) < 0 {
 		return runs, fmt.Errorf("got a run of %q, which is not in %s", name, StudyFile)
 	}

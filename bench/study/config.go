@@ -33,10 +33,6 @@ type Config struct {
 	Target string `yaml:"target"`
 	// Set overrides settings of the store.
 	Set map[string]string `yaml:"set"`
-	// In lists the conditions of the study in which the configuration runs. Default: all.
-	In []string `yaml:"in"`
-	// Technique, if not nil, says how this configuration differs from another one.
-	Technique *result.Technique `yaml:"technique"`
 }
 
 // Command is a program and its arguments. A study file gives it as a list, or as one string that is
@@ -159,7 +155,6 @@ func (c Config) WithSettings(settings []string) (Config, error) {
 func (c Config) renamed(name string) Config {
 	c.Base = c.baseName() // the default base depends on the old name
 	c.Name = name
-	c.Technique = nil // only the original is used to measure the effect of a technique, such as mlock
 	return c
 }
 
@@ -203,12 +198,11 @@ func (c *Config) resolvePaths(dir string) (err error) {
 // resolved is usable even with an error, so that the caller can check the study for more mistakes.
 func (c Config) resolve(w workload.Spec) (resolved result.Config, notes []string, err error) {
 	resolved = result.Config{
-		Name:      c.Name,
-		Base:      c.baseName(),
-		Command:   c.Command,
-		Target:    c.Target,
-		Set:       c.Set,
-		Technique: c.Technique,
+		Name:    c.Name,
+		Base:    c.baseName(),
+		Command: c.Command,
+		Target:  c.Target,
+		Set:     c.Set,
 	}
 	if err := c.check(w); err != nil {
 		return resolved, nil, err

@@ -10,8 +10,8 @@ import (
 	"commitlab/bench/workload"
 )
 
-// longStudy is the duration from which a study announces its cost.
-const longStudy = 5 * time.Minute
+// LongStudy is the duration from which a study announces its cost.
+const LongStudy = 5 * time.Minute
 
 // These assumptions stand in for what only the runs will show.
 const (
@@ -27,10 +27,10 @@ type cost struct {
 }
 
 // announceCost tells the user how much time, disk space and memory the remaining runs need, if they
-// will take at least longStudy.
+// will take at least LongStudy.
 func (r *runner) announceCost(finished []*result.Run) {
 	c := r.remainingCost(finished)
-	if c.duration < longStudy {
+	if c.duration < LongStudy {
 		return
 	}
 	space := "almost no" // if all disks are emulated, and so in memory
@@ -50,7 +50,7 @@ func (r *runner) remainingCost(finished []*result.Run) (total cost) {
 		if done || s.unavailableErr != nil {
 			continue
 		}
-		runCost := r.runCost(s, r.setups[scheduled.disk])
+		runCost := r.runCost(s, r.plan.Disks[scheduled.disk])
 		total.duration += runCost.duration
 		total.diskBytes = max(total.diskBytes, runCost.diskBytes)
 		total.memoryBytes = max(total.memoryBytes, runCost.memoryBytes)
@@ -59,15 +59,15 @@ func (r *runner) remainingCost(finished []*result.Run) (total cost) {
 }
 
 // runCost estimates the duration, disk space and memory of one run.
-func (r *runner) runCost(s store, setup setup) cost {
-	w := setup.workload
+func (r *runner) runCost(s store, d result.Disk) cost {
+	w := r.workload
 	c := cost{memoryBytes: max(int64(w.Memory), workload.MinMemoryBytes) + s.program.StartupBytes}
 	fillRate := assumedFillRate
-	if isRealDisk(*setup.Disk) {
+	if isRealDisk(d) {
 		c.diskBytes = int64(w.DiskBytes())
 	} else {
-		c.memoryBytes += setup.capacityBytes() // the emulator keeps its data in memory
-		fillRate = min(fillRate, setup.Model.BytesPerSecond)
+		c.memoryBytes += r.capacityBytes() // the emulator keeps its data in memory
+		fillRate = min(fillRate, d.Model.BytesPerSecond)
 	}
 	fillTime := time.Duration(float64(w.LogSize) / fillRate * float64(time.Second))
 	c.duration = assumedOverhead + fillTime + s.program.WarmUp
@@ -75,7 +75,7 @@ func (r *runner) runCost(s store, setup setup) cost {
 		c.duration += assumedLadderSteps*time.Duration(w.Duration) + generator.SearchTime(r.plan.HoldDuration)
 		return c
 	}
-	steps := setup.Steps
+	steps := d.Steps
 	if len(steps) == 0 { // the steps have not been chosen yet
 		steps = w.StepLoads(nil)
 	}

@@ -41,23 +41,23 @@ func isRealDisk(d result.Disk) bool { return d.Model == nil }
 // capacityBytes returns the size to give an emulated disk: what the workload needs, plus spare
 // space for an overloaded store, whose deletions fall behind. The spare space grows with the
 // workload, but only to 4 GiB, because the emulator keeps its data in memory.
-func (d setup) capacityBytes() int64 {
+func (r *runner) capacityBytes() int64 {
 	const minSpareBytes, maxSpareBytes = 1 << 30, 4 << 30
-	neededBytes := int64(d.workload.DiskBytes())
+	neededBytes := int64(r.workload.DiskBytes())
 	spareBytes := min(minSpareBytes+neededBytes, maxSpareBytes)
 	return neededBytes + spareBytes
 }
 
 // checkDisks returns an error if a disk of the plan cannot be used on this machine.
 func (r *runner) checkDisks() error {
-	for _, d := range r.setups {
-		if isRealDisk(*d.Disk) {
+	for _, d := range r.plan.Disks {
+		if isRealDisk(d) {
 			if err := checkWritable(r.Dir); err != nil {
 				return InputError{err}
 			}
 			continue
 		}
-		memoryBytes := d.capacityBytes() + int64(d.workload.Memory) // the emulator keeps its data in memory
+		memoryBytes := r.capacityBytes() + int64(r.workload.Memory) // the emulator keeps its data in memory
 		if err := disk.Check(*d.Model, memoryBytes); err != nil {
 			return fmt.Errorf("%w %s: %w", ErrNoDisk, d, err)
 		}
@@ -66,20 +66,20 @@ func (r *runner) checkDisks() error {
 }
 
 // runOnDisk calls drive to perform a run in an empty directory, which it removes afterwards. The
-// directory is on the real disk or on a newly mounted emulated disk, as setup says. drive receives
+// directory is on the real disk or on a newly mounted emulated disk, as d says. drive receives
 // plan with that directory and the memory limit filled in.
 func (r *runner) runOnDisk(
-	ctx context.Context, setup setup, plan generator.Plan, drive driveFunc,
+	ctx context.Context, d result.Disk, plan generator.Plan, drive driveFunc,
 ) (*result.Run, error) {
 	volume := r.plan.Machine.Dir
-	if !isRealDisk(*setup.Disk) {
-		volume.FileSystem = setup.Model.FileSystem
+	if !isRealDisk(d) {
+		volume.FileSystem = d.Model.FileSystem
 	}
 	if plan.Program.Address == "" { // not a running broker
 		// If the limit cannot be applied, the user has already been told why.
-		plan.MemoryLimit, plan.Evict, _ = MemoryLimit(setup.workload, volume, allCanEvict(r.plan.Configs))
+		plan.MemoryLimit, plan.Evict, _ = MemoryLimit(r.workload, volume, allCanEvict(r.plan.Configs))
 	}
-	if isRealDisk(*setup.Disk) {
+	if isRealDisk(d) {
 		dir, err := newStoreDir(r.Dir)
 		if err != nil {
 			return nil, err
@@ -88,24 +88,24 @@ func (r *runner) runOnDisk(
 		run := drive(plan)
 		return run, dir.remove()
 	}
-	return r.runOnEmulatedDisk(ctx, setup, plan, drive)
+	return r.runOnEmulatedDisk(ctx, d, plan, drive)
 }
 
 // runOnEmulatedDisk mounts a new emulated disk, calls drive to perform a run on it, and removes the
 // disk. If the emulator fails, the run is discarded, so that the store is not blamed. The error
 // includes ctx.Err(), so that callers can recognize an interrupted study.
 func (r *runner) runOnEmulatedDisk(
-	ctx context.Context, setup setup, plan generator.Plan, drive driveFunc,
+	ctx context.Context, d result.Disk, plan generator.Plan, drive driveFunc,
 ) (*result.Run, error) {
-	emulated, err := disk.Mount(ctx, []string{r.Executable, "emulate-disk"}, *setup.Model, setup.capacityBytes())
+	emulated, err := disk.Mount(ctx, []string{r.Executable, "emulate-disk"}, *d.Model, r.capacityBytes())
 	if err != nil {
-		return nil, errors.Join(ctx.Err(), fmt.Errorf("start the disk %s: %w", setup, err))
+		return nil, errors.Join(ctx.Err(), fmt.Errorf("start the disk %s: %w", d, err))
 	}
 	plan.Dir = emulated.Dir()
 	plan.EmulatedDiskUsage = emulated.Usage
 	run := drive(plan)
 	if err := emulated.Close(); err != nil {
-		return nil, errors.Join(ctx.Err(), fmt.Errorf("the disk %s: %w", setup, err))
+		return nil, errors.Join(ctx.Err(), fmt.Errorf("the disk %s: %w", d, err))
 	}
 	return run, nil
 }

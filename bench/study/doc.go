@@ -32,11 +32,5 @@
 //	objective: append=20ms,end-to-end=100ms
 //	pressure: page-writer=200MB/s
 //
-// A study with a single disk and rate can also list variations:
-//
-//	conditions:
-//	  - {name: default}
-//	  - {name: busy, workload: durable, rate: 5k, pressure: cpu-hog=1}
-//
 // Relative paths start at the directory of the study file.
 package study

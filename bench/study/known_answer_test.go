@@ -121,7 +121,7 @@ func TestStudy_FindsKnownAnswersForEachLatency(t *testing.T) {
 	w.Rate, w.Producers, w.LookupRate = workload.Rates{{PerSecond: 1000}}, 128, 100
 	w.LogSize, w.FileSize = 1<<20, 128<<10
 
-	for _, row := range analyzed(t, Spec{Workload: w}, stores...).Comparisons[0].Rows {
+	for _, row := range analyzed(t, Spec{Workload: w}, stores...).Comparison.Rows {
 		for i, slow := range compare.Operations {
 			cell, want := row.Cells[i+1], 1.0
 			if strings.HasPrefix(string(row.Metric), string(slow)) {

@@ -13,15 +13,15 @@ import (
 // chooseSteps completes r.plan with the steps for each disk that has none yet. If the workload
 // gives no rates, short trial runs determine them.
 func (r *runner) chooseSteps(ctx context.Context) error {
-	for _, setup := range r.setups {
-		if len(setup.Steps) > 0 {
+	for i, d := range r.plan.Disks {
+		if len(d.Steps) > 0 {
 			continue
 		}
-		pilotRates, err := r.chooseRates(ctx, setup)
+		pilotRates, err := r.chooseRates(ctx, d)
 		if err != nil {
 			return err
 		}
-		setup.Disk.Steps = setup.workload.StepLoads(pilotRates) // setup.Disk points into r.plan
+		r.plan.Disks[i].Steps = r.workload.StepLoads(pilotRates)
 	}
 	return nil
 }
@@ -31,16 +31,16 @@ func (r *runner) chooseSteps(ctx context.Context) error {
 //
 // If the study is divided into shards, all of them must use the same rates. The first shard that
 // finishes its pilot therefore writes the rates to a file, and the others read it.
-func (r *runner) chooseRates(ctx context.Context, setup setup) ([]float64, error) {
+func (r *runner) chooseRates(ctx context.Context, d result.Disk) ([]float64, error) {
 	switch {
-	case !setup.workload.NeedsLadder():
+	case !r.workload.NeedsLadder():
 		return nil, nil
 	case r.Shard == Shard{}: // the study is not sharded
-		return r.runPilot(ctx, setup)
+		return r.runPilot(ctx, d)
 	}
-	path := ladderPath(r.Out, r.plan, *setup.Disk)
+	path := ladderPath(r.Out, r.plan, d)
 	r.tellUser("all shards take their rates from %s; copy it to any shard that has another --out", path)
-	return shareLadder(path, func() ([]float64, error) { return r.runPilot(ctx, setup) })
+	return shareLadder(path, func() ([]float64, error) { return r.runPilot(ctx, d) })
 }
 
 // pilotBlock is the block number of the runs that precede the first block.
@@ -50,7 +50,7 @@ const pilotBlock = 0
 // rate of each store, and returns a rising series of rates (a ladder) that covers these estimates.
 //
 // A store without an estimate is reported and ignored. It is an error if no store has one.
-func (r *runner) runPilot(ctx context.Context, setup setup) ([]float64, error) {
+func (r *runner) runPilot(ctx context.Context, d result.Disk) ([]float64, error) {
 	r.progress.Stage = "pilot"
 	var estimates []float64
 	var failures []error
@@ -58,7 +58,7 @@ func (r *runner) runPilot(ctx context.Context, setup setup) ([]float64, error) {
 		if s.unavailableErr != nil {
 			continue
 		}
-		rate, run, err := r.estimateMaxRate(ctx, s, setup)
+		rate, run, err := r.estimateMaxRate(ctx, s, d)
 		if err := errors.Join(err, ctx.Err()); err != nil {
 			return nil, err
 		}
@@ -84,12 +84,12 @@ func (r *runner) runPilot(ctx context.Context, setup setup) ([]float64, error) {
 
 // estimateMaxRate estimates the highest append rate of a store in a short trial run. The rate is
 // not positive if the run found none.
-func (r *runner) estimateMaxRate(ctx context.Context, s store, setup setup) (float64, *result.Run, error) {
+func (r *runner) estimateMaxRate(ctx context.Context, s store, d result.Disk) (float64, *result.Run, error) {
 	var rate float64
-	run, err := r.execute(ctx, s, setup, pilotBlock, func(p generator.Plan) (run *result.Run) {
+	run, err := r.execute(ctx, s, d, pilotBlock, func(p generator.Plan) (run *result.Run) {
 		// Pilot chooses its own append rates, but needs one step to get the catch-up rate from.
 		const unusedRate = 1
-		p.Steps = setup.workload.StepLoads([]float64{unusedRate})[:1]
+		p.Steps = r.workload.StepLoads([]float64{unusedRate})[:1]
 		rate, run = generator.Pilot(ctx, p)
 		return run
 	})

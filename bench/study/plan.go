@@ -50,15 +50,8 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 	configsErr := s.planConfigs(&p, w)
 	machineErr := s.planMachine(&p, w)
 	checkLocking(&p)
-	err = errors.Join(workloadErr, disksErr, checkName(s.Name), CheckBlocks(p.Blocks), machineErr,
-		o.Shard.check(p.Blocks), configsErr, p.CheckTechniques())
-	if err != nil {
-		return p, err
-	}
-	if len(s.conditions) > 0 {
-		err = s.planConditions(&p, o)
-	}
-	return p, err
+	return p, errors.Join(workloadErr, disksErr, checkName(s.Name), CheckBlocks(p.Blocks), machineErr,
+		o.Shard.check(p.Blocks), configsErr)
 }
 
 // planRates records in p how many blocks are run, and whether they search for the highest rate.
@@ -99,7 +92,7 @@ func (s Spec) planMachine(p *result.Study, w workload.Spec) error {
 	if !slices.ContainsFunc(p.Disks, isRealDisk) {
 		facts.Dir = host.Volume{} // all disks are emulated, so the real disk does not matter
 	}
-	if w.Sync && inMemory(facts.Dir) {
+	if w.Sync && facts.Dir.InMemory() {
 		const notDurable = "synchronous appends are not durable on %s; choose a directory on a disk with --dir"
 		p.Notes = append(p.Notes, fmt.Sprintf(notDurable, facts.Dir.FileSystem))
 	}
@@ -161,36 +154,29 @@ func checkFit(w workload.Spec, facts host.Facts, configs []result.Config) (missi
 }
 
 // adaptPlanToMachine prepares the plan of an earlier study for the machine that facts describes. It
-// checks again that the workloads fit, and that memory can be limited and locked.
+// checks again that the workload fits, and that memory can be limited and locked.
 func adaptPlanToMachine(p result.Study, facts host.Facts) (result.Study, error) {
 	p.Machine = facts
-	p.NotInEffect = nil // it lists what the earlier machine did not support
-	setups, err := setupsOf(p)
+	var w workload.Spec
+	err := json.Unmarshal(p.Workload.Definition, &w)
 	if err != nil {
 		return p, err
 	}
-	for _, setup := range setups {
-		setupFacts := facts
-		if !isRealDisk(*setup.Disk) {
-			setupFacts.Dir = host.Volume{} // the real disk is not used
-		}
-		limitNotApplied, err := checkFit(setup.workload, setupFacts, p.Configs)
-		if err != nil {
-			return p, err
-		}
-		p.NotInEffect = result.AppendNew(p.NotInEffect, limitNotApplied...)
+	if !slices.ContainsFunc(p.Disks, isRealDisk) {
+		facts.Dir = host.Volume{} // all disks are emulated, so the real disk does not matter
 	}
+	p.NotInEffect, err = checkFit(w, facts, p.Configs) // replaces those of the earlier machine
 	checkLocking(&p)
-	return p, nil
+	return p, err
 }
 
 // planIdentity returns a key that is equal for two plans if they measure the same thing. The key
 // ignores where and when the study runs, and which of its blocks (its shard). It also ignores the
 // steps, because trial runs may choose them later.
 func planIdentity(p result.Study) string {
-	var disks []any
+	var disks []string
 	for _, d := range p.Disks {
-		disks = append(disks, d.Name, d.Condition)
+		disks = append(disks, d.Name)
 	}
 	// Definition is raw JSON. Marshal compacts it, so its indentation does not affect the key.
 	// Marshal cannot fail for a plan that was decoded or validated.
@@ -200,5 +186,3 @@ func planIdentity(p result.Study) string {
 	})
 	return string(text)
 }
-
-func inMemory(v host.Volume) bool { return v.FileSystem == "tmpfs" || v.FileSystem == "ramfs" }

@@ -1,6 +1,7 @@
 package study
 
 import (
+	"encoding/json"
 	"testing"
 
 	"commitlab/bench/machine/host"
@@ -20,7 +21,7 @@ func runnerOn(t *testing.T, study, disk string) *runner {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.setups, err = setupsOf(r.plan)
+	err = json.Unmarshal(r.plan.Workload.Definition, &r.workload)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,8 +33,9 @@ func runnerOn(t *testing.T, study, disk string) *runner {
 
 func TestProduction_OutlastsAFileAtALoadThatTheDiskCarries(t *testing.T) {
 	for _, disk := range []string{"real", "gp3", "hdd", "gp3,rate=30MB/s", "gp3,iops=100"} {
-		d := runnerOn(t, "production", disk).setups[0]
-		w := d.workload
+		r := runnerOn(t, "production", disk)
+		d := r.plan.Disks[0]
+		w := r.workload
 		load := w.StepLoads(nil)[0]
 		files := load.Offered * load.Duration.Seconds() * w.RecordBytes() / float64(w.FileSize)
 		if files < 1.3 || w.LookupRate == 0 {

@@ -33,6 +33,8 @@ type Options struct {
 	// profiles in the result directory and is not evaluated. It uses the first disk, and needs the
 	// engine.
 	Profiles []profile.Kind
+	// MinProfileTime is the total to which shorter steps of a profiled run are stretched.
+	MinProfileTime time.Duration
 	// StallThreshold raises the duration that a stall must exceed in a trace.
 	StallThreshold time.Duration
 

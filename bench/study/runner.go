@@ -3,6 +3,7 @@ package study
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -17,6 +18,7 @@ import (
 	"commitlab/bench/result"
 	"commitlab/bench/target"
 	"commitlab/bench/target/enginestore"
+	"commitlab/bench/workload"
 )
 
 // logFile is the file in a run's directory that holds the standard error of its store.
@@ -25,9 +27,10 @@ const logFile = "store.log"
 // A runner performs the runs of a plan, one after the other.
 type runner struct {
 	Options
-	plan   result.Study
-	setups []setup // in the order of plan.Disks
-	stores []store // in the order of plan.Configs
+	plan     result.Study
+	workload workload.Spec    // decoded from plan
+	pressure machine.Pressure // decoded from plan
+	stores   []store          // in the order of plan.Configs
 
 	progress        Progress
 	forecast        forecast
@@ -47,14 +50,20 @@ func (s store) unavailableRun() *result.Run {
 	return &result.Run{Started: time.Now().UTC(), Status: result.Unavailable, Error: s.unavailableErr.Error()}
 }
 
+// label records that run is the one of s on a disk in a block.
+func (s store) label(run *result.Run, d result.Disk, block int) {
+	run.Config, run.Disk, run.Block = s.name, d.Name, block
+}
+
 // newRunner validates a plan, asks for permission to load any running broker, builds the stores,
 // and checks the disks. It then shows the plan's notes to the user.
 func newRunner(ctx context.Context, plan result.Study, o Options) (*runner, error) {
 	r := &runner{Options: o, plan: plan}
-	var setupErr, shardErr error
-	r.setups, setupErr = setupsOf(plan)
+	var pressureErr, shardErr error
+	workloadErr := json.Unmarshal(plan.Workload.Definition, &r.workload)
+	r.pressure, pressureErr = machine.ParsePressure(plan.Pressure)
 	r.Shard, shardErr = ParseShard(plan.Shard)
-	if err := errors.Join(setupErr, shardErr, CheckBlocks(plan.Blocks)); err != nil {
+	if err := errors.Join(workloadErr, pressureErr, shardErr, CheckBlocks(plan.Blocks)); err != nil {
 		return nil, InputError{fmt.Errorf("the plan of study %s: %w", plan.Name, err)}
 	}
 	if len(r.schedule()) == 0 {
@@ -143,9 +152,7 @@ func (r *runner) schedule() (runs []scheduledRun) {
 		}
 		for _, disk := range diskOrder[i] {
 			for _, config := range configOrder[i] {
-				if r.setups[disk].RunsConfig(r.plan.Configs[config].Name) {
-					runs = append(runs, scheduledRun{block: block, disk: disk, config: config})
-				}
+				runs = append(runs, scheduledRun{block: block, disk: disk, config: config})
 			}
 		}
 	}
@@ -189,7 +196,7 @@ func (r *runner) runMissing(ctx context.Context, dir *result.Dir, res *result.Re
 			return err
 		}
 		r.progress.Stage = fmt.Sprintf("block %d of %d", scheduled.block, r.plan.Blocks)
-		run, err := r.measure(ctx, r.stores[scheduled.config], r.setups[scheduled.disk], scheduled.block, dir)
+		run, err := r.measure(ctx, r.stores[scheduled.config], r.plan.Disks[scheduled.disk], scheduled.block, dir)
 		if run == nil { // it failed without a result
 			return err
 		}
@@ -221,13 +228,13 @@ func (r *runner) compareToScheduled(run *result.Run, scheduled scheduledRun) int
 //
 // A nil run always comes with an error. If only the cleanup or the saving fails, measure returns
 // both the run and the error.
-func (r *runner) measure(ctx context.Context, s store, setup setup, block int, dir *result.Dir) (*result.Run, error) {
+func (r *runner) measure(ctx context.Context, s store, d result.Disk, block int, dir *result.Dir) (*result.Run, error) {
 	if s.unavailableErr != nil {
 		run := s.unavailableRun()
-		setup.labelRun(run, s, block)
+		s.label(run, d, block)
 		return run, dir.Save(run)
 	}
-	recording, err := dir.Record(s.name, setup.Key(), block)
+	recording, err := dir.Record(s.name, d.Name, block)
 	if err != nil {
 		return nil, err
 	}
@@ -236,13 +243,13 @@ func (r *runner) measure(ctx context.Context, s store, setup setup, block int, d
 	defer cancelRun()
 	// Save the measurements as they arrive, so that an unfinished run leaves them on disk.
 	recordPeriod := func(soFar *result.Run, period result.Period) {
-		setup.labelRun(soFar, s, block)
+		s.label(soFar, d, block)
 		if err := recording.Add(soFar, period); err != nil {
 			cancelRun() // recording.Finish returns the error
 		}
 	}
-	run, err := r.execute(ctx, s, setup, block, func(p generator.Plan) *result.Run {
-		p.StderrPath = filepath.Join(dir.RunDir(s.name, setup.Key(), block), logFile)
+	run, err := r.execute(ctx, s, d, block, func(p generator.Plan) *result.Run {
+		p.StderrPath = filepath.Join(dir.RunDir(s.name, d.Name, block), logFile)
 		p.MinHoldTime = r.plan.HoldDuration // if above 0, the run searches for the highest rate
 		p.Record = recordPeriod
 		return generator.Run(ctx, p)
@@ -250,7 +257,7 @@ func (r *runner) measure(ctx context.Context, s store, setup setup, block int, d
 	if run == nil {
 		return nil, err
 	}
-	setup.labelRun(run, s, block)
+	s.label(run, d, block)
 	return run, errors.Join(err, recording.Finish(run))
 }
 
@@ -269,8 +276,9 @@ func (r *runner) recordProfiles(ctx context.Context, resultDir string) error {
 		if err := os.MkdirAll(dir, 0o777); err != nil {
 			return err
 		}
-		run, err := r.execute(ctx, s, r.setups[0], firstBlock, func(p generator.Plan) *result.Run {
+		run, err := r.execute(ctx, s, r.plan.Disks[0], firstBlock, func(p generator.Plan) *result.Run {
 			p.StderrPath = filepath.Join(dir, logFile)
+			p.Steps = stretched(p.Steps, r.MinProfileTime)
 			p.Record = func(*result.Run, result.Period) {} // discard the latency log
 			p.Program, p.Ready = enginestore.WithProfiles(p.Program, dir, r.Profiles)
 			return generator.Run(ctx, p)
@@ -297,28 +305,28 @@ type driveFunc func(generator.Plan) *result.Run
 // execute does the work that all kinds of runs share. It waits for a quiet machine, prepares the
 // generator's plan and a new store directory, calls drive to perform the run, and cleans up. A nil
 // run always comes with an error.
-func (r *runner) execute(ctx context.Context, s store, setup setup, block int, drive driveFunc) (*result.Run, error) {
+func (r *runner) execute(ctx context.Context, s store, d result.Disk, block int, drive driveFunc) (*result.Run, error) {
 	// A longer run disturbs the machine for longer, so wait for up to a fifth of the last run.
 	const shortestLimit, longestLimit = 200 * time.Millisecond, 20 * time.Second
 	maxWait := min(max(r.lastRunDuration/5, shortestLimit), longestLimit)
-	name := s.name + setup.LabelSuffix()
+	name := s.name + d.LabelSuffix()
 	r.expectedRunEnd = time.Time{} // unknown until the new run reports its progress
 	r.setActivity(name, "waiting for a quiet machine")
 	quiet := machine.WaitQuiet(ctx, r.Dir, maxWait)
 
 	began := time.Now()
 	plan := generator.Plan{
-		Workload:  setup.workload,
+		Workload:  r.workload,
 		Seed:      r.plan.Seed + uint64(block), // all runs of a block get the same messages
 		Program:   s.program,
-		Pressure:  setup.pressure,
+		Pressure:  r.pressure,
 		Objective: r.plan.Objective,
-		Steps:     setup.Steps,
+		Steps:     d.Steps,
 		Progress:  func(doing string) { r.setActivity(name, doing) },
 		Watch:     r.reportProgress,
 	}
 	othersBefore := machine.OtherProcessesCPU()
-	run, err := r.runOnDisk(ctx, setup, plan, drive)
+	run, err := r.runOnDisk(ctx, d, plan, drive)
 	// Unless the run was interrupted, record whether other activity may have disturbed it.
 	if run != nil && ctx.Err() == nil {
 		run.MachineBusy = !quiet || machine.Disturbed(run.Steps, machine.OtherProcessesCPU()-othersBefore)

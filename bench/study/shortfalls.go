@@ -27,7 +27,7 @@ func MemoryLimit(w workload.Spec, v host.Volume, canEvict bool) (limit int64, ev
 	switch {
 	case w.Memory == 0:
 		return 0, false, nil
-	case inMemory(v):
+	case v.InMemory():
 		return 0, false, []result.Shortfall{{
 			Feature: result.MemoryLimit,
 			Reason:  "files on " + v.FileSystem + " cannot be evicted",
@@ -65,7 +65,7 @@ func requiredTechniques(c result.Config) []string {
 
 // checkLocking adapts the plan p if this process may not mlock a log file. The configurations that
 // need mlock are then listed in p.NotInEffect, as a warning. They are also removed from the plan,
-// unless that would break its comparisons.
+// unless that would leave nothing to compare.
 func checkLocking(p *result.Study) {
 	needsLock := func(c result.Config) bool { return slices.Contains(c.RequiredFeatures, enginestore.MemoryLock) }
 	lockDenied := shortfallsIn(machine.CanLock(p.Workload.FileBytes))
@@ -80,12 +80,8 @@ func checkLocking(p *result.Study) {
 	}
 	p.NotInEffect = append(p.NotInEffect, shortfall)
 
-	// CheckTechniques fails if a remaining configuration is to be compared with a removed one.
-	reducedPlan := *p
-	reducedPlan.Configs = slices.DeleteFunc(slices.Clone(p.Configs), needsLock)
-	stillComparable := len(reducedPlan.Configs) > 1 && reducedPlan.CheckTechniques() == nil
-	if stillComparable {
-		*p = reducedPlan
+	if others := slices.DeleteFunc(slices.Clone(p.Configs), needsLock); len(others) > 1 {
+		p.Configs = others
 	}
 }
 

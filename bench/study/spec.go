@@ -36,7 +36,6 @@ type Spec struct {
 	Latencies []result.Metric
 
 	rates            workload.Rates // of the study itself, not of its workload; may be empty
-	conditions       []condition
 	unfittedWorkload *workload.Spec // the workload of a study file that has fitDisks, or nil
 }
 
@@ -65,30 +64,14 @@ func (s *Spec) SetWorkload(w workload.Spec) {
 	s.Workload = w
 }
 
-// SetDuration sets the duration of every step, in the study and in its conditions.
+// SetDuration sets the duration of every step.
 func (s *Spec) SetDuration(d workload.Duration) {
-	set := func(w *workload.Spec) {
-		w.Duration = d
-		w.Steps = slices.Clone(w.Steps) // copies of the workload share the slice
-		for i := range w.Steps {
-			w.Steps[i].Duration = d
-		}
+	w := &s.Workload
+	w.Duration = d
+	w.Steps = slices.Clone(w.Steps) // copies of the workload share the slice
+	for i := range w.Steps {
+		w.Steps[i].Duration = d
 	}
-	set(&s.Workload)
-	for i := range s.conditions {
-		set(&s.conditions[i].workload)
-	}
-}
-
-// ChangeWorkload applies change to the workload of the study, and to those of its conditions, which
-// are variations of the study. A condition keeps the fields in which it differs from the study,
-// such as a lower memory limit.
-func (s *Spec) ChangeWorkload(change workload.Change) {
-	original := s.Workload
-	for i, c := range s.conditions {
-		s.conditions[i].workload = change.Apply(c.workload, original)
-	}
-	s.Workload = change.Apply(s.Workload, original)
 }
 
 // ParseObjective parses text such as "append=20ms,end-to-end=100ms". A limit that the text omits

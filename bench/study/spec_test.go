@@ -60,14 +60,8 @@ func TestBuiltin_StudiesAcceptRocketMQ(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.SelectConfigs([]string{"rocketmq", "tuned"})
-		p, err := s.plan(host.Facts{}, Options{})
-		if err != nil {
+		if _, err := s.plan(host.Facts{}, Options{}); err != nil {
 			t.Errorf("%s: %v", name, err)
-		}
-		for _, d := range p.Disks {
-			if !d.RunsConfig("rocketmq") {
-				t.Errorf("%s does not run rocketmq%s", name, d.LabelSuffix())
-			}
 		}
 	}
 }
@@ -118,17 +112,6 @@ func TestRun_RejectsAnInvalidStudyBeforeWriting(t *testing.T) {
 		"configs: [{name: a, command: sh, conf: b}]":            "combined",
 		"configs: [{name: a, base: tuned, conf: b}]":            "want broker",
 		"configs: [{name: a, base: tuned, set: {colour: red}}]": "colour",
-
-		one + "conditions: [{name: a}]":                 "one of each",
-		one + "conditions: [{name: a}, {name: a}]":      "twice",
-		one + "conditions: [{name: a, pressure: wind}]": "wind",
-		"configs: [{name: tuned, in: [nowhere]}]":       "nowhere",
-
-		"configs: [{name: tuned, technique: {helps: append}}]":                          "name is missing",
-		"configs: [{name: tuned, technique: {name: a, helps: put}}]":                    "helps",
-		"configs: [{name: tuned, technique: {name: a, helps: append}}]":                 "removedFrom",
-		"configs: [{name: tuned, technique: {name: a, helps: append, addedTo: plain}}]": "plain",
-		"configs: [{name: tuned, technique: {name: a, helps: append, addedTo: tuned}}]": "another configuration",
 	} {
 		dir := writeFiles(t, map[string]string{"study.yaml": text})
 		out := filepath.Join(dir, "out")
@@ -179,33 +162,5 @@ func TestConfig_WithNamesTheSettingsAndKeepsTheBase(t *testing.T) {
 	if again.Name != "tuned-2" || again.baseName() != "tuned" ||
 		conf.Name != "broker.conf" || conf.baseName() != "broker" {
 		t.Errorf("got %+v", s.Configs)
-	}
-}
-
-func TestPlan_ConditionsReplaceOnlyWhatTheySet(t *testing.T) {
-	r := runner{plan: planOf(t, writeFiles(t, map[string]string{"study.yaml": `
-configs: [{name: plain, in: [b]}, {name: tuned}]
-blocks: 1
-rate: 5k
-disks: [gp3]
-pressure: cpu-hog=1
-conditions: [{name: a, workload: {topics: 3}}, {name: b, rate: 2k, pressure: cpu-hog=2}]
-`}), "ext4")}
-	var err error
-	if r.setups, err = setupsOf(r.plan); err != nil {
-		t.Fatal(err)
-	}
-	a := r.setups[0]
-	offered := a.workload.StepLoads(nil)[0].Offered
-	if a.workload.Topics != 3 || offered != 5000 || a.pressure.CPUHogs != 1 || a.Model == nil {
-		t.Errorf("the first condition is %#v", a)
-	}
-	b := r.setups[1]
-	wrongLoad := b.workload.Name != DefaultWorkload || b.workload.StepLoads(nil)[0].Offered != 2000
-	if wrongLoad || b.pressure.CPUHogs != 2 || b.Model == nil {
-		t.Errorf("the second condition is %#v", b)
-	}
-	if slots := r.schedule(); len(slots) != 3 || slices.Contains(slots, scheduledRun{block: 1}) {
-		t.Errorf("got the runs %v, want all but that of plain in the first condition", slots)
 	}
 }

@@ -18,19 +18,18 @@ import (
 
 // studyFile is the form of a Spec in YAML.
 type studyFile struct {
-	Name       string          `yaml:"name"`
-	Doc        string          `yaml:"doc"`
-	Seed       uint64          `yaml:"seed"`
-	Blocks     *int            `yaml:"blocks"`
-	Configs    []Config        `yaml:"configs"`
-	Disks      []string        `yaml:"disks"`
-	FitDisks   bool            `yaml:"fitDisks"`
-	Workload   workloadField   `yaml:"workload"`
-	Rate       *workload.Rates `yaml:"rate"`
-	Latencies  []result.Metric `yaml:"latencies"`
-	Objective  string          `yaml:"objective"`
-	Pressure   string          `yaml:"pressure"`
-	Conditions []condition     `yaml:"conditions"`
+	Name      string          `yaml:"name"`
+	Doc       string          `yaml:"doc"`
+	Seed      uint64          `yaml:"seed"`
+	Blocks    *int            `yaml:"blocks"`
+	Configs   []Config        `yaml:"configs"`
+	Disks     []string        `yaml:"disks"`
+	FitDisks  bool            `yaml:"fitDisks"`
+	Workload  workloadField   `yaml:"workload"`
+	Rate      *workload.Rates `yaml:"rate"`
+	Latencies []result.Metric `yaml:"latencies"`
+	Objective string          `yaml:"objective"`
+	Pressure  string          `yaml:"pressure"`
 }
 
 // workloadField holds either the name or path of a workload, or the workload itself.
@@ -106,7 +105,7 @@ func clarifyError(path string, err error) error {
 	return err
 }
 
-// parse decodes a study file that is in the directory dir, and loads its workloads. The error lists
+// parse decodes a study file that is in the directory dir, and loads its workload. The error lists
 // every invalid field.
 func parse(data []byte, dir string) (Spec, error) {
 	var f studyFile
@@ -153,6 +152,5 @@ func parse(data []byte, dir string) (Spec, error) {
 	check("objective", err)
 	s.Pressure, err = machine.ParsePressure(f.Pressure)
 	check("pressure", err)
-	check("conditions", s.setConditions(f.Conditions, dir))
 	return s, errors.Join(errs...)
 }

@@ -39,15 +39,14 @@ func (c Config) checkTarget() error {
 // already running. It fails without asking if r.ConfirmLoad is nil, or if the plan needs control
 // over the broker's machine, as an emulated disk does.
 func (r *runner) confirmBrokerLoad() error {
-	// Only the real disk without a condition has an empty key.
-	hasDisksOrConditions := slices.ContainsFunc(r.plan.Disks, func(d result.Disk) bool { return d.Key() != "" })
+	hasOtherDisks := slices.ContainsFunc(r.plan.Disks, func(d result.Disk) bool { return d.Name != "" })
 	for _, c := range r.plan.Configs {
 		switch {
 		case c.Target == "": // not a running broker
 			continue
-		case r.plan.Pressure != "" || hasDisksOrConditions:
+		case r.plan.Pressure != "" || hasOtherDisks:
 			return InputError{fmt.Errorf(
-				"configuration %s: a running broker cannot be given pressure, conditions or an emulated disk", c.Name)}
+				"configuration %s: a running broker cannot be given pressure or another disk", c.Name)}
 		case r.ConfirmLoad == nil:
 			return InputError{fmt.Errorf("configuration %s: this command does not load a running broker", c.Name)}
 		}
@@ -60,7 +59,7 @@ func (r *runner) confirmBrokerLoad() error {
 
 // describeLoad says what the study will do to the broker at an address.
 func (r *runner) describeLoad(address string) string {
-	w := &r.setups[0].workload // a study of a running broker has only one setup
+	w := &r.workload
 	runs := r.plan.Blocks
 	steps := r.plan.Disks[0].Steps
 	if len(steps) == 0 { // only a resumed plan has its steps already

@@ -103,8 +103,8 @@ func tracePlan(ctx context.Context, plan result.Study, stepDuration time.Duratio
 	if err := r.chooseSteps(ctx); err != nil {
 		return Traces{}, err
 	}
-	for _, setup := range r.setups {
-		setup.Steps = tracedSteps(setup.Steps, stepDuration) // changes r.plan, which setup points into
+	for i, d := range r.plan.Disks {
+		r.plan.Disks[i].Steps = tracedSteps(d.Steps, stepDuration)
 	}
 	r.announceCost(nil) // no run is finished yet
 	runs, err := r.traceAll(ctx)
@@ -114,18 +114,23 @@ func tracePlan(ctx context.Context, plan result.Study, stepDuration time.Duratio
 // tracedSteps returns a copy of steps in which each step lasts for stepDuration. If stepDuration is
 // 0, the steps are instead stretched in proportion, to at least minTraceDuration in total.
 func tracedSteps(steps []result.Load, stepDuration time.Duration) []result.Load {
+	steps = stretched(steps, minTraceDuration)
+	for i := range steps {
+		steps[i].Duration = cmp.Or(stepDuration, steps[i].Duration)
+	}
+	return steps
+}
+
+// stretched returns a copy of steps whose durations grow in proportion, to at least minTotal.
+func stretched(steps []result.Load, minTotal time.Duration) []result.Load {
 	var total time.Duration
 	for _, step := range steps {
 		total += step.Duration
 	}
-	factor := max(minTraceDuration.Seconds()/total.Seconds(), 1) // never shorten the steps
+	factor := max(minTotal.Seconds()/total.Seconds(), 1)
 	steps = slices.Clone(steps)
 	for i, step := range steps {
-		if stepDuration != 0 {
-			steps[i].Duration = stepDuration
-		} else {
-			steps[i].Duration = time.Duration(float64(step.Duration) * factor)
-		}
+		steps[i].Duration = time.Duration(float64(step.Duration) * factor)
 	}
 	return steps
 }
@@ -134,15 +139,12 @@ func tracedSteps(steps []result.Load, stepDuration time.Duration) []result.Load 
 func (r *runner) traceAll(ctx context.Context) (runs []TracedRun, err error) {
 	total := r.progress.TotalRuns
 	r.forecast = forecast{totalRuns: total, pendingRuns: total, runStart: time.Now()}
-	for _, d := range r.setups {
+	for _, d := range r.plan.Disks {
 		for _, s := range r.stores {
-			if !d.RunsConfig(s.name) {
-				continue
-			}
 			r.progress.Stage = fmt.Sprintf("trace %d of %d", len(runs)+1, total)
 			traced, err := r.trace(ctx, s, d)
 			if traced.Run != nil { // keep a run that took place, even with an error
-				d.labelRun(traced.Run, s, firstBlock)
+				s.label(traced.Run, d, firstBlock)
 				runs = append(runs, traced)
 			}
 			if err := errors.Join(err, ctx.Err()); err != nil {
@@ -157,7 +159,7 @@ func (r *runner) traceAll(ctx context.Context) (runs []TracedRun, err error) {
 
 // trace performs one run of s under the tracer, and finds the causes of its stalls. A failure of
 // that analysis is returned in TracedRun.Err. A nil TracedRun.Run always comes with an error.
-func (r *runner) trace(ctx context.Context, s store, setup setup) (TracedRun, error) {
+func (r *runner) trace(ctx context.Context, s store, d result.Disk) (TracedRun, error) {
 	if s.unavailableErr != nil {
 		return TracedRun{Run: s.unavailableRun()}, nil
 	}
@@ -167,7 +169,7 @@ func (r *runner) trace(ctx context.Context, s store, setup setup) (TracedRun, er
 	}
 	defer session.Close()
 	traceStarted := false
-	run, runErr := r.execute(ctx, s, setup, firstBlock, func(p generator.Plan) *result.Run {
+	run, runErr := r.execute(ctx, s, d, firstBlock, func(p generator.Plan) *result.Run {
 		p.Program.Env = append(slices.Clip(p.Program.Env), session.Env()) // Clip makes append copy the shared slice
 		p.Ready = func(pid int) {
 			traceStarted = true
@@ -185,7 +187,7 @@ func (r *runner) trace(ctx context.Context, s store, setup setup) (TracedRun, er
 		missing.Configs = []string{s.name}
 		r.tellUser("%s", missing.Line())
 	}
-	r.setActivity(s.name+setup.LabelSuffix(), "analyzing the trace")
+	r.setActivity(s.name+d.LabelSuffix(), "analyzing the trace")
 	traced.Explanation, traced.Err = session.Explain(run)
 	return traced, runErr
 }

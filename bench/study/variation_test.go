@@ -11,21 +11,6 @@ import (
 	"commitlab/bench/workload"
 )
 
-func TestChangeWorkload_KeepsWhatAConditionVaries(t *testing.T) {
-	s, err := parse([]byte("{workload: quick, conditions: [{name: a, workload: {base: quick, memory: 4GiB}}]}"), ".")
-	if err != nil {
-		t.Fatal(err)
-	}
-	size := workload.Bytes(1 << 30)
-	s.ChangeWorkload(workload.Change{Memory: &size, LogSize: &size, LookupRate: new(workload.Frequency)})
-	if w := s.Workload; w.Memory != size || w.LogSize != size || w.LookupRate != 0 {
-		t.Errorf("the study has %s", w.Summary())
-	}
-	if w := s.withCondition(s.conditions[0]).Workload; w.Memory != 4<<30 || w.LogSize != size || w.LookupRate != 0 {
-		t.Errorf("the condition has %s", w.Summary())
-	}
-}
-
 func TestWorkloadBase_SuppliesOmittedFields(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{

@@ -13,25 +13,22 @@ type Change struct {
 }
 
 // Apply returns s with the non-nil fields of c applied, without validating the result.
-//
-// s may be a variation of the workload original, for example one with less memory. Apply preserves
-// the variation: it changes only the fields in which s equals original.
-func (c Change) Apply(s, original Spec) Spec {
-	if c.Memory != nil && s.Memory == original.Memory {
+func (c Change) Apply(s Spec) Spec {
+	if c.Memory != nil {
 		s.Memory = *c.Memory
 	}
-	if c.LogSize != nil && s.LogSize == original.LogSize {
+	if c.LogSize != nil {
 		s.LogSize = *c.LogSize
 	}
-	if c.FileSize != nil && s.FileSize == original.FileSize {
+	if c.FileSize != nil {
 		s.FileSize = *c.FileSize
 		// Spec.Summary omits the file size, so report this change in a note.
 		s.Notes = append(slices.Clone(s.Notes), fmt.Sprintf("the log files have %v each", s.FileSize))
 	}
-	if c.BodySizes != nil && s.BodySizes.String() == original.BodySizes.String() { // Sizes has no ==
+	if c.BodySizes != nil {
 		s.BodySizes = *c.BodySizes
 	}
-	if c.LookupRate != nil && s.LookupRate == original.LookupRate {
+	if c.LookupRate != nil {
 		s.LookupRate = float64(*c.LookupRate)
 	}
 	return s

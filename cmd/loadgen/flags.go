@@ -52,13 +52,13 @@ func (f *planFlags) overrideSpec(s *study.Spec) error {
 	}
 	check("--log-size", checkNotZero(f.LogSize))
 	check("--file-size", checkNotZero(f.FileSize))
-	s.ChangeWorkload(workload.Change{
+	s.Workload = workload.Change{
 		Memory:     f.Memory,
 		LogSize:    f.LogSize,
 		FileSize:   f.FileSize,
 		BodySizes:  f.MessageSize,
 		LookupRate: f.Lookups,
-	})
+	}.Apply(s.Workload)
 	if len(f.Config) > 0 {
 		s.SelectConfigs(f.Config)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"commitlab/bench/compare"
+	"commitlab/bench/explain/profile"
 	"commitlab/bench/report"
 	"commitlab/bench/result"
 	"commitlab/bench/study"
@@ -29,6 +30,7 @@ type measurement struct {
 	args          []string          // the command line
 	failIfWorse   *commandline.Gate // nil without --fail-if-worse
 	resumeCommand []string          // nil for a single run, which has nothing to resume
+	profiles      []profile.Kind
 }
 
 // runAndReport calls runStudy while showing its progress, and prints the result. If the study ends
@@ -38,6 +40,7 @@ func (m measurement) runAndReport(ctx context.Context, runStudy func(study.Optio
 	r, err := runStudy(study.Options{
 		Out:        m.Out,
 		Dir:        m.Dir,
+		Profiles:   m.profiles,
 		Hold:       holdForTests,
 		Executable: executablePath(),
 		Command:    report.Quote(loadgenCommand(m.args...)),
@@ -128,15 +131,15 @@ func (m measurement) confirm(ctx context.Context, description string) error {
 }
 
 // provisionalTablePrinter returns a callback that gives the user early results. The study calls it
-// after each run. It passes one provisional table to printNote, when the first block ends.
+// after each run. It passes one provisional table to printNote, when the first block ends,
+// unless the final table follows soon.
 func provisionalTablePrinter(out report.Terminal, printNote func(string)) func(*result.Result, study.Progress) {
 	var blockDone bool // kept between calls
 	return func(r *result.Result, progress study.Progress) {
-		studyDone := progress.DoneRuns == progress.TotalRuns // the final table follows anyway
-		if blockDone || studyDone {
+		if blockDone || progress.TimeLeft < study.LongStudy {
 			return
 		}
-		blockDone = progress.DoneRuns%runsPerBlock(r) == 0
+		blockDone = progress.DoneRuns%(len(r.Study.Configs)*len(r.Study.Disks)) == 0
 		if !blockDone {
 			return
 		}
@@ -150,14 +153,6 @@ func provisionalTablePrinter(out report.Terminal, printNote func(string)) func(*
 		}
 		printNote(strings.TrimRight(text.String(), "\n"))
 	}
-}
-
-// runsPerBlock returns the number of runs in a block: one for each configuration on each disk.
-func runsPerBlock(r *result.Result) (runs int) {
-	for _, d := range r.Study.Disks {
-		runs += len(r.Study.ForDisk(d).Configs)
-	}
-	return runs
 }
 
 // saveAndPrint writes the HTML report to the result directory, and the short answer to standard
@@ -177,8 +172,17 @@ func (m measurement) saveAndPrint(r *result.Result) error {
 	if err := errors.Join(pageErr, printErr); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(m.stdout, "\nreport: %s\n%s", page, m.explainHint(r))
+	_, err = fmt.Fprintf(m.stdout, "\nreport: %s\n%s%s", page, m.profileHints(r), m.explainHint(r))
 	return err
+}
+
+// profileHints returns a line for each recorded profile, with the command that opens it.
+func (m measurement) profileHints(r *result.Result) (lines string) {
+	for _, kind := range m.profiles {
+		command := []string{"report", "profile", "--kind", string(kind), r.Dirs[0], "-http", ":0"}
+		lines += "Flame graph: " + report.Quote(command) + "\n"
+	}
+	return lines
 }
 
 // explainHint returns the line that says how to explain a result. It is empty for a running broker,

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/alecthomas/kong"
 
@@ -16,9 +17,12 @@ import (
 // runCommand performs a study with one configuration and one block.
 type runCommand struct {
 	planFlags
-	Profile string `placeholder:"KINDS" help:"Repeat the run, and record these profiles of the store: cpu, wall or cpu,wall."`
+	Profile string `placeholder:"KINDS" help:"Repeat the run, and record these profiles of the store: cpu, wall or cpu,wall. Without --duration, the repetition lasts at least 30s."`
 	outputFlags
 }
+
+// minProfileTime gives a CPU profile 500 samples if the store uses a sixth of a CPU.
+const minProfileTime = 30 * time.Second
 
 // Run performs the run and prints its result.
 func (c *runCommand) Run(ctx context.Context, con console, parsed *kong.Context) error {
@@ -47,9 +51,11 @@ func (c *runCommand) Run(ctx context.Context, con console, parsed *kong.Context)
 	if len(spec.Configs) > 1 { // --set KEY=a,b creates a configuration for each value
 		return usageError(errors.New(`--set: run takes one value; use loadgen study to compare several, or \, for a comma`))
 	}
-	m := measurement{console: con, outputFlags: c.outputFlags, args: parsed.Args}
+	m := measurement{console: con, outputFlags: c.outputFlags, args: parsed.Args, profiles: profiles}
 	return m.runAndReport(ctx, func(o study.Options) (*result.Result, error) {
-		o.Profiles = profiles
+		if c.Duration == nil {
+			o.MinProfileTime = minProfileTime
+		}
 		return study.Run(ctx, spec, o)
 	})
 }

@@ -9,8 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/bench/report"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
+	"commitlab/bench/study"
 	"commitlab/bench/target/targettest"
 )
 
@@ -45,10 +47,6 @@ func TestStudy_ContinuesAfterAStoreCrashes(t *testing.T) {
 	}
 	if !strings.HasSuffix(stdout, "loadgen explain "+r.Dirs[0]+"\n") {
 		t.Errorf("the answer does not end with the command that explains it:\n%s", stdout)
-	}
-	_, rest, _ := strings.Cut(stderr, "block 1 of 2")
-	if first, _, _ := strings.Cut(rest, "block 2 of 2"); !strings.Contains(strings.ToLower(first), "provisional") {
-		t.Errorf("no provisional table follows the first block:\n%s", stderr)
 	}
 	if strings.ContainsAny(stdout+stderr, "\r\x1b") {
 		t.Errorf("control characters without a terminal: %q", stdout+stderr)
@@ -134,5 +132,20 @@ func TestStudy_ShowsAFreezeOfTheStore(t *testing.T) {
 	longest := readResult(t, out).Runs[0].Steps[0].Latency[result.Append].Max
 	if longest < 500*time.Millisecond || !strings.Contains(stdout, chart.Duration(float64(longest))) {
 		t.Errorf("the longest append took %v, want the whole freeze, and in the answer:\n%s", longest, stdout)
+	}
+}
+
+func TestStudy_PrintsOneProvisionalTableOnlyIfItIsLong(t *testing.T) {
+	r, err := result.ReadPart("../../results/reference-quick/runs/plain/1")
+	must(t, err)
+	for timeLeft, want := range map[time.Duration]int{2 * time.Minute: 0, time.Hour: 1} {
+		tables := 0
+		onSaved := provisionalTablePrinter(report.Terminal{Columns: 80}, func(string) { tables++ })
+		for done := range 3 {
+			onSaved(r, study.Progress{DoneRuns: done + 1, TotalRuns: 9, TimeLeft: timeLeft})
+		}
+		if tables != want {
+			t.Errorf("with %v left: got %d tables, want %d", timeLeft, tables, want)
+		}
 	}
 }

@@ -48,7 +48,7 @@ func TestCompare_GatesDirectoriesOfBenchmarks(t *testing.T) {
 		}
 		var answer struct{ Latencies, Notes []any }
 		err = json.Unmarshal(stdout.Bytes(), &answer)
-		if err != nil || len(answer.Latencies) == 0 || len(answer.Notes) != c.notes {
+		if err != nil || len(answer.Latencies) == 0 || len(answer.Notes) != 1+c.notes { // the first says that they are separate
 			t.Errorf("%s: got %+v, %v", name, answer, err)
 		}
 	}

@@ -15,7 +15,7 @@ var All = []Config{
 	{"plain", "ordinary mmap with no tuning", plain()},
 	{"random", "plain, with read-ahead turned off by MADV_RANDOM", random()},
 	{"locked", "plain, with each new log file prefaulted and locked in memory", locked()},
-	{"tuned", "prefaulting, huge pages, and direct I/O for old messages", engine.Options{}},
+	{"tuned", "the store's defaults, with prefaulting and direct I/O for old messages", engine.Options{}},
 }
 
 // plain leaves the mapped files to the kernel. Everything else is as in tuned, so a difference

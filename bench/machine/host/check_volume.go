@@ -78,7 +78,7 @@ func (c *findings) checkDisk() {
 				"free up disk space, or choose another directory with --dir")
 		}
 	}
-	c.addIf(v.ReadAheadKiB > maxReadAheadKiB, Warning,
+	c.addIf(v.ReadAheadKiB > MaxReadAheadKiB, Warning,
 		fmt.Sprintf("disk %s has a read-ahead of %d KiB", v.Device, v.ReadAheadKiB),
 		"a page fault in a mapped file fills the whole read-ahead range at once, which blocks that CPU for "+
 			"several milliseconds and causes latency spikes unless the store turns read-ahead off",
@@ -87,7 +87,7 @@ func (c *findings) checkDisk() {
 
 func (c *findings) checkMountOptions() {
 	v := c.Dir
-	c.addIf(hasOption(v.MountOptions, "discard"), Warning, "the file system is mounted with discard",
+	c.addIf(v.Discards(), Warning, "the file system is mounted with discard",
 		"deleting a file waits while the disk discards its blocks, which stalls concurrent durable appends",
 		"mount without discard and run fstrim periodically; results for file deletion apply only to the mount options with which they were measured")
 	for _, o := range []string{"sync", "dirsync"} {
@@ -100,16 +100,15 @@ func (c *findings) checkMountOptions() {
 		"") // no advice
 }
 
-// maxReadAheadKiB is the largest disk read-ahead setting that produces no warning. A page fault may
+// MaxReadAheadKiB is the largest disk read-ahead setting that produces no warning. A page fault may
 // zero-fill the whole read-ahead range, and at this size that takes well under a millisecond.
-const maxReadAheadKiB = 1024
+const MaxReadAheadKiB = 1024
 
 // checkDurability adds findings about file system settings that change the cost or the guarantees
 // of a sync.
 func (c *findings) checkDurability() {
 	v := c.Dir
-	inMemory := v.FileSystem == "tmpfs" || v.FileSystem == "ramfs"
-	c.addIf(v.Journal == "no" && !inMemory, Warning, v.FileSystem+" is used without a journal",
+	c.addIf(v.Journal == "no" && !v.InMemory(), Warning, v.FileSystem+" is used without a journal",
 		"without a journal, a sync is cheaper than on most machines, and the file system may need repair after a crash",
 		"measure durable writes on a journaling file system")
 	for _, o := range []string{"nobarrier", "barrier=0"} {

@@ -84,6 +84,12 @@ type Volume struct {
 	UsedBytes      uint64 `json:"used_bytes,omitempty"`
 }
 
+// InMemory reports whether the file system keeps its files only in memory.
+func (v Volume) InMemory() bool { return v.FileSystem == "tmpfs" || v.FileSystem == "ramfs" }
+
+// Discards reports whether the file system tells the disk about the blocks that it frees.
+func (v Volume) Discards() bool { return hasOption(v.MountOptions, "discard") }
+
 // UsedPercent returns how full v is after addedBytes more are written, or 0 if that is unknown. Like
 // df and RocketMQ, it rounds up and leaves out the blocks that are reserved for root.
 func (v Volume) UsedPercent(addedBytes float64) int {

@@ -56,7 +56,7 @@ func TestScale_IsLogarithmicAndClamps(t *testing.T) {
 
 func TestTicks_LabelPowersOfTenUnlessScaleIsNarrow(t *testing.T) {
 	labelled := func(low, high float64) []float64 { return logScale{low, high, 0, 1}.ticks() }
-	if got, want := labelled(200, 1e6), []float64{1e3, 1e4, 1e5, 1e6}; !slices.Equal(got, want) {
+	if got, want := labelled(200, 5e7), []float64{1e3, 1e4, 1e5, 1e6, 1e7}; !slices.Equal(got, want) {
 		t.Errorf("wide scale: %v, want %v", got, want)
 	}
 	if got, want := labelled(200, 2000), []float64{200, 500, 1000, 2000}; !slices.Equal(got, want) {
@@ -64,10 +64,11 @@ func TestTicks_LabelPowersOfTenUnlessScaleIsNarrow(t *testing.T) {
 	}
 }
 
-func TestAxis_CoversAllValuesAndOneDecade(t *testing.T) {
+func TestAxis_FitsItsValuesAndHasLabels(t *testing.T) {
 	for _, e := range []extent{{1000, 1000}, {650, 3.07e6}, {999, 1001}, {1, 1e11}, {2.0001, 19.99}} {
-		low, high := e.rounded()
-		if low > e.min || high < e.max || high/low < 9.9 {
+		s := e.scale(0, 1)
+		low, high := s.min, s.max
+		if low > e.min || high < e.max || low < e.min/1.5 || high > e.max*1.5 || len(s.ticks()) < 2 {
 			t.Errorf("axis of %v to %v is %v to %v", e.min, e.max, low, high)
 		}
 	}
@@ -93,13 +94,17 @@ func charts() map[string]string {
 		{Name: "empty", Layers: [][]Span{nil}},
 	}}
 	AlignTimelines(timeline)
+	factors := []Factors{{Title: "<", Rows: []Factor{{Name: "&", Ratio: 1e-3, High: math.Inf(1)}, {Ratio: 5}, {}}}}
+	AlignFactors(factors)
 	return map[string]string{
+		"factors":    factors[0].SVG(),
+		"dots":       Plot{Axis: Columns, Series: series}.SVG(),
 		"load":       load.SVG(),
 		"one step":   Plot{Axis: Load, Series: series[1:]}.SVG(),
 		"percentile": Plot{Axis: Percentile, Series: series}.SVG(),
 		"time":       timeline.SVG(),
 		"empty":      Plot{Axis: Load}.SVG(),
-		"standalone": Standalone("<title>", []string{"a & b"}, figure, figure),
+		"standalone": Standalone("<title>", "a & b", figure, figure),
 	}
 }
 
@@ -149,7 +154,7 @@ func TestAlign_GivesPanelsTheSameAxes(t *testing.T) {
 		plots = append(plots, Plot{Series: []Series{{Points: []Point{{X: s.To.Seconds(), Y: s.Value}}}}})
 		timelines = append(timelines, &Timeline{Lanes: []Lane{{Layers: [][]Span{{s}}}}})
 	}
-	AlignFigures(Figure{Panels: plots[:1]}, Figure{Panels: plots[1:]})
+	Figure{Panels: plots}.AlignPanels()
 	AlignTimelines(timelines...)
 	labels := func(svg string) []string { return regexp.MustCompile("<text.*").FindAllString(svg, -1) }
 	for _, pair := range [][2]string{{plots[0].SVG(), plots[1].SVG()}, {timelines[0].SVG(), timelines[1].SVG()}} {

@@ -2,6 +2,9 @@ package chart
 
 import (
 	"slices"
+	"strings"
+
+	"github.com/mitchellh/go-wordwrap"
 )
 
 // A Figure is a set of plots with their legend.
@@ -11,41 +14,35 @@ type Figure struct {
 	Panels []Plot
 }
 
-// AlignFigures gives all plots of the figures the same scales.
-func AlignFigures(figures ...Figure) {
-	var all []Plot
-	for _, f := range figures {
-		all = append(all, f.Panels...)
-	}
-	for _, f := range figures {
-		for i := range f.Panels {
-			f.Panels[i].alignedWith = all
-		}
+// AlignPanels gives all plots of f the same scales.
+func (f Figure) AlignPanels() {
+	for i := range f.Panels {
+		f.Panels[i].alignedWith = f.Panels
 	}
 }
 
 // A Key names the series that have a [Class].
 type Key struct{ Name, Class string }
 
-// Standalone returns a complete SVG file with a title, figures one below the other, and the lines
-// of a caption. The panels are in rows of two.
-func Standalone(title string, caption []string, figures ...Figure) string {
+// Standalone returns a complete SVG file with a title, figures one below the other, and a caption.
+// The panels are in rows of two. The font is large, because a page usually shrinks the picture.
+func Standalone(title, caption string, figures ...Figure) string {
 	const titleY, figuresY = 28.0, 44.0
 	// The figures are drawn first, on their own canvas, because the <svg> tag needs their size.
 	body := new(canvas)
 	y := figuresY
-	panelColumns := 1
 	for _, f := range figures {
 		y = f.draw(body, y)
-		panelColumns = max(panelColumns, min(len(f.Panels), panelsPerRow))
 	}
-	totalWidth, totalHeight := panelX(panelColumns), y+lineHeight*float64(len(caption))
-	c := newCanvas("chart", title, totalWidth, totalHeight)
+	totalWidth := panelX(panelsPerRow)
+	lines := strings.Split(wordwrap.WrapString(caption, uint(totalWidth/letterWidth)), "\n")
+	totalHeight := y + lineHeight*float64(len(lines))
+	c := newCanvas("chart standalone", title, totalWidth, totalHeight)
 	c.writeMarkup("<style>%s</style>", CSS)
 	c.rect("background", 0, 0, totalWidth, totalHeight)
 	c.text("heading", margin, titleY, anchorStart, title)
 	c.svg.WriteString(body.svg.String())
-	for i, line := range caption {
+	for i, line := range lines {
 		c.text(plainText, margin, y+lineHeight*float64(i), anchorStart, line)
 	}
 	return c.close()
@@ -71,8 +68,8 @@ func (f Figure) draw(c *canvas, y float64) float64 {
 	x := margin
 	for _, key := range f.Legend {
 		const sampleWidth = 24 // a short sample of the curve precedes the name
-		width := sampleWidth + labelGap + float64(len(key.Name))*letterWidth
-		if x > margin && x+width > chartWidth {
+		width := sampleWidth + labelGap + float64(len(key.Name))*letterWidth + margin
+		if x > margin && x+width > panelX(panelsPerRow) {
 			x, y = margin, y+lineHeight
 		}
 		middleY := y + halfTextHeight

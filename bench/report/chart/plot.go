@@ -1,7 +1,6 @@
 package chart
 
 import (
-	"time"
 	"unicode/utf8"
 )
 
@@ -21,6 +20,7 @@ type Plot struct {
 
 // A Series is the curve of one configuration.
 type Series struct {
+	Name   string  // labels its column on the axis Columns
 	Class  string  // see [Class]
 	Points []Point // in ascending order of X
 	Mark   Mark
@@ -44,7 +44,7 @@ type Mark struct {
 
 // The size of a plot suits half of a page, or a phone's screen with a larger font.
 const (
-	chartWidth, plotHeight = 560.0, 340.0
+	chartWidth, plotHeight = 560.0, 380.0
 	plotLeftX, plotRightX  = 72.0, chartWidth - 14
 	plotTopY, plotBottomY  = 44.0, plotHeight - 52
 	// letterWidth is the room for one character of a label in the font for phones.
@@ -54,7 +54,7 @@ const (
 // SVG returns the plot as an <svg> element. A plot without values only says so. Otherwise its axes
 // cover its own values and objective, and those of the plots that it is aligned with.
 func (p Plot) SVG() string {
-	c := newCanvas("chart", p.Title+" against "+p.XLabel, chartWidth, plotHeight)
+	c := newCanvas("chart", p.Title+", "+p.XLabel, chartWidth, plotHeight)
 	c.text("heading", 0, headingY, anchorStart, p.Title)
 	xRange, yRange := newExtent(), newExtent()
 	p.extendRanges(&xRange, &yRange)
@@ -68,15 +68,15 @@ func (p Plot) SVG() string {
 		yRange.add(other.Objective * headroom)
 	}
 	yRange.add(p.Objective * headroom)
-	if p.Axis == Percentile {
-		yRange.add(float64(time.Microsecond)) // about the time of a call that does not wait
-	}
-	low, high := yRange.rounded()
-	yScale := logScale{min: low, max: high, minPixel: plotBottomY, maxPixel: plotTopY}
-	toX, labels := p.Axis.layout(xRange)
+	yScale := yRange.scale(plotBottomY, plotTopY)
+	toX, labels := p.layout(xRange)
 
 	p.drawAxes(c, toX, labels, yScale)
-	p.drawSeries(c, toX, yScale)
+	if p.Axis == Columns {
+		p.drawDots(c, toX, yScale)
+	} else {
+		p.drawSeries(c, toX, yScale)
+	}
 	if p.DiskLimit > 0 {
 		drawDiskLimit(c, toX(p.DiskLimit))
 	}
@@ -114,6 +114,16 @@ func (p Plot) drawSeries(c *canvas, toX func(float64) float64, yScale logScale) 
 	if p.Objective > 0 {
 		labelX, labelY := plotLeftX+4, yScale.toPixel(p.Objective)-6
 		c.text("strong", labelX, labelY, anchorStart, "objective "+RoundDuration(p.Objective))
+	}
+}
+
+// drawDots spreads the points of each series over the middle half of its column.
+func (p Plot) drawDots(c *canvas, toX func(float64) float64, yScale logScale) {
+	for column, s := range p.Series {
+		for i, q := range s.Points {
+			offset := (float64(i)+0.5)/float64(len(s.Points)) - 0.5
+			c.dot("marker "+s.Class, toX(float64(column)+offset/2), yScale.toPixel(q.Y), 2.5, q.Tip)
+		}
 	}
 }
 

@@ -17,13 +17,17 @@ func (s logScale) toPixel(v float64) float64 {
 	return s.minPixel + part*(s.maxPixel-s.minPixel)
 }
 
-// ticks returns the values to label: the powers of ten within the scale, and also their multiples
-// of 2 and 5 if the scale spans at most two decades.
+// ticks returns the values to label: the powers of ten within the scale, and some of their multiples
+// if the scale is narrow.
 func (s logScale) ticks() []float64 {
 	multiples := []float64{1}
-	const twoDecades = 101 // just above 100, to allow for rounding errors
-	if s.max/s.min < twoDecades {
+	switch span := s.max / s.min; {
+	case span < 10:
+		multiples = []float64{1, 1.5, 2, 3, 4, 6, 8}
+	case span < 1000:
 		multiples = []float64{1, 2, 5}
+	case span < 1e5:
+		multiples = []float64{1, 3}
 	}
 	var values []float64
 	for exponent := math.Floor(math.Log10(s.min)); exponent <= math.Ceil(math.Log10(s.max)); exponent++ {
@@ -52,31 +56,14 @@ func (e *extent) add(v float64) {
 
 func (e extent) empty() bool { return e.min > e.max }
 
-// rounded widens the range to round axis limits, which are 1, 2 or 5 times a power of ten. The
-// result spans at least a factor of ten.
-func (e extent) rounded() (low, high float64) {
-	low, high = roundDown(e.min), roundUp(e.max)
-	const oneDecade = 9.99 // just below 10, to allow for rounding errors
-	for high/low < oneDecade {
-		// Moving a round limit outwards by 1 % makes it round to the next one.
-		low, high = roundDown(low*0.99), roundUp(high*1.01)
-	}
-	return low, high
+// scale returns a scale that covers e with a small margin, and spans at least a factor of two.
+func (e extent) scale(minPixel, maxPixel float64) logScale {
+	margin := max(1.15, math.Sqrt(2*e.min/e.max))
+	return logScale{min: e.min / margin, max: e.max * margin, minPixel: minPixel, maxPixel: maxPixel}
 }
 
 // floorPowerOfTen returns the highest power of ten at or below v.
 func floorPowerOfTen(v float64) float64 { return math.Pow(10, math.Floor(math.Log10(v))) }
-
-// roundDown returns the nearest value at or below v that is 1, 2 or 5 times a power of ten.
-func roundDown(v float64) float64 {
-	power := floorPowerOfTen(v)
-	for _, m := range []float64{5, 2} {
-		if v >= m*power*0.9999 { // allows for rounding errors
-			return m * power
-		}
-	}
-	return power
-}
 
 // roundUp returns the nearest value at or above v that is 1, 2 or 5 times a power of ten.
 func roundUp(v float64) float64 {

@@ -14,11 +14,15 @@ var CSS string
 // ColorCount is the number of classes (c0, c1 and so on) for which CSS defines a color.
 const ColorCount = 12
 
-// Class returns the CSS class for the i-th series of a chart. Once all colors have been used, they
-// repeat with thinner lines.
+// Class returns the CSS class for the i-th series of a chart. From the fifth on, curves are dashed,
+// so that readers need not rely on the colors alone. Once all colors have been used, they repeat with
+// thinner lines.
 func Class(i int) string {
-	if i < ColorCount {
+	switch {
+	case i < 4:
 		return fmt.Sprintf("c%d", i)
+	case i < ColorCount:
+		return fmt.Sprintf("c%d dashed", i)
 	}
 	return fmt.Sprintf("c%d thin", i%ColorCount)
 }
