@@ -41,11 +41,33 @@ func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
 		t.evaluate(configNames, runsOnDisk)
 		// The highest rates on each further disk are compared with those on the first.
 		if i > 0 && t.HasRateSearch() {
-			t.compareDisks(tables[0])
+			t.compareDiskRates(tables[0])
 		}
 		tables = append(tables, t)
 	}
+	if len(configNames) == 1 && !tables[0].HasRateSearch() {
+		compareAcrossDisks(tables)
+	}
 	return tables, nil
+}
+
+// compareAcrossDisks sets AcrossDisks if the only configuration has valid runs on several disks.
+func compareAcrossDisks(tables []*Table) {
+	var sides []Side
+	for _, t := range tables {
+		if side := t.Rows[0].side(); len(side.runs) > 0 {
+			side.Name = t.Disk.String()
+			sides = append(sides, side)
+		}
+	}
+	c := newComparison(tables[0].Study, result.Disk{}, sides)
+	if c == nil || len(sides) == 1 {
+		return
+	}
+	c.Subject, c.OfDisks = tables[0].Rows[0].Config, true
+	for _, t := range tables {
+		t.AcrossDisks = c
+	}
 }
 
 // baselineFirst returns the names of the configurations, with the baseline moved to the front. An
@@ -147,8 +169,12 @@ func newComparison(study result.Study, d result.Disk, sides []Side) *Comparison 
 	return c
 }
 
-// Comparisons returns the comparisons of latencies that the tables have.
+// Comparisons returns the comparisons of latencies that a report shows: the one across the disks if
+// there is one, and otherwise one for each disk.
 func Comparisons(tables []*Table) (all []*Comparison) {
+	if c := tables[0].AcrossDisks; c != nil {
+		return []*Comparison{c}
+	}
 	for _, t := range tables {
 		if t.Comparison != nil {
 			all = append(all, t.Comparison)
@@ -166,9 +192,9 @@ func lowestMemoryLimit(runs []*result.Run) int64 {
 	return lowest
 }
 
-// compareDisks compares the highest rate of each configuration in t with its highest rate on
+// compareDiskRates compares the highest rate of each configuration in t with its highest rate on
 // another disk. Both tables must list the same configurations in the same order.
-func (t *Table) compareDisks(otherDisk *Table) {
+func (t *Table) compareDiskRates(otherDisk *Table) {
 	for i := range t.Rows {
 		row := &t.Rows[i]
 		row.DiskRatio, row.DiskVerdict = row.compareRates(&otherDisk.Rows[i])

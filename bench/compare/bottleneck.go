@@ -79,7 +79,7 @@ func bottleneckFromCounters(model *result.DiskModel, store result.Store, s *resu
 	generatorBusy := share(u.GeneratorCPU, u.Elapsed)
 	diskOccupied := share(u.Emulated.Occupied, u.Elapsed)
 	switch {
-	case model != nil && diskOccupied >= saturatedDiskShare:
+	case model.Emulated() && diskOccupied >= saturatedDiskShare:
 		requestRate := float64(u.Emulated.Requests) / u.Elapsed.Seconds()
 		mibPerSecond := float64(u.Emulated.Bytes) / (1 << 20) / u.Elapsed.Seconds()
 		return limitedBy(emulatedDiskBottleneck(*model, u.Emulated),
@@ -98,7 +98,7 @@ func bottleneckFromCounters(model *result.DiskModel, store result.Store, s *resu
 		return limitedBy(CannotTell, "the use of the CPUs is unknown")
 	case cost.CPUBusy >= busyCPUs:
 		return limitedBy(CPU, "CPUs %.0f %% busy (%s)", 100*cost.CPUBusy, describeCPUShares(model, u))
-	case model != nil: // neither the CPUs nor the emulated disk were saturated
+	case model.Emulated(): // neither the CPUs nor the emulated disk were saturated
 		return limitedBy(CannotTell, "CPUs %.0f %% busy, disk %.0f %% occupied", 100*cost.CPUBusy, 100*diskOccupied)
 	}
 	return realDiskBottleneck(u, cost)
@@ -109,7 +109,7 @@ func bottleneckFromCounters(model *result.DiskModel, store result.Store, s *resu
 func describeCPUShares(model *result.DiskModel, u result.Usage) string {
 	percent := func(used time.Duration) float64 { return 100 * share(used, u.TotalCPU) }
 	text := fmt.Sprintf("store %.0f %%, generator %.0f %%", percent(u.StoreCPU), percent(u.GeneratorCPU))
-	if model != nil {
+	if model.Emulated() {
 		text += fmt.Sprintf(", emulator %.0f %%", percent(u.Emulated.CPU))
 	}
 	return text

@@ -11,6 +11,8 @@ import (
 type Comparison struct {
 	// Subject is what the comparison is about, such as a tag of the logs, if its sides do not say that.
 	Subject string
+	// OfDisks says that the sides are disks. Subject is then their configuration, and Disk is zero.
+	OfDisks bool
 	// Load is zero for logs that are compared by their tags.
 	Load result.Load
 	// Workload, Disk and MemoryLimitBytes describe the runs of a study. MemoryLimitBytes is their

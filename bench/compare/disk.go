@@ -18,7 +18,7 @@ const blockBytes = 4 << 10
 // log. It can skip a gap of unwanted records, which costs a new request, or read through the gap,
 // which costs throughput. The result assumes the best tradeoff.
 func diskRateLimit(d result.Disk, w result.Workload) (limit float64) {
-	if d.Model == nil {
+	if !d.Model.Emulated() {
 		return 0 // the limits of the real disk are unknown
 	}
 	var catchUpRate float64

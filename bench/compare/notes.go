@@ -66,7 +66,10 @@ func (t *Table) noteUnknownBacklogs() {
 // a large read-ahead.
 func (t *Table) noteReadAhead() {
 	readAheadKiB := t.Study.Machine.Dir.ReadAheadKiB
-	if t.Disk.Model != nil || readAheadKiB <= host.MaxReadAheadKiB {
+	if t.Disk.Model != nil {
+		readAheadKiB = uint64(t.Disk.Model.ReadAhead() >> 10)
+	}
+	if readAheadKiB <= host.MaxReadAheadKiB {
 		return
 	}
 	var names []string
@@ -77,8 +80,8 @@ func (t *Table) noteReadAhead() {
 		}
 	}
 	if len(names) > 0 {
-		t.addNote("With the disk's large read-ahead of %s, %s read far more than the clients asked for, "+
-			"so expect other results with Linux's default of 128 KiB.",
+		t.addNote("With the disk's read-ahead of %s (Linux's default is 128 KiB), "+
+			"%s read far more than the clients asked for.",
 			human.Size(int64(readAheadKiB<<10)), strings.Join(names, ", "))
 	}
 }

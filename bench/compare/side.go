@@ -10,7 +10,7 @@ import (
 	"commitlab/bench/result/hist"
 )
 
-// A Side is a configuration, or a set of logs.
+// A Side is a configuration, a disk, or a set of logs.
 type Side struct {
 	Name string
 	// These count the valid runs that reached the load, and those that met the objective there.

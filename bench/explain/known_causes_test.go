@@ -228,7 +228,7 @@ func slowXFS(t *testing.T) string  { return slowDisk(t, "xfs") }
 func slowDisk(t *testing.T, fileSystem string) string {
 	model, err := disk.Parse("rate=20MiB/s,latency=50ms,fs=" + fileSystem)
 	succeed(t, err)
-	d, err := disk.Mount(t.Context(), []string{os.Args[0], "emulate"}, model, 1<<30)
+	d, err := disk.Mount(t.Context(), disk.Options{Model: model, CapacityBytes: 1 << 30, Command: []string{os.Args[0], "emulate"}})
 	succeed(t, err)
 	t.Cleanup(func() { succeed(t, d.Close()) })
 	return d.Dir()

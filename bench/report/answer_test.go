@@ -135,3 +135,20 @@ func TestAnswer_OmitsWhatTheWorkloadOrABrokerDoesNotHave(t *testing.T) {
 		t.Errorf("want no lookups, and a reason instead of the service times:\n%s", text)
 	}
 }
+
+func TestAnswer_ComparesTheDisksOfOneConfiguration(t *testing.T) {
+	r := withDisk(oneLoad(6, model{"plain", 4e5}))
+	for i, slow := range oneLoad(6, model{"plain", 2e4}).Runs {
+		slow.Disk = "gp3"
+		r.Runs[6+i] = slow
+	}
+	tables := analyze(t, r)
+	if text := render(t, wide.Text, tables); strings.Count(text, clientHeading) != 1 {
+		t.Errorf("want one table, got:\n%s", text)
+	}
+	for i, l := range jsonLatencies(compare.Comparisons(tables)[0]) {
+		if l.Config != "plain" || l.Disk != r.Study.Disks[i%2].String() || (l.Verdict == compare.Worse) != (i%2 == 1) {
+			t.Errorf("got %+v, want plain, and slower on the second disk", l)
+		}
+	}
+}

@@ -36,3 +36,15 @@ func configColors(t *compare.Table) map[string]string {
 	}
 	return colorsOf(names)
 }
+
+// sideColors returns the class of each side of a study's comparisons.
+func sideColors(tables []*compare.Table) map[string]string {
+	if tables[0].AcrossDisks == nil {
+		return configColors(tables[0])
+	}
+	var disks []string
+	for _, t := range tables {
+		disks = append(disks, t.Disk.String())
+	}
+	return colorsOf(disks)
+}

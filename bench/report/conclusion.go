@@ -33,7 +33,7 @@ func rateConclusion(t *compare.Table) []string {
 		case len(row.Runs) == 0:
 		case t.HasRateSearch():
 			parts = append(parts, row.Config+" held "+formatHighestRate(row.HighestRate))
-		case len(t.Rows) == 1:
+		case len(t.Rows) == 1 && t.AcrossDisks == nil:
 			met, reached, unit := 0, 0, "run"
 			for _, s := range row.Steps {
 				met, reached = met+s.RunsMet, reached+s.RunsReached

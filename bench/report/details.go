@@ -104,7 +104,7 @@ func overheadGrid(t *compare.Table) *grid {
 	return perStepGrid(t, names, func(s compare.Step) []string {
 		lateness := s.Latency[result.Lateness]
 		emulator := chart.NoData
-		if t.Disk.Model != nil { // the disk is emulated
+		if t.Disk.Model.Emulated() {
 			emulator = formatDuration(s.Cost.EmulatorCPU)
 		}
 		return []string{

@@ -84,6 +84,9 @@ func jsonLatencies(c *compare.Comparison) (latencies []jsonLatency) {
 				Verdict:     cell.Verdict,
 				Unsupported: cell.Unsupported,
 			}
+			if c.OfDisks {
+				entry.Config, entry.Disk = c.Subject, c.Sides[i].Name
+			}
 			if cell.Count > 0 {
 				entry.Value = &cell.Value
 			}
@@ -279,7 +282,7 @@ func exportSVG(w io.Writer, tables []*compare.Table) error {
 		if fileTitle == "" {
 			fileTitle = latencyTitle(c)
 		}
-		for _, f := range latencyFigures(c, configColors(tables[0])) {
+		for _, f := range latencyFigures(c, sideColors(tables)) {
 			if latencyTitle(c) != fileTitle {
 				f.Title = latencyTitle(c) + ". " + f.Title
 			}

@@ -99,18 +99,12 @@ func (g *grid) lines() (lines [][]cell) {
 	return lines
 }
 
-// folded returns a copy of g in which long texts continue on another line of their column. A name
-// from --set is broken before each setting and value, and a verdict before its interval.
+// folded returns a copy of g in which long texts continue on another line of their column. A verdict
+// is broken before its interval.
 func (g *grid) folded(cellWidth int) *grid {
 	folded := &grid{repeatedColumns: g.repeatedColumns, gap: g.gap}
 	for _, c := range g.Columns {
-		if textWidth(c.Name) > cellWidth {
-			lines := strings.Fields(strings.NewReplacer("+", " +", "=", " =").Replace(c.Name))
-			for i := range lines {
-				lines[i] = Shorten(lines[i], cellWidth)
-			}
-			c.Name = strings.Join(lines, "\n")
-		}
+		c.Name = foldName(c.Name, cellWidth)
 		folded.Columns = append(folded.Columns, c)
 	}
 	for _, row := range g.Rows {
@@ -123,6 +117,26 @@ func (g *grid) folded(cellWidth int) *grid {
 		folded.Rows = append(folded.Rows, row)
 	}
 	return folded
+}
+
+// narrowestCell is the width up to which a text is never folded.
+const narrowestCell = 14
+
+// foldName puts each setting in a long name, as from --set or --disk, on a line of its own.
+func foldName(name string, width int) string {
+	if textWidth(name) <= narrowestCell {
+		return name
+	}
+	lines := strings.Split(strings.NewReplacer("+", "\n+", ",", ",\n").Replace(name), "\n")
+	for i, line := range lines {
+		if textWidth(line) > width {
+			key, value, isSetting := strings.Cut(line, "=")
+			if lines[i] = Shorten(key, width); isSetting {
+				lines[i] += "\n" + Shorten("="+value, width)
+			}
+		}
+	}
+	return strings.Join(lines, "\n")
 }
 
 // widths returns the width of each column on a terminal.

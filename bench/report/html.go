@@ -125,9 +125,12 @@ func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) err
 		Conclusion: studyConclusion(tables),
 	}
 	for _, c := range compare.Comparisons(tables) {
-		p.addLatencies(c, configColors(first))
+		p.addLatencies(c, sideColors(tables))
 	}
 	for _, t := range tables {
+		if title := diskTitle(t); title != "" {
+			p.Before = append(p.Before, title)
+		}
 		s := diskSection{On: diskSuffix(t), Details: details(t), RunNotes: t.RunNotes}
 		s.Details = slices.DeleteFunc(s.Details, func(d detail) bool { return len(d.Grid.Rows) == 0 })
 		if !t.WithoutLogs {

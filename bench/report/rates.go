@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"commitlab/bench/compare"
+	"commitlab/bench/internal/human"
 	"commitlab/bench/report/chart"
 )
 
@@ -89,6 +90,10 @@ func diskTitle(t *compare.Table) string {
 	if isRealDisk {
 		return "On the real disk (" + joinNonEmpty(t.Study.Machine.Dir.Device, t.Study.Machine.Dir.FileSystem) + ")"
 	}
+	readAhead := "read-ahead " + human.Size(model.ReadAhead())
+	if !model.Emulated() {
+		return fmt.Sprintf("On %s (a new %s on a loop device, %s)", t.Disk, model.FileSystem, readAhead)
+	}
 	var iops, seek string
 	if model.IOPS > 0 { // 0 means unlimited
 		iops = chart.PerSecond(model.IOPS) + " IOPS"
@@ -102,6 +107,6 @@ func diskTitle(t *compare.Table) string {
 	}
 	mibPerSecond := model.BytesPerSecond / (1 << 20)
 	throughput := strconv.FormatFloat(mibPerSecond, 'g', 4, 64) + " MiB/s"
-	specs := joinNonEmpty(iops, throughput, model.Latency.String(), seek, model.FileSystem)
+	specs := joinNonEmpty(iops, throughput, model.Latency.String(), seek, model.FileSystem, readAhead)
 	return fmt.Sprintf("On emulated %s (%s)%s", t.Disk, specs, limit)
 }

@@ -25,7 +25,7 @@ func completeBlocks(tables []*compare.Table) int {
 func describeMethod(tables []*compare.Table) string {
 	t := tables[0]
 	runs := human.Count(completeBlocks(tables), "run")
-	if len(t.Rows) > 1 {
+	if len(t.Rows) > 1 || len(tables) > 1 {
 		runs += " of each"
 	}
 	text := runs + ", " + describeLength(t)

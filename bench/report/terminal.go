@@ -70,7 +70,9 @@ func (out Terminal) definitionLines(terms []fact) (lines []string) {
 // tables. If those are still too wide, their cells are folded. As a last resort, each row becomes a
 // list.
 func (out Terminal) tableLines(g *grid) []string {
-	const narrowestCell = 14
+	if g.width() <= out.Columns {
+		return out.alignedLines(g)
+	}
 	for cellWidth := out.Columns; cellWidth >= narrowestCell; cellWidth-- {
 		parts := g.folded(cellWidth).split(out.Columns)
 		if slices.ContainsFunc(parts, func(part *grid) bool { return part.width() > out.Columns }) {

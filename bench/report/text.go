@@ -59,19 +59,31 @@ func (a *answer) addDisks(tables []*compare.Table) (setup []string) {
 	if tables[0].HasSeveralSteps() {
 		a.addProse(ratesTitle(tables[0]))
 	}
-	for _, t := range tables {
-		a.addRates(t)
-		if c := t.Comparison; c != nil {
+	addComparison := func(c *compare.Comparison) {
+		if c != nil {
 			a.addLatencies(c)
 			a.addProse(latencyNotes(c)...)
 			inTitle = pressureSizes(c)
 		}
 	}
+	for _, t := range tables {
+		switch {
+		case t.AcrossDisks == nil:
+			a.addRates(t)
+			addComparison(t.Comparison)
+		case t.HasSeveralSteps():
+			a.addRates(t)
+		default:
+			setup = append(setup, diskTitle(t))
+		}
+	}
+	addComparison(tables[0].AcrossDisks)
 	method := describeMethod(tables)
 	if completeBlocks(tables) > 1 {
 		method = "Medians of " + method
 	}
-	return append([]string{describeWorkload(tables[0], inTitle...), method, describeMachine(tables)}, describeEviction(tables)...)
+	return slices.Concat(setup, []string{describeWorkload(tables[0], inTitle...), method, describeMachine(tables)},
+		describeEviction(tables))
 }
 
 // addRates adds the description of a disk, and shows how much load each configuration sustained on

@@ -29,7 +29,8 @@ func (d Disk) LabelSuffix() string {
 // MaxRequestBytes is the size of the largest request. A larger one counts as several.
 const MaxRequestBytes = 256 << 10
 
-// A DiskModel holds the limits of an emulated disk. Reads and writes share them.
+// A DiskModel holds the settings of a disk that the lab creates. Only an emulated disk has limits,
+// which reads and writes share. Any other is a loop device on the real disk.
 type DiskModel struct {
 	IOPS           float64       `json:"iops"` // requests per second, or 0 for no limit
 	BytesPerSecond float64       `json:"bytes_per_second"`
@@ -40,7 +41,18 @@ type DiskModel struct {
 	FileSystem string        `json:"file_system"` // ext4 or xfs
 	// SmallFolios means that the page cache has only small pages, as for ext4 before Linux 6.16.
 	SmallFolios bool `json:"small_folios,omitempty"`
+	// ReadAheadBytes is 0 for DefaultReadAheadBytes.
+	ReadAheadBytes int64 `json:"read_ahead_bytes,omitempty"`
 }
+
+// DefaultReadAheadBytes is Linux's default for a disk.
+const DefaultReadAheadBytes = 128 << 10
+
+// ReadAhead returns the disk's read-ahead in bytes.
+func (m *DiskModel) ReadAhead() int64 { return cmp.Or(m.ReadAheadBytes, DefaultReadAheadBytes) }
+
+// Emulated reports whether the disk has limits. m may be nil, for the real disk.
+func (m *DiskModel) Emulated() bool { return m != nil && m.BytesPerSecond > 0 }
 
 // DiskUsage is what the emulator of a disk reports for a period.
 type DiskUsage struct {

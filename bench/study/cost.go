@@ -63,11 +63,14 @@ func (r *runner) runCost(s store, d result.Disk) cost {
 	w := r.workload
 	c := cost{memoryBytes: max(int64(w.Memory), workload.MinMemoryBytes) + s.program.StartupBytes}
 	fillRate := assumedFillRate
-	if isRealDisk(d) {
+	switch {
+	case isRealDisk(d):
 		c.diskBytes = int64(w.DiskBytes())
-	} else {
-		c.memoryBytes += r.capacityBytes() // the emulator keeps its data in memory
+	case d.Model.Emulated():
+		c.memoryBytes += r.diskOptions(d).CapacityBytes // the emulator keeps its data in memory
 		fillRate = min(fillRate, d.Model.BytesPerSecond)
+	default:
+		c.diskBytes = r.diskOptions(d).CapacityBytes
 	}
 	fillTime := time.Duration(float64(w.LogSize) / fillRate * float64(time.Second))
 	c.duration = assumedOverhead + fillTime + s.program.WarmUp

@@ -11,8 +11,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// ErrNoDisk means that a prerequisite of an emulated disk, such as root or FUSE, is missing.
-var ErrNoDisk = errors.New("cannot emulate the disk")
+// ErrNoDisk means that a prerequisite of a new disk, such as root or FUSE, is missing.
+var ErrNoDisk = errors.New("cannot create the disk")
 
 // parseDisks returns the disks with the given names, without steps. The default is the real disk.
 func parseDisks(names []string) (disks []result.Disk, err error) {
@@ -29,44 +29,52 @@ func parseDisks(names []string) (disks []result.Disk, err error) {
 		}
 		model, err := disk.Parse(name)
 		if err != nil {
-			return nil, fmt.Errorf("disk: %w", err)
+			return nil, err
 		}
 		disks = append(disks, result.Disk{Name: name, Model: &model})
 	}
 	return disks, nil
 }
 
+// isRealDisk reports whether d is the user's file system, and not one that the lab creates.
 func isRealDisk(d result.Disk) bool { return d.Model == nil }
 
-// capacityBytes returns the size to give an emulated disk: what the workload needs, plus spare
-// space for an overloaded store, whose deletions fall behind. The spare space grows with the
-// workload, but only to 4 GiB, because the emulator keeps its data in memory.
-func (r *runner) capacityBytes() int64 {
-	const minSpareBytes, maxSpareBytes = 1 << 30, 4 << 30
+// diskOptions says how to create a disk. It gets the space that the workload needs, and more for an
+// overloaded store, whose deletions fall behind. An emulated disk gets at most 4 GiB more, because it
+// keeps its data in memory.
+func (r *runner) diskOptions(d result.Disk) disk.Options {
 	neededBytes := int64(r.workload.DiskBytes())
-	spareBytes := min(minSpareBytes+neededBytes, maxSpareBytes)
-	return neededBytes + spareBytes
+	spareBytes := 1<<30 + neededBytes
+	if d.Model.Emulated() {
+		spareBytes = min(spareBytes, 4<<30)
+	}
+	return disk.Options{
+		Model:         *d.Model,
+		CapacityBytes: neededBytes + spareBytes,
+		Dir:           r.Dir,
+		Command:       []string{r.Executable, "emulate-disk"},
+	}
 }
 
 // checkDisks returns an error if a disk of the plan cannot be used on this machine.
 func (r *runner) checkDisks() error {
 	for _, d := range r.plan.Disks {
-		if isRealDisk(d) {
+		if !isRealDisk(d) {
+			if err := disk.Check(r.diskOptions(d), int64(r.workload.Memory)); err != nil {
+				return fmt.Errorf("%w %s: %w", ErrNoDisk, d, err)
+			}
+		}
+		if !d.Model.Emulated() {
 			if err := checkWritable(r.Dir); err != nil {
 				return InputError{err}
 			}
-			continue
-		}
-		memoryBytes := r.capacityBytes() + int64(r.workload.Memory) // the emulator keeps its data in memory
-		if err := disk.Check(*d.Model, memoryBytes); err != nil {
-			return fmt.Errorf("%w %s: %w", ErrNoDisk, d, err)
 		}
 	}
 	return nil
 }
 
 // runOnDisk calls drive to perform a run in an empty directory, which it removes afterwards. The
-// directory is on the real disk or on a newly mounted emulated disk, as d says. drive receives
+// directory is on the real disk or on a newly mounted one, as d says. drive receives
 // plan with that directory and the memory limit filled in.
 func (r *runner) runOnDisk(
 	ctx context.Context, d result.Disk, plan generator.Plan, drive driveFunc,
@@ -88,23 +96,23 @@ func (r *runner) runOnDisk(
 		run := drive(plan)
 		return run, dir.remove()
 	}
-	return r.runOnEmulatedDisk(ctx, d, plan, drive)
+	return r.runOnNewDisk(ctx, d, plan, drive)
 }
 
-// runOnEmulatedDisk mounts a new emulated disk, calls drive to perform a run on it, and removes the
+// runOnNewDisk mounts a new disk, calls drive to perform a run on it, and removes the
 // disk. If the emulator fails, the run is discarded, so that the store is not blamed. The error
 // includes ctx.Err(), so that callers can recognize an interrupted study.
-func (r *runner) runOnEmulatedDisk(
+func (r *runner) runOnNewDisk(
 	ctx context.Context, d result.Disk, plan generator.Plan, drive driveFunc,
 ) (*result.Run, error) {
-	emulated, err := disk.Mount(ctx, []string{r.Executable, "emulate-disk"}, *d.Model, r.capacityBytes())
+	mounted, err := disk.Mount(ctx, r.diskOptions(d))
 	if err != nil {
 		return nil, errors.Join(ctx.Err(), fmt.Errorf("start the disk %s: %w", d, err))
 	}
-	plan.Dir = emulated.Dir()
-	plan.EmulatedDiskUsage = emulated.Usage
+	plan.Dir = mounted.Dir()
+	plan.EmulatedDiskUsage = mounted.Usage
 	run := drive(plan)
-	if err := emulated.Close(); err != nil {
+	if err := mounted.Close(); err != nil {
 		return nil, errors.Join(ctx.Err(), fmt.Errorf("the disk %s: %w", d, err))
 	}
 	return run, nil

@@ -17,7 +17,7 @@ const (
 // A page fault on an emulated disk reads a page, or else the whole window of the read-ahead.
 const (
 	pageBytes      = 4 << 10
-	readAheadBytes = 128 << 10
+	readAheadBytes = result.DefaultReadAheadBytes // a lower load would hide the cost of a larger one
 )
 
 // enableFitting implements the study file's option fitDisks: it lowers the load of s to what the
@@ -47,7 +47,7 @@ func (s *Spec) SetDisks(names []string) {
 	s.Workload = *s.unfittedWorkload
 	disks, _ := parseDisks(names) // plan reports the error
 	for _, d := range disks {
-		if !isRealDisk(d) {
+		if d.Model.Emulated() {
 			s.Workload = fitToDisk(s.Workload, *d.Model)
 		}
 	}

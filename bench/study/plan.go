@@ -90,7 +90,7 @@ func describeWorkload(w workload.Spec) (result.Workload, error) {
 func (s Spec) planMachine(p *result.Study, w workload.Spec) error {
 	facts := p.Machine
 	if !slices.ContainsFunc(p.Disks, isRealDisk) {
-		facts.Dir = host.Volume{} // all disks are emulated, so the real disk does not matter
+		facts.Dir = host.Volume{} // every run gets a new file system
 	}
 	if w.Sync && facts.Dir.InMemory() {
 		const notDurable = "synchronous appends are not durable on %s; choose a directory on a disk with --dir"
@@ -163,7 +163,7 @@ func adaptPlanToMachine(p result.Study, facts host.Facts) (result.Study, error) 
 		return p, err
 	}
 	if !slices.ContainsFunc(p.Disks, isRealDisk) {
-		facts.Dir = host.Volume{} // all disks are emulated, so the real disk does not matter
+		facts.Dir = host.Volume{} // every run gets a new file system
 	}
 	p.NotInEffect, err = checkFit(w, facts, p.Configs) // replaces those of the earlier machine
 	checkLocking(&p)

@@ -106,7 +106,7 @@ func (o Options) checkOutDir() error {
 	return nil
 }
 
-// prepareMachine removes the stores, cgroups and emulated disks of killed studies, and then
+// prepareMachine removes the stores, cgroups and disks of killed studies, and then
 // describes the machine.
 func (o Options) prepareMachine() host.Facts {
 	removed, err := RemoveStaleStores(o.Dir)
@@ -121,7 +121,7 @@ func (o Options) prepareMachine() host.Facts {
 	_ = machine.CanLimitMemory() // removes stale cgroups, and may move this process to another cgroup
 	_ = machine.CanLock(1)       // raises the limit on locked memory, whatever the size
 	if err := disk.RemoveAbandoned(); err != nil {
-		o.tellUser("could not remove the emulated disks of killed runs: %v", err)
+		o.tellUser("could not remove the disks of killed runs: %v", err)
 	}
 	facts := host.Collect(o.Dir)
 	if build, err := checksum(o.Executable); err != nil {

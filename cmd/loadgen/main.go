@@ -33,7 +33,7 @@
 //	     does not fit this machine
 //	3    --fail-if-worse found a regression
 //	5    software that a configuration needs (Java, Maven) is not installed, a disk
-//	     cannot be emulated, a running broker cannot be reached, explain is not allowed to
+//	     cannot be created, a running broker cannot be reached, explain is not allowed to
 //	     trace, or the system is not Linux
 //	130  interrupted by a signal, a closed terminal or a closed pipe; the measurements
 //	     so far are kept and the temporary store is removed; explain --pid without a

@@ -10,22 +10,21 @@ import (
 
 	"commitlab/bench/internal/human"
 	"commitlab/bench/machine/host"
-	"commitlab/bench/result"
 )
 
-// Check returns an error that lists the missing prerequisites of Mount. memoryBytes is the capacity
-// of the disk plus the memory of the store on it. Check creates nothing.
-func Check(m result.DiskModel, memoryBytes int64) error {
+// Check returns an error that lists the missing prerequisites of Mount. storeMemoryBytes is the memory
+// of the store on the disk. Check creates nothing.
+func Check(o Options, storeMemoryBytes int64) error {
+	m := o.Model
 	if os.Geteuid() != 0 {
-		return errors.New("an emulated disk needs root, to create a loop device and mount it")
+		return errors.New("it needs root, to create a loop device and mount it")
 	}
 	var errs []error
 	reportIfMissing := func(what string, err error) {
 		if err != nil {
-			errs = append(errs, fmt.Errorf("an emulated disk needs %s: %w", what, err))
+			errs = append(errs, fmt.Errorf("it needs %s: %w", what, err))
 		}
 	}
-	reportIfMissing("FUSE", canOpen(fuseDevice))
 	reportIfMissing("loop devices", canOpen(loopControl))
 	reportIfMissing("to write to "+runDir, unix.Access(runDir, unix.W_OK))
 	reportIfMissing("to write to /sys", unix.Access("/sys/block", unix.W_OK))
@@ -42,8 +41,25 @@ func Check(m result.DiskModel, memoryBytes int64) error {
 	_, err = exec.LookPath("mkfs." + m.FileSystem)
 	reportIfMissing("the package "+fileSystems[m.FileSystem].mkfsPackage, err)
 
-	reportIfMissing(human.Size(memoryBytes)+" of memory for its data and the store", canAllocate(memoryBytes))
+	if m.Emulated() {
+		memoryBytes := o.CapacityBytes + storeMemoryBytes
+		reportIfMissing("FUSE", canOpen(fuseDevice))
+		reportIfMissing(human.Size(memoryBytes)+" of memory for its data and the store", canAllocate(memoryBytes))
+	} else {
+		reportIfMissing(human.Size(o.CapacityBytes)+" on a disk, in "+o.Dir, canStore(o.Dir, o.CapacityBytes))
+	}
 	return errors.Join(errs...)
+}
+
+// canStore returns an error unless dir is on a disk with the given free space.
+func canStore(dir string, bytes int64) error {
+	switch v := host.VolumeOf(dir); {
+	case v.InMemory():
+		return fmt.Errorf("%s keeps its files in memory", v.FileSystem)
+	case v.AvailableBytes < uint64(bytes):
+		return fmt.Errorf("only %s are free", human.Size(v.AvailableBytes))
+	}
+	return nil
 }
 
 // canAllocate returns an error unless the given amount of memory is available.

@@ -107,38 +107,44 @@ func (d device) open() (*os.File, error) {
 func (d device) attach(backingFD int) (*os.File, error) {
 	// Older kernels use the cached file size, which is 0 for a FUSE file until the first stat.
 	if err := unix.Fstat(backingFD, new(unix.Stat_t)); err != nil {
-		return nil, fmt.Errorf("read the size of the emulator's file: %w", err)
+		return nil, fmt.Errorf("read the size of the disk's file: %w", err)
 	}
 	loop, err := d.open()
 	if err != nil {
 		return nil, err
 	}
-	const sectorBytes = 512
-	config := unix.LoopConfig{Fd: uint32(backingFD), Size: sectorBytes}
+	config := unix.LoopConfig{Fd: uint32(backingFD)} // the kernel chooses the size of a sector
 	config.Info.Flags = unix.LO_FLAGS_AUTOCLEAR | unix.LO_FLAGS_DIRECT_IO
 	if err := unix.IoctlLoopConfigure(int(loop.Fd()), &config); err != nil {
 		loop.Close()
 		return nil, fmt.Errorf("configure %s, which needs Linux 5.8 or later: %w", d.node(), err)
+	}
+	// Without direct I/O, a second page cache would serve the reads.
+	if status, err := unix.IoctlLoopGetStatus64(int(loop.Fd())); err != nil || status.Flags&unix.LO_FLAGS_DIRECT_IO == 0 {
+		loop.Close()
+		return nil, errors.Join(fmt.Errorf("%s cannot use direct I/O on this file system", d.node()), err)
 	}
 	return loop, nil
 }
 
 // configureQueue configures the device's request queue in sysfs, so that the device behaves like a
 // real disk, and the same on every distribution.
-func (d device) configureQueue(rotational bool) error {
+func (d device) configureQueue(m result.DiskModel) error {
 	rotates := "0"
-	if rotational {
+	if m.Seek > 0 {
 		rotates = "1"
 	}
 	type setting struct{ file, value string }
 	settings := []setting{
-		// The emulator accepts every request at once, so a scheduler would have none to reorder.
+		// A loop device passes on every request at once, so a scheduler would have none to reorder.
 		{"scheduler", "none"},
-		{"rotational", rotates},
-		{"write_cache", "write through"},
-		{"max_sectors_kb", strconv.Itoa(result.MaxRequestBytes >> 10)},
-		{"read_ahead_kb", "128"},
 	}
+	if m.Emulated() {
+		settings = append(settings, setting{"rotational", rotates}, setting{"write_cache", "write through"},
+			setting{"max_sectors_kb", strconv.Itoa(result.MaxRequestBytes >> 10)})
+	}
+	// This follows the limits, because a change of those can raise it.
+	settings = append(settings, setting{"read_ahead_kb", strconv.FormatInt(m.ReadAhead()>>10, 10)})
 	queue := filepath.Join(d.sysDir(), "queue")
 	if _, err := os.ReadFile(filepath.Join(queue, "wbt_lat_usec")); err == nil {
 		// The file is readable only if the kernel throttles write-back. The value -1 lets the
@@ -178,7 +184,7 @@ func (d device) remove() error {
 			break
 		}
 		if err != unix.EBUSY || time.Since(start) > timeout {
-			return fmt.Errorf("remove the emulated disk %s: %w", d.node(), err)
+			return fmt.Errorf("remove the disk %s: %w", d.node(), err)
 		}
 		time.Sleep(5 * time.Millisecond)
 	}
@@ -190,7 +196,7 @@ func (d device) remove() error {
 	return nil
 }
 
-// RemoveAbandoned removes the disks of processes that were killed together with their emulators. It
+// RemoveAbandoned removes the disks of processes that were killed together with their helpers. It
 // leaves disks that are in use alone, and does nothing without root.
 func RemoveAbandoned() error {
 	dirs, _ := filepath.Glob(filepath.Join(runDir, dirPrefix+"*")) // the pattern is valid

@@ -23,7 +23,9 @@ import (
 
 const testCapacity = 512 << 20
 
-var emulatorCommand = []string{os.Args[0], "emulate"}
+func testOptions(m result.DiskModel) Options {
+	return Options{Model: m, CapacityBytes: testCapacity, Dir: os.TempDir(), Command: []string{os.Args[0], "emulate"}}
+}
 
 // TestMain lets the test binary act as the emulator, and as a parent that is to be killed.
 func TestMain(m *testing.M) {
@@ -49,12 +51,14 @@ func writeUntilKilled(text string) error {
 	if err != nil {
 		return err
 	}
-	d, err := Mount(context.Background(), emulatorCommand, m, testCapacity)
+	d, err := Mount(context.Background(), testOptions(m))
 	if err != nil {
 		return err
 	}
-	keepBusy(d)
-	fmt.Println(d.device, d.emulator.Process.Pid)
+	if m.Emulated() {
+		keepBusy(d)
+	}
+	fmt.Println(d.device, d.helper.Process.Pid)
 	_, err = io.Copy(io.Discard, os.Stdin)
 	return err
 }
@@ -87,8 +91,8 @@ func writeAndSync(path string, data []byte) error {
 
 func skipIfUnavailable(t *testing.T, text string) {
 	t.Helper()
-	if err := Check(parse(t, text), testCapacity); err != nil {
-		t.Skipf("cannot emulate a disk: %v", err)
+	if err := Check(testOptions(parse(t, text)), 0); err != nil {
+		t.Skipf("cannot create the disk: %v", err)
 	}
 }
 
@@ -103,7 +107,7 @@ func forEachFileSystem(t *testing.T, test func(t *testing.T, text string)) {
 
 func mount(t *testing.T, text string) *Disk {
 	t.Helper()
-	d, err := Mount(t.Context(), emulatorCommand, parse(t, text), testCapacity)
+	d, err := Mount(t.Context(), testOptions(parse(t, text)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -187,6 +191,25 @@ func TestDiskKeepsDataAndCountsRequests(t *testing.T) {
 	})
 }
 
+func TestDiskHasItsReadAheadAndLinuxDefaults(t *testing.T) {
+	for text, wantKiB := range map[string]uint64{
+		"real,fs=ext4": 128, "real,fs=xfs,readahead=4MiB": 4096, "gp3,readahead=16KiB": 16,
+	} {
+		t.Run(text, func(t *testing.T) {
+			skipIfUnavailable(t, text)
+			d, m := mount(t, text), parse(t, text)
+			defer closeDisk(t, d)
+			v := host.VolumeOf(d.Dir())
+			if v.ReadAheadKiB != wantKiB || v.FileSystem != m.FileSystem || v.Journal == "no" || v.Discards() {
+				t.Errorf("got %+v", v)
+			}
+			if !m.Emulated() && v.WriteCache != "write back" {
+				t.Errorf("with the write cache %q, a sync does not reach the real disk", v.WriteCache)
+			}
+		})
+	}
+}
+
 func TestKilledEmulatorFailsRequestsAndClose(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for -short")
@@ -194,7 +217,7 @@ func TestKilledEmulatorFailsRequestsAndClose(t *testing.T) {
 	forEachFileSystem(t, func(t *testing.T, text string) {
 		d := mount(t, text)
 		gone, failed := watch(t, d.device), keepBusy(d)
-		if err := d.emulator.Process.Kill(); err != nil {
+		if err := d.helper.Process.Kill(); err != nil {
 			t.Error(err)
 		}
 		<-failed
@@ -215,6 +238,10 @@ func TestKilledParentLeavesNothing(t *testing.T) {
 	for name, withEmulator := range map[string]bool{"alone": false, "with the emulator": true} {
 		t.Run(name, func(t *testing.T) {
 			forEachFileSystem(t, func(t *testing.T, text string) { killParent(t, text, withEmulator) })
+			t.Run("real", func(t *testing.T) {
+				skipIfUnavailable(t, "real,fs=ext4")
+				killParent(t, "real,fs=ext4", withEmulator)
+			})
 		})
 	}
 }
@@ -259,7 +286,9 @@ func killParent(t *testing.T, text string, withEmulator bool) {
 
 func TestMountReportsWhyTheEmulatorFailed(t *testing.T) {
 	skipIfUnavailable(t, "gp3")
-	_, err := Mount(t.Context(), []string{"sh", "-c", "echo out of order >&2; exit 1"}, parse(t, "gp3"), testCapacity)
+	o := testOptions(parse(t, "gp3"))
+	o.Command = []string{"sh", "-c", "echo out of order >&2; exit 1"}
+	_, err := Mount(t.Context(), o)
 	if err == nil || !strings.Contains(err.Error(), "out of order") {
 		t.Errorf("got %v, want the emulator's message", err)
 	}
@@ -268,7 +297,7 @@ func TestMountReportsWhyTheEmulatorFailed(t *testing.T) {
 func TestCheckNamesEverythingThatIsMissing(t *testing.T) {
 	skipIfUnavailable(t, "gp3")
 	t.Setenv("PATH", "")
-	err := Check(parse(t, "gp3"), 1<<50)
+	err := Check(testOptions(parse(t, "gp3")), 1<<50)
 	for _, want := range []string{"mkfs.ext4", "memory"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want it to name %s", err, want)

@@ -21,7 +21,7 @@ const (
 	sharedFD     = 4
 )
 
-// Serve is the main function of the emulator process, which Mount starts. It returns when standard
+// Serve is the main function of the helper process, which Mount starts. It returns when standard
 // input ends. If the parent died without closing the disk, Serve removes the device.
 func Serve() error {
 	// If a signal goes to all processes, the parent still needs the disk to shut down.
@@ -30,11 +30,12 @@ func Serve() error {
 	if err != nil {
 		return err
 	}
-	err = emulate(s)
-
-	// Clean up, even after an error. Close the FUSE connection first, so that further I/O fails.
-	// Otherwise removing the device could wait forever for an answer from this process.
-	unix.Close(connectionFD)
+	if m := s.model(); m.Emulated() {
+		err = emulate(s)
+		// Clean up, even after an error. Close the FUSE connection first, so that further I/O fails.
+		// Otherwise removing the device could wait forever for an answer from this process.
+		unix.Close(connectionFD)
+	}
 	_, _ = io.Copy(io.Discard, os.Stdin) // wait until the parent closes the disk or dies
 	if !s.parentRemovesDevice.Load() {
 		err = errors.Join(err, s.device.remove())

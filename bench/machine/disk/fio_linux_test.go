@@ -71,7 +71,7 @@ func TestFioMeasuresTheModel(t *testing.T) {
 	for _, text := range []string{"gp3", "iops=6000,rate=250MiB/s,latency=2ms,fs=xfs", "hdd"} {
 		t.Run(text, func(t *testing.T) {
 			m := parse(t, text)
-			if err := Check(m, testCapacity); err != nil {
+			if err := Check(testOptions(m), 0); err != nil {
 				t.Fatal(err)
 			}
 			d := mount(t, text)

@@ -12,6 +12,16 @@ import (
 	"commitlab/bench/workload"
 )
 
+// Options describe a disk to create.
+type Options struct {
+	Model result.DiskModel
+	// CapacityBytes is the size of the device, including up to 200 MiB of file system overhead. An
+	// emulated disk uses memory only for data that is written. Any other reserves all of it in Dir.
+	CapacityBytes int64
+	Dir           string
+	Command       []string // starts the helper process, which must call Serve
+}
+
 // A NamedModel is a model that Parse knows by name.
 type NamedModel struct {
 	Name  string
@@ -40,12 +50,15 @@ var Models = []NamedModel{
 
 // Parse parses the name of a model, a list of settings such as
 // "iops=6000,rate=250MiB/s,latency=1ms", or a name followed by settings that replace the model's,
-// such as "gp3,fs=xfs". Without a name, rate and latency are required. The error lists all invalid
-// items.
+// such as "gp3,fs=xfs". Without a name, rate and latency are required. The name result.RealDisk
+// requires fs, and allows no limits. The error lists all invalid items.
 func Parse(text string) (result.DiskModel, error) {
 	m := result.DiskModel{FileSystem: "ext4"}
 	items := strings.Split(text, ",")
-	if name := strings.TrimSpace(items[0]); !strings.Contains(name, "=") {
+	name := strings.TrimSpace(items[0])
+	if name == result.RealDisk {
+		items = items[1:]
+	} else if !strings.Contains(name, "=") {
 		named, err := modelNamed(name)
 		if err != nil {
 			return m, err
@@ -67,8 +80,13 @@ func Parse(text string) (result.DiskModel, error) {
 	if m.SmallFolios && m.FileSystem != "ext4" {
 		errs = append(errs, fmt.Errorf("disk %s: folios=small needs fs=ext4", text))
 	}
-	incomplete := m.BytesPerSecond == 0 || m.Latency == 0
-	if incomplete && len(errs) == 0 { // otherwise an invalid item may be the cause
+	switch onRealDisk := name == result.RealDisk; {
+	case len(errs) > 0:
+	case onRealDisk && (m.IOPS > 0 || m.BytesPerSecond > 0 || m.Latency > 0 || m.Seek > 0):
+		return m, fmt.Errorf("disk %s: only an emulated disk has limits, as in %s", text, exampleSettings)
+	case onRealDisk && !slices.Contains(seenKeys, "fs"):
+		return m, fmt.Errorf("disk %s: your own disk is never changed; ask for a new file system on it with %[1]s,fs=ext4", text)
+	case !onRealDisk && (m.BytesPerSecond == 0 || m.Latency == 0):
 		return m, fmt.Errorf("disk %s: want a rate and a latency, as in %s, or a model to start from, as in gp3,%[1]s",
 			text, exampleSettings)
 	}
@@ -78,7 +96,7 @@ func Parse(text string) (result.DiskModel, error) {
 const exampleSettings = "iops=6000,rate=250MiB/s,latency=1ms"
 
 func modelNamed(name string) (result.DiskModel, error) {
-	var names []string
+	names := []string{result.RealDisk}
 	for _, named := range Models {
 		if named.Name == name {
 			return named.Model, nil
@@ -122,13 +140,19 @@ func parseSetting(m *result.DiskModel, key, value string) (err error) {
 			return errors.New("fs=ext4 or fs=xfs")
 		}
 		m.FileSystem = value
+	case "readahead":
+		var n workload.Bytes
+		if n.UnmarshalText([]byte(value)) != nil || n <= 0 || n > 64<<20 || n%(4<<10) != 0 {
+			return errors.New("a multiple of 4KiB from 4KiB to 64MiB, as in readahead=4MiB")
+		}
+		m.ReadAheadBytes = int64(n)
 	case "folios":
 		m.SmallFolios = value == "small"
 		if !m.SmallFolios {
 			return errors.New("folios=small")
 		}
 	default:
-		return errors.New("one of the settings iops, rate, latency, seek, fs and folios")
+		return errors.New("one of the settings iops, rate, latency, seek, fs, readahead and folios")
 	}
 	return nil
 }

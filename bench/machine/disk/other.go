@@ -11,13 +11,13 @@ import (
 
 // The Linux files document these declarations.
 
-var errNotLinux = errors.New("an emulated disk needs Linux")
+var errNotLinux = errors.New("creating a disk needs Linux")
 
 type Disk struct{}
 
-func Check(result.DiskModel, int64) error { return errNotLinux }
+func Check(Options, int64) error { return errNotLinux }
 
-func Mount(context.Context, []string, result.DiskModel, int64) (*Disk, error) {
+func Mount(context.Context, Options) (*Disk, error) {
 	return nil, errNotLinux
 }
 

@@ -41,7 +41,7 @@ func measureReopen(t *testing.T, config string, queues int) {
 	program, programErr := study.Program(ctx, os.Args[0], result.Config{Base: config})
 	model, err := disk.Parse("gp3")
 	must(t, errors.Join(loadErr, programErr, err))
-	gp3, err := disk.Mount(ctx, []string{os.Args[0], "emulate-disk"}, model, 4<<30)
+	gp3, err := disk.Mount(ctx, disk.Options{Model: model, CapacityBytes: 4 << 30, Command: []string{os.Args[0], "emulate-disk"}})
 	must(t, err)
 	defer func() { must(t, gp3.Close()) }()
 	first := result.Load{Offered: 10_000, Duration: 2 * time.Second}
