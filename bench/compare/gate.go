@@ -68,10 +68,6 @@ func (g Gate) CheckStudy(tables []*Table) *Findings {
 // the baseline searched for its highest rate, it adds a caveat about that omission.
 func (g Gate) CheckSources(s *Sources) *Findings {
 	f := &Findings{gate: g, undecided: slices.Clone(s.missingData)}
-	if len(s.SpeedChanges) > 0 {
-		f.addUndecided("the machine's speed differed", "measure both sides in one study")
-		return f
-	}
 	for _, c := range s.Comparisons {
 		f.checkLatencies(c)
 		f.checkHigherLoads(c)
@@ -195,6 +191,8 @@ func (f *Findings) checkCell(name string, baseline, cell Cell) {
 	switch {
 	case baseline.unavailable() || cell.unavailable() || baseline.Count+cell.Count == 0:
 		f.Caveats = append(f.Caveats, name+": not compared")
+	case cell.Verdict == UnequalSpeed:
+		f.addUndecided("the machine's speed differed", "measure both sides in one study")
 	case cell.Ratio == nil:
 		f.addUndecided(name, "one side has no values")
 	case cell.Value == 0 && cell.Verdict == Inconclusive: // a latency of 0 cannot be slower
@@ -238,7 +236,7 @@ func (f *Findings) checkSlowdown(name string, slowdown Ratio, verdict Verdict) {
 	case slowdown.Bound == Unknown:
 		f.addUndecided(name, "the values give no ratio")
 	case slowdown.Low > 1 && slowdown.runsValue > 1+leastDifference && f.exceedsLimit(slowdown.runsValue):
-		f.worse = append(f.worse, fmt.Sprintf("%s: %.2f× worse", name, slowdown.runsValue))
+		f.worse = append(f.worse, fmt.Sprintf("%s: %.2f× worse, run against run", name, slowdown.runsValue))
 	default:
 		f.Passed++
 		if f.exceedsLimit(slowdown.High) {

@@ -112,6 +112,7 @@ func TestCompare_GivesNoVerdictIfTheMachinesSpeedDiffered(t *testing.T) {
 		"a slower store":   {measured(4*ms, 44*ms, "{}"), Worse, ErrWorse},
 		"a slower machine": {measured(4*ms, 55*ms, "{}"), UnequalSpeed, ErrUndecided},
 		"a faster machine": {measured(2*ms, 30*ms, "{}"), UnequalSpeed, ErrUndecided},
+		"a stalled store":  {measured(time.Second, 20*ms, "{}"), Worse, ErrWorse},
 		"larger messages":  {measured(4*ms, 55*ms, `{"size": "8KiB"}`), Worse, ErrWorse},
 	} {
 		s := loadLogs(t, baseline, c.other)

@@ -15,19 +15,22 @@ type SpeedChange struct {
 	Baseline, Other time.Duration // CPU time per message, median of the runs
 }
 
-// maxSpeedRatio is the factor by which the generator's CPU time may differ. The store's behaviour
-// alone changes it by about a tenth, as between plain and tuned.
+// maxSpeedRatio is the factor by which the generator's CPU time may differ. A store that keeps up
+// changes it by about a tenth, as between plain and tuned.
 const maxSpeedRatio = 1.2
 
 // sameGeneratorWork reports whether the generator had the same work per message in both groups.
 func (g group) sameGeneratorWork(other group) bool {
 	a, b := g.table.Study, other.table.Study
 	return g.runs[0].Store.Name == other.runs[0].Store.Name && a.Pressure == b.Pressure &&
-		maps.Equal(workloadSettings(a.Workload), workloadSettings(b.Workload))
+		g.table.Disk.Name == other.table.Disk.Name && maps.Equal(workloadSettings(a.Workload), workloadSettings(b.Workload))
 }
 
 // checkSpeed adds a source to s.SpeedChanges if the runs of c show such a change.
 func (s *Sources) checkSpeed(c *Comparison, source int) {
+	if !c.Sides[0].sustained(c.Load) || !c.Sides[source].sustained(c.Load) {
+		return // an overloaded store answers in bursts, which cost the generator less
+	}
 	baseline, other := c.Sides[0].generatorCPU(c.Load), c.Sides[source].generatorCPU(c.Load)
 	r := unpairedRatio(baseline, other, c.Sides[0].resolution)
 	differs := r.Low > 1 && r.Value > maxSpeedRatio || r.High < 1 && r.Value < 1/maxSpeedRatio
