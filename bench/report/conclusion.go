@@ -55,7 +55,12 @@ func rateConclusion(t *compare.Table) []string {
 func latencyConclusion(comparisons []*compare.Comparison) (paragraphs []string) {
 	for _, c := range comparisons {
 		for side := 1; side < len(c.Sides); side++ {
-			name := joinNonEmpty(subjectOf(c), versus(c, side)+c.Disk.LabelSuffix())
+			name := versus(c, side) + c.Disk.LabelSuffix()
+			if c.OfDisks {
+				name = subjectOf(c) + " on " + name
+			} else if len(comparisons) > 1 {
+				name = joinNonEmpty(subjectOf(c), name)
+			}
 			paragraphs = append(paragraphs, name+": "+sideConclusion(c, side))
 		}
 	}
@@ -66,6 +71,10 @@ func versus(c *compare.Comparison, side int) string {
 	return sideName(c.Sides[side]) + " vs " + sideName(c.Sides[0])
 }
 
+// maxDetailedSides is the most sides for which a conclusion covers both the store and the client.
+// With more, it would push the overview off the screen.
+const maxDetailedSides = 4
+
 // sideConclusion gives the largest gain and the largest loss of a side, first inside the store and
 // then for a client. If no row has a verdict, it gives the estimates.
 func sideConclusion(c *compare.Comparison, side int) string {
@@ -75,7 +84,10 @@ func sideConclusion(c *compare.Comparison, side int) string {
 	hasVerdict := func(v compare.Cell) bool { return v.Verdict.Decided() }
 	hasRatio := func(v compare.Cell) bool { return showsRatio(v.Ratio, v.Verdict) }
 	if !anyCell(c.Rows, hasRatio) {
-		return "these runs cannot be compared; see below."
+		if anyCell(c.Rows, func(v compare.Cell) bool { return v.Verdict == compare.NoVerdict }) {
+			return "not compared, because one ran without its technique or without a fair memory limit; see below."
+		}
+		return "not compared, because their runs have no latency in common."
 	}
 	estimates := !anyCell(c.Rows, hasVerdict)
 	text, nothing, counts := "", "no clear difference", hasVerdict
@@ -90,7 +102,7 @@ func sideConclusion(c *compare.Comparison, side int) string {
 		return text + cmp.Or(inStore, nothing+" in the p99") + "."
 	case inStore == "" && forClient == "":
 		return text + nothing + "."
-	case inStore == "":
+	case inStore == "" || forClient != "" && len(c.Sides) > maxDetailedSides:
 		text += "clients see " + forClient + "."
 	case anyCell(client, counts):
 		text += "inside the store, " + inStore + ". Clients see " + cmp.Or(forClient, nothing) + "."

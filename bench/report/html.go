@@ -114,9 +114,10 @@ func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) err
 		return page{Name: "Partial result", Partial: partialSections(partial)}.write(path)
 	}
 	first := tables[0]
+	setup := []string{describeWorkload(first), describeMethod(tables), describeMachine(tables)}
 	p := page{
 		Name:     "Study " + first.Study.Name,
-		Before:   append([]string{describeWorkload(first), describeMethod(tables), describeMachine(tables)}, describeEviction(tables)...),
+		Before:   append(setup, describeEviction(tables)...),
 		Warnings: append(shortfallLines(tables), warnings(tables)...),
 		Configs:  describeConfigs(tables),
 		Partial:  partialSections(partial),

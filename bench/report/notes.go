@@ -19,8 +19,12 @@ func latencyNotes(c *compare.Comparison) (notes []string) {
 			notes = result.AppendNew(notes, note) // both parts have a lookup p99
 		}
 	}
-	notes = append(notes, unequalWorkNotes(c)...)
-	notes = append(notes, stallAndMissNotes(c)...)
+	return append(notes, sideNotes(c)...)
+}
+
+// sideNotes is like latencyNotes, without the footnotes of single values.
+func sideNotes(c *compare.Comparison) []string {
+	notes := append(unequalWorkNotes(c), stallAndMissNotes(c)...)
 	if len(disturbedSides(c, compare.StolenTime)) > 0 {
 		notes = append(notes, stolenNote)
 	}

@@ -18,8 +18,8 @@ func (out Terminal) SourcesText(w io.Writer, s *compare.Sources) error {
 	a.addProse(sourceList(s)...)
 	a.addProse(prefixed("differs: ", s.Differences)...)
 	for _, c := range s.Comparisons {
-		a.addLatencies(c)
-		a.addProse(latencyNotes(c)...)
+		notes := a.addLatencies(c)
+		a.addProse(notes...)
 	}
 	a.addProse(prefixed("note: ", s.Notes)...)
 	a.addDefinitions(a.legend)
@@ -71,8 +71,8 @@ func separationNotes(s *compare.Sources) (sentences []string) {
 	}
 	sentences = []string{"These are separate measurements, so a factor includes any drift of the machine."}
 	for _, change := range s.SpeedChanges {
-		sentences = append(sentences, fmt.Sprintf("The machine's speed differed, so the factors are only estimates. "+
-			"The generator's own CPU time per message was %s in %s, and %s in %s.",
+		sentences = append(sentences, fmt.Sprintf("The machine's speed differed, so the factors of %[4]s are only estimates. "+
+			"The generator's own CPU time per message was %[1]s in %s, and %s in %s.",
 			formatDuration(change.Baseline), s.Names[0], formatDuration(change.Other), s.Names[change.Source]))
 	}
 	return sentences

@@ -32,12 +32,14 @@ func (a *answer) addDefinitions(terms []fact) {
 }
 
 // addLatencies adds the values and factors of a comparison, or only an overview if it has many sides.
-func (a *answer) addLatencies(c *compare.Comparison) {
+// It returns the notes that belong below.
+func (a *answer) addLatencies(c *compare.Comparison) (notes []string) {
 	if len(c.Sides) > maxSideBySide && !a.ShowIntervals && !c.ByTag() && a.addOverview(c) {
-		return
+		return sideNotes(c)
 	}
 	a.addProse(latencyTitle(c))
 	a.addTable(latencyGrid(c, a.ShowIntervals))
+	return latencyNotes(c)
 }
 
 // Text writes the summary of a study for a terminal: the conclusion, the results, the warnings, the
@@ -61,8 +63,8 @@ func (a *answer) addDisks(tables []*compare.Table) (setup []string) {
 	}
 	addComparison := func(c *compare.Comparison) {
 		if c != nil {
-			a.addLatencies(c)
-			a.addProse(latencyNotes(c)...)
+			notes := a.addLatencies(c)
+			a.addProse(notes...)
 			inTitle = pressureSizes(c)
 		}
 	}

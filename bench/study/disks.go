@@ -110,7 +110,9 @@ func (r *runner) runOnNewDisk(
 		return nil, errors.Join(ctx.Err(), fmt.Errorf("start the disk %s: %w", d, err))
 	}
 	plan.Dir = mounted.Dir()
-	plan.EmulatedDiskUsage = mounted.Usage
+	if d.Model.Emulated() {
+		plan.EmulatedDiskUsage = mounted.Usage
+	}
 	run := drive(plan)
 	if err := mounted.Close(); err != nil {
 		return nil, errors.Join(ctx.Err(), fmt.Errorf("the disk %s: %w", d, err))

@@ -18,8 +18,8 @@ func TestUsage_RejectsInvalidFlagsBeforeWriting(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("SLURM_ARRAY_TASK_ID", "")
 	for _, c := range []struct{ args, want string }{
-		{"walk", "see loadgen run --help"},
-		{"run --speed 9", "see loadgen --help"},
+		{"walk", "see loadgen --help"},
+		{"run --speed 9", "see loadgen run --help"},
 		{"run --config kafka", "kafka"},
 		{"run --config plain,tuned", "one configuration"},
 		{"run --config missing.conf", "missing.conf"},

@@ -20,6 +20,7 @@ type Difference struct {
 var volatileFacts = map[string]bool{
 	"available_bytes": true, "dir.available_bytes": true, "dir.used_bytes": true, "dir.path": true,
 	"steal_fraction": true, "unknown": true,
+	"dir.read_ahead_file": true, // follows from the device, and older results do not have it
 }
 
 // Diff returns the facts that differ between f and g, sorted by name. It ignores facts that change

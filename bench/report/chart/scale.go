@@ -62,12 +62,9 @@ func (e extent) scale(minPixel, maxPixel float64) logScale {
 	return logScale{min: e.min / margin, max: e.max * margin, minPixel: minPixel, maxPixel: maxPixel}
 }
 
-// floorPowerOfTen returns the highest power of ten at or below v.
-func floorPowerOfTen(v float64) float64 { return math.Pow(10, math.Floor(math.Log10(v))) }
-
 // roundUp returns the nearest value at or above v that is 1, 2 or 5 times a power of ten.
 func roundUp(v float64) float64 {
-	power := floorPowerOfTen(v)
+	power := math.Pow(10, math.Floor(math.Log10(v)))
 	for _, m := range []float64{1, 2, 5} {
 		if v <= m*power*1.0001 { // allows for rounding errors
 			return m * power
