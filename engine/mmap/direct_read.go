@@ -52,6 +52,18 @@ func (r *region) bytesWithinMapping(read Read) int {
 	return int(min(n, int64(len(r.mem))-read.Off))
 }
 
+// touchBuffers faults in the pages of the buffers. Btrfs takes no page fault during a direct read. It
+// would read the rest through the page cache, with its read-ahead of 4 MiB.
+func touchBuffers(reads []Read) {
+	for _, read := range reads {
+		for _, p := range read.Buffers {
+			for i := 0; i < len(p); i += DirectAlignment {
+				p[i] = 0
+			}
+		}
+	}
+}
+
 // preadv performs a read with a blocking system call.
 func preadv(fd int, read Read) (n int, err error) {
 	err = retryInterrupted(func() (err error) {
@@ -74,6 +86,7 @@ func (r *region) readDirect(path string, reads []Read) (total int, err error) {
 			return err
 		}
 		defer unix.Close(fd)
+		touchBuffers(reads)
 		bytesRead := readConcurrently(fd, reads)
 		for i, read := range reads {
 			want := r.bytesWithinMapping(read) // excludes any part past the end of the mapping

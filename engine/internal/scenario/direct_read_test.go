@@ -229,11 +229,16 @@ func skipWithoutDirectIO(t *testing.T, dir string) {
 	t.Helper()
 	s := openStore(t, filepath.Join(dir, "probe"), small(directOptions(Options{})))
 	first := putMiB(t, s, 2)[0]
-	err := logOf(s).Evict()
-	read(t, s, first.offset)
-	if err != nil || s.Snapshot().CommitLog.DirectSmallBytes == 0 {
-		t.Skipf("the file system of %s cannot drop pages or has no direct I/O (error %v)", dir, err)
+	var err error
+	for range 50 { // on Btrfs, one eviction often leaves pages
+		err = logOf(s).Evict()
+		read(t, s, first.offset)
+		if err == nil && s.Snapshot().CommitLog.DirectSmallBytes > 0 {
+			return
+		}
+		time.Sleep(10 * time.Millisecond)
 	}
+	t.Skipf("the file system of %s cannot drop pages or has no direct I/O (error %v)", dir, err)
 }
 
 // Consumers of all queues, with or without a filter, share one pass over the log. Once their records
