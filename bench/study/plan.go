@@ -112,7 +112,7 @@ func fullDiskNotes(configs []result.Config, usedPercent int) (notes []string) {
 		var effect string
 		switch base, _ := findBase(c.Base); { // other stores have no base
 		case base.kind == javaStore && usedPercent > 90:
-			effect = "above 90 % RocketMQ rejects all appends after its first minute"
+			effect = "above 90 % RocketMQ can reject all appends"
 		case base.kind == engineStore && usedPercent > 98:
 			effect = "above 98 % the appends of the Go store wait for each deletion"
 		default:
