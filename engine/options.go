@@ -123,8 +123,7 @@ type Options struct {
 	// Durability
 
 	// FlushInterval is the time between background flushes of the commit log. It is also flushed
-	// after every 32 MiB, or 16 MiB with little memory. A flush may begin up to an eighth of the
-	// interval late, when the writer has filled a huge page. Default: 500ms.
+	// after every 2 MiB, or after up to 32 MiB if the disk is slow or busy. Default: 500ms.
 	// RocketMQ: flushIntervalCommitLog.
 	FlushInterval time.Duration
 	// FlushLeastPages is the minimum number of dirty 4 KiB pages for a background flush to run.
@@ -330,7 +329,7 @@ type Advice string
 const (
 	// AdviseHugePage requests 2 MiB pages while a file is being written (MADV_HUGEPAGE). They are
 	// cheaper to fault in and to flush, but each sync writes whole 2 MiB pages. Without WarmUp or
-	// MemoryLock, they are therefore used only while the log grows by 20 MiB or more per
+	// MemoryLock, they are therefore used only while the log grows by 6 MiB or more per
 	// FlushInterval, and a slow writer appends with pwrite(2) where such pages may be left. The
 	// file system must support them, as XFS does and ext4 since Linux 6.16.
 	AdviseHugePage Advice = "hugepage"

@@ -7,7 +7,6 @@ blocks: 6
 configs:
   - {name: tuned}
   - {name: no-prefaulting, base: tuned, set: {populate: none}}
-  # tuned uses huge pages only at a high rate, so keep the rate of production.
   # The kernel's read-ahead then chooses the page size. advise=random would be a weaker rival.
   - {name: no-huge-pages, base: tuned, set: {advise: normal}}
   # The store then also leaves it to the kernel to write new pages back and to drop old ones.

@@ -24,11 +24,9 @@ type pulse struct {
 	log          *Log
 	stallTimeout time.Duration
 
-	announcedOffset int64 // appended offset at announcedAt
-	announcedAt     time.Time
-
-	lastOffset    int64     // appended offset at the last Step
-	lockHeldSince time.Time // when the append lock was first seen held at that offset
+	announcedAt   time.Time  // when the writer last entered a stride
+	last          flushPoint // the end of the log at the last Step
+	lockHeldSince time.Time  // when the append lock was first seen held at that offset
 }
 
 // Name implements service.Service.
@@ -39,12 +37,15 @@ func (p *pulse) Name() string { return "pulse" }
 // monotonic clock, so a wall clock adjustment is not mistaken for one.
 func (p *pulse) Step(now time.Time) (int, error) {
 	l := p.log
+	storedBeforeMs := l.lastStoreMs.Load() // read first, so that all older records lie before end
 	end, grew := p.checkForStall(now)
+	current := flushPoint{end, storedBeforeMs, now}
+	l.noteProgress(p.last, current)
 	if grew && l.policy.due(l.flushState()) {
 		l.services.Flush.Waker.Wake()
 	}
-	p.lastOffset = end
 	p.announceGrowth(end, now)
+	p.last = current
 	return 0, nil
 }
 
@@ -58,7 +59,7 @@ func (p *pulse) checkForStall(now time.Time) (end int64, grew bool) {
 	l := p.log
 	lockWasFree := l.lock.TryLock()
 	end = l.Appended()
-	grew = end != p.lastOffset
+	grew = end != p.last.offset
 	if lockWasFree {
 		l.pulseAwake.Store(grew) // without growth, sleep until the next append
 		l.lock.Unlock()
@@ -88,20 +89,31 @@ func (p *pulse) idleDuration() time.Duration {
 // announceGrowth wakes the services whose work grows with the log. It does so once per stride,
 // which is 2 MiB of the log, or one file if files are smaller. It also updates Log.Growing, which
 // stays true for at least growingFor after each wake-up.
+//
+// The services take turns, a third of a stride apart. Each can hold a CPU for a millisecond, so
+// together they would leave none for the appends on a small machine. The flush comes last, when the
+// PageCache's writeback has left it little to do.
 func (p *pulse) announceGrowth(logEnd int64, now time.Time) {
 	l := p.log
 	stride := min(segment.StrideBytes, l.opt.Files.FileBytes)
-	sameStride := logEnd/stride == p.announcedOffset/stride
-	if sameStride {
+	passed := func(posInStride int64) bool {
+		shift := stride - posInStride
+		return (logEnd+shift)/stride != (p.last.offset+shift)/stride
+	}
+	if passed(0) {
+		p.announcedAt = now
+		l.growing.Store(true)
+		for _, waker := range l.opt.GrowthWakers {
+			waker.WakeIfIdle()
+		}
+		l.services.Prealloc.Waker.Wake()
+	} else {
 		l.growing.Store(now.Sub(p.announcedAt) < growingFor)
-		return
 	}
-	p.announcedOffset = logEnd
-	p.announcedAt = now
-	l.growing.Store(true)
-	for _, waker := range l.opt.GrowthWakers {
-		waker.WakeIfIdle()
+	if passed(stride / 3) {
+		l.services.Window.Waker.Wake()
 	}
-	l.services.Prealloc.Waker.Wake()
-	l.services.Window.Waker.Wake()
+	if passed(2 * stride / 3) {
+		l.services.Flush.Waker.Wake()
+	}
 }

@@ -128,6 +128,7 @@ func (l *Log) writtenBeforeMs() int64 {
 type flusher struct {
 	log            *Log
 	nextFlushAt    time.Time // end of the flush interval
+	restUntil      time.Time // before this, a finished stride causes no flush
 	lastThoroughAt time.Time // time of the last flush that ignored FlushLeastPages
 }
 
@@ -175,6 +176,9 @@ func (f *flusher) pollState(now time.Time, outOfBuffers bool) flushState {
 	if l.opt.SyncFlush {
 		state.hasWaiters = outOfBuffers || l.group.waiterCount() > 0
 	}
+	if !now.Before(f.restUntil) {
+		_, state.strideDue = l.finishedStride()
+	}
 	state.sinceThorough = now.Sub(f.lastThoroughAt)
 	if intervalEnded := !now.Before(f.nextFlushAt); intervalEnded {
 		f.nextFlushAt = service.NextMultiple(now, l.opt.FlushInterval)
@@ -199,11 +203,16 @@ func (f *flusher) flush(state flushState, now time.Time) (int, error) {
 		f.nextFlushAt = now.Add(l.opt.FlushInterval)
 		return servedAppends, err
 	}
-	if state.sinceThorough >= l.policy.thoroughInterval {
+	limit := endOfLog
+	if strideEnd, ok := l.finishedStride(); ok {
+		limit = strideEnd
+		f.nextFlushAt = strideEnd.seenAt.Add(l.opt.FlushInterval) // for the records that are left out
+	} else if state.sinceThorough >= l.policy.thoroughInterval {
 		f.lastThoroughAt = now // a thorough flush is one that ignores FlushLeastPages
 	}
-	limit := l.awaitEndOfHugePage() // avoids flushing a huge page that is still being filled
+	began := time.Now()
 	err = l.flushTo(limit)
+	f.restUntil = now.Add(flushSpacing * time.Since(began))
 	flushedBytes := l.Flushed() - state.flushed // a failed flush may have synced a part
 	return int(flushedBytes), err
 }

@@ -4,40 +4,71 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"commitlab/engine/internal/segment"
 )
 
-func TestFlush_LeavesOutTheHugePageOfAFastWriter(t *testing.T) {
+// appendAndStep appends a record, and then runs the pulse and the flusher once. It returns the
+// record's position.
+func appendAndStep(t *testing.T, l *Log, bodyBytes int) Position {
+	t.Helper()
+	time.Sleep(PulseInterval)
+	pos := mustAppend(t, l, bodyBytes)
+	step(t, l.services.Pulse, l.services.Flush)
+	return pos
+}
+
+func step(t *testing.T, services ...Background) {
+	t.Helper()
+	for _, s := range services {
+		if _, err := s.Service.Step(time.Now()); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestFlush_CoversAFinishedStrideAtOnceAndTheRestWithinTheInterval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
+		l, _ := newLog(t, func(o *Options) { o.Files.FileBytes, o.FlushInterval = 4*strideBytes, time.Second })
+		first := appendAndStep(t, l, strideBytes*3/4)
+		if l.Flushed() != 0 {
+			t.Errorf("flushed to %d within the first stride", l.Flushed())
+		}
+		second := appendAndStep(t, l, strideBytes/2)
+		if l.Flushed() != first.End() || l.DurableMs() > second.StoreTimestamp {
+			t.Errorf("flushed to %d as of %d, want all of %+v and none of %+v", l.Flushed(), l.DurableMs(), first, second)
+		}
+		time.Sleep(l.opt.FlushInterval)
+		step(t, l.services.Flush)
+		if l.Flushed() != second.End() {
+			t.Errorf("after the writer has stopped, the log is flushed to %d, want %d", l.Flushed(), second.End())
+		}
+	})
+}
+
+// slowCheckpoint makes each flush take that long.
+type slowCheckpoint time.Duration
+
+func (c slowCheckpoint) NoteLogDurable(int64) error {
+	time.Sleep(time.Duration(c))
+	return nil
+}
+
+func TestFlush_LetsASlowDiskRestBetweenStrides(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const flushTime = 20 * time.Millisecond
 		l, _ := newLog(t, func(o *Options) {
-			o.Files.FileBytes, o.Files.WriteAdvice = 4*strideBytes, segment.AdviseHugePage
-			o.FlushInterval = 5 * time.Second
+			o.Files.FileBytes, o.FlushInterval, o.Checkpoint = 4*strideBytes, time.Second, slowCheckpoint(flushTime)
 		})
-		flush := func() {
-			if _, err := (&flusher{log: l}).Step(time.Now()); err != nil {
-				t.Error(err)
-			}
+		var ends [3]int64
+		for i := range ends {
+			ends[i] = appendAndStep(t, l, strideBytes*3/4).End()
 		}
-		mustAppend(t, l, 10)
-		l.prefaulter.Step(time.Now())
-		mustAppend(t, l, strideBytes/2)
-		l.prefaulter.Step(time.Now())
-
-		go flush()
-		synctest.Wait()
-		inFirstPage := mustAppend(t, l, 100).End()
-		time.Sleep(5*PulseInterval + PulseInterval/2)
-		storedAt := time.Now().UnixMilli()
-		end := mustAppend(t, l, strideBytes/2).End()
-		time.Sleep(2 * PulseInterval)
-		if l.Flushed() != inFirstPage || l.DurableMs() > storedAt {
-			t.Errorf("flushed to %d as of %d, want %d as of %d", l.Flushed(), l.DurableMs(), inFirstPage, storedAt)
+		if l.Flushed() != ends[0] {
+			t.Errorf("flushed to %d without a rest, want %d", l.Flushed(), ends[0])
 		}
-
-		flush()
-		if l.Flushed() != end {
-			t.Errorf("after the writer has stopped, the log is flushed to %d, want %d", l.Flushed(), end)
+		time.Sleep(flushSpacing * flushTime)
+		step(t, l.services.Flush)
+		if l.Flushed() != ends[1] {
+			t.Errorf("flushed to %d after a rest, want %d", l.Flushed(), ends[1])
 		}
 	})
 }

@@ -2,8 +2,13 @@ package commitlog
 
 import "time"
 
-// The log is flushed when a quarter of what it keeps in the page cache is unflushed, because only
-// flushed data can be dropped. These limits apply to that amount.
+// Many disks serve no reads while they flush their cache, so the log is flushed in small pieces:
+// after each stride. Such a flush begins no sooner than flushSpacing times the duration of the
+// previous flush after that one began. A slow or busy disk thus gets fewer, larger flushes.
+const flushSpacing = 4
+
+// At the latest, the log is flushed when a quarter of what it keeps in the page cache is unflushed,
+// because only flushed data can be dropped. These limits apply to that amount.
 const (
 	minFlushBytes = 16 << 20 // less would waste syncs
 	MaxFlushBytes = 32 << 20 // recovery has to verify what was not flushed
@@ -38,16 +43,17 @@ type flushState struct {
 	appended, flushed int64 // log offsets
 	maxUnflushedFiles int64 // each unflushed file holds a descriptor
 	hasWaiters        bool  // an append waits for the flush, or for the buffer that it frees
+	strideDue         bool  // the writer has finished a stride, and the disk has time for a flush
 	periodicDue       bool  // the flush interval has ended, and Log.DurableMs is not up to date
 	sinceThorough     time.Duration
 }
 
-// due reports whether the log must be flushed now. A waiting append or too much unflushed data
-// causes a flush at once. A periodic flush normally needs minPages unflushed pages. Once per
-// thoroughInterval, it runs without that minimum.
+// due reports whether the log must be flushed now. A waiting append, a finished stride or too much
+// unflushed data causes a flush at once. A periodic flush normally needs minPages unflushed pages.
+// Once per thoroughInterval, it runs without that minimum.
 func (p flushPolicy) due(s flushState) bool {
 	maxUnflushedBytes := min(p.thresholdBytes, s.maxUnflushedFiles*p.fileBytes)
-	if s.hasWaiters || s.appended-s.flushed >= maxUnflushedBytes {
+	if s.hasWaiters || s.strideDue || s.appended-s.flushed >= maxUnflushedBytes {
 		return true
 	}
 	if !s.periodicDue {

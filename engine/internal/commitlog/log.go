@@ -83,6 +83,9 @@ type Log struct {
 	syncs           syncCounts
 	group           group
 
+	strideMu  sync.Mutex
+	strideEnd flushPoint // see finishedStride; guarded by strideMu
+
 	services Services
 }
 

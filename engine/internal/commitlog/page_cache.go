@@ -91,7 +91,8 @@ func (c *PageCache) Step(time.Time) (int, error) {
 
 // startWriteback starts writing [pos, pos+n) of f to the disk.
 func (c *PageCache) startWriteback(f *segment.File, pos, n int64) error {
-	if writesToMapping := c.log.transientPool == nil; writesToMapping && !c.log.mapsHugePages() {
+	hugePages := c.log.prefaulter != nil && c.log.prefaulter.UsesHugePages()
+	if writesToMapping := c.log.transientPool == nil; writesToMapping && !hugePages {
 		_ = f.WriteProtect(pos, n) // a failure only costs time
 	}
 	return f.StartWriteback(pos, n)

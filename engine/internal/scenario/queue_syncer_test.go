@@ -29,6 +29,8 @@ func TestRecovery_AfterAKillIsBoundedByBytes(t *testing.T) {
 	for logOf(s).Appended() < commitlog.MaxFlushBytes {
 		put(t, s, m)
 	}
+	eventually(t, "a flush of the log", func() bool { return logOf(s).Flushed() > 0 })
+	noErrors(t, logOf(s).Flush()) // background flushes leave out the last records
 	durable := logOf(s).Appended()
 	eventually(t, "a checkpoint that covers the log", func() bool {
 		p := checkpointNow(t, s).Positions

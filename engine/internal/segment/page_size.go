@@ -6,10 +6,14 @@ import (
 	"time"
 )
 
-// The kernel writes a huge page only as a whole, so a flush waits until the writer has left its
-// page. Huge pages are turned on once a flush covers hugePagesOn of them. The wait is then a tenth
-// of the flush interval. They are turned off when a flush covers fewer than hugePagesOff.
-const hugePagesOn, hugePagesOff = 10, 8
+// The kernel writes a huge page only as a whole, so a page should be full before the flush interval
+// ends. Huge pages are turned on once the writer fills hugePagesOn of them per interval, and off
+// below hugePagesOff.
+const hugePagesOn, hugePagesOff = 3, 2
+
+// If the kernel provides no huge pages, asking for one faults in 2 MiB of small pages without a
+// pause. The writer must be this many times faster for that to pay.
+const noHugePagesFactor = 4
 
 // kernelWritebackTime is about how long the kernel lets a page stay dirty if nothing flushes it.
 const kernelWritebackTime = 5 * time.Second
@@ -26,11 +30,11 @@ type pageSize struct {
 
 // choose selects huge or small pages for the write rate, and reports whether the choice has
 // changed. The kernel writes a huge page only as a whole, so huge pages pay off only if the writer
-// fills many of them between flushes.
+// fills several of them per flush interval.
 //
 // For the same reason, a slow writer should use pwrite where the mapping already has huge pages.
 // choose sets the log offset up to which it does so; see Window.ShouldBypassMapping.
-func (p *pageSize) choose(rate *writeRate) (changed bool) {
+func (p *pageSize) choose(rate *writeRate, hugePagesFail bool) (changed bool) {
 	if rate.slow() {
 		p.bypassEndOffset.Store(p.hugeEndOffset) // use pwrite until the writer is past the existing huge pages
 	} else {
@@ -38,6 +42,9 @@ func (p *pageSize) choose(rate *writeRate) (changed bool) {
 	}
 	flushInterval := min(p.flushEvery, kernelWritebackTime)
 	hugePagesPerFlush := rate.bytesPerSecond * flushInterval.Seconds() / hugePageBytes
+	if hugePagesFail {
+		hugePagesPerFlush /= noHugePagesFactor
+	}
 	wasHuge := p.huge
 	if wasHuge { // the threshold for switching off is lower, which keeps the choice stable
 		p.huge = hugePagesPerFlush >= hugePagesOff
@@ -77,7 +84,7 @@ func (w *Window) updateAdvice(tail *File) (tooSlowForHugePages bool) {
 	o := w.queue.opt
 	sizeFollowsRate := o.WriteAdvice == AdviseHugePage && !o.preparesWholeFile()
 	if sizeFollowsRate {
-		changed := w.pages.choose(&w.writer)
+		changed := w.pages.choose(&w.writer, o.OptionalCalls.neverWorks(HugePages))
 		if changed {
 			w.advisedTo = 0 // advise all files again
 		}

@@ -115,18 +115,23 @@ func followsTheWriteRate(t *testing.T) {
 		flushEvery time.Duration
 		ahead      int64 // strides, including the writer's
 		huge       bool
+		noHugePages bool // the kernel provides none
 	}{
-		{100 << 10, time.Second, 0, false},
-		{2 << 20, time.Second, 0, false},
-		{10 << 20, time.Second, 3, false},
-		{28 << 20, time.Second, 5, true},
-		{28 << 20, time.Second / 2, 3, false},
-		{1 << 30, time.Second / 2, 6, true},
+		{rate: 100 << 10, flushEvery: time.Second},
+		{rate: 2 << 20, flushEvery: time.Second},
+		{rate: 10 << 20, flushEvery: time.Second / 2, ahead: 3},
+		{rate: 28 << 20, flushEvery: time.Second / 2, ahead: 5, huge: true},
+		{rate: 28 << 20, flushEvery: time.Second / 2, ahead: 3, noHugePages: true},
+		{rate: 28 << 20, flushEvery: time.Second / 10, ahead: 3},
+		{rate: 1 << 30, flushEvery: time.Second / 2, ahead: 6, huge: true},
 	} {
 		o, _ := newOptions()
 		o.FileBytes, o.Populate, o.PopulateWindowBytes = 32*StrideBytes, PopulateWindow, 6*StrideBytes
 		o.Mapper, o.Disk = lazyMapper{}, OSDisk{}
 		o.WriteAdvice = AdviseHugePage
+		for range 20 {
+			o.OptionalCalls.recordEffect(HugePages, !c.noHugePages)
+		}
 		w, now := windowOf(t, o, c.flushEvery), start
 		for range 20 {
 			w.queue.Last().Publish(StrideBytes)
