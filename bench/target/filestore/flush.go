@@ -9,12 +9,15 @@ import (
 const (
 	flushInterval  = 500 * time.Millisecond
 	writeBackBytes = 2 << 20
+	flushSpacing   = 4 // small flushes begin this many times their duration apart
 )
 
 // flushLoop flushes the log periodically and after each full file, until l.grown is closed. In
-// between, it has the kernel write new data, so that reads never queue behind one large flush.
+// between, it flushes every writeBackBytes, so that reads never queue behind one large flush. If the
+// disk is too slow for that, it only has the kernel write them.
 func (l *log) flushLoop() {
 	ticks := time.Tick(flushInterval)
+	var restUntil time.Time
 	for {
 		// The next put reports the errors of these flushes.
 		select {
@@ -26,6 +29,11 @@ func (l *log) flushLoop() {
 				return
 			}
 			segments, end := l.state()
+			if began := time.Now(); began.After(restUntil) {
+				_ = l.flush(end)
+				restUntil = began.Add(flushSpacing * time.Since(began))
+				continue
+			}
 			last := segments[len(segments)-1]
 			_ = l.flush(last.start)
 			// Leave out the piece that is being appended to, which would be written twice.
