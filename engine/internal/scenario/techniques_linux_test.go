@@ -26,23 +26,30 @@ func TestTechniques_AgreeWithTheKernelAboutHugePages(t *testing.T) {
 	s := openStore(t, dir, small(Options{CommitLogFileBytes: 16 << 20, WarmUp: true}))
 	put(t, s, newMessage("t", 0, "body"))
 	settled(t, s)
+	got := techniquesOf(s)[TechniqueHugePages]
 	maps, err := os.ReadFile("/proc/self/smaps")
 	if err != nil {
 		t.Fatal(err)
 	}
 	// A new file has no name when it is mapped, so the kernel may list it by its number.
 	parent := regexp.QuoteMeta(filepath.Base(filepath.Dir(dir)))
-	mapped := regexp.MustCompile(parent + `.*/commitlog/(?s:.*?)FilePmdMapped: +(\d+)`).FindSubmatch(maps)
+	mapped := regexp.MustCompile(parent+`.*/commitlog/(?s:.*?)FilePmdMapped: +(\d+)`).FindAllSubmatch(maps, -1)
 	if mapped == nil {
 		t.Skip("this system does not show which pages are huge")
 	}
-	got := techniquesOf(s)[TechniqueHugePages]
-	truthful := string(mapped[1]) != "0"
+	// The answer covers the current and the next file. With little memory, they may differ.
+	some, all := false, true
+	for _, file := range mapped {
+		t.Logf("a file has %s KiB in huge pages", file[1])
+		some = some || string(file[1]) != "0"
+		all = all && string(file[1]) == "16384"
+	}
+	truthful := some
 	if !got.InEffect {
-		truthful = got.Reason != "" && got.Remedy != "" && string(mapped[1]) != "16384"
+		truthful = !all && got.Reason != "" && got.Remedy != ""
 	}
 	if got.Worked+got.Failed == 0 || !truthful {
-		t.Errorf("got %+v, with %s KiB in huge pages", got, mapped[1])
+		t.Errorf("got %+v", got)
 	}
 }
 
