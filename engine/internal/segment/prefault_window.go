@@ -71,7 +71,8 @@ func (w *Window) Step(now time.Time) (int, error) {
 	tooSlowForHugePages := w.updateAdvice(tail)
 	if tooSlowForHugePages {
 		w.sizeBytes = min(w.sizeBytes, smallWindowBytes)
-		requestBytes := max(alignDown(w.sizeBytes, StrideBytes), minWindowBytes)
+		// Cover all the strides that end within the window, because those will be prefaulted.
+		requestBytes := max(alignDown(w.endOffset()-writerStrideOffset, StrideBytes), minWindowBytes)
 		w.requestSmallPages(writerStrideOffset + requestBytes)
 	}
 

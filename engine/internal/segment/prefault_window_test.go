@@ -111,10 +111,10 @@ func TestWindow_FollowsTheWriteRate(t *testing.T) { synctest.Test(t, followsTheW
 
 func followsTheWriteRate(t *testing.T) {
 	for _, c := range []struct {
-		rate       int64
-		flushEvery time.Duration
-		ahead      int64 // strides, including the writer's
-		huge       bool
+		rate        int64
+		flushEvery  time.Duration
+		ahead       int64 // strides, including the writer's
+		huge        bool
 		noHugePages bool // the kernel provides none
 	}{
 		{rate: 100 << 10, flushEvery: time.Second},
@@ -142,6 +142,26 @@ func followsTheWriteRate(t *testing.T) {
 			t.Errorf("%+v: %d strides are populated, huge pages %v", c, ahead, w.pages.huge)
 		}
 	}
+}
+
+// Prefaulting a small page that is not cached takes a major fault of its own.
+func TestWindow_RequestsSmallPagesBeforeItPrefaultsThem(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o, _ := newOptions()
+		o.FileBytes, o.Populate, o.PopulateWindowBytes = 16*StrideBytes, PopulateWindow, 6*StrideBytes
+		o.Mapper, o.Disk, o.WriteAdvice = lazyMapper{}, OSDisk{}, AdviseHugePage
+		w, now := windowOf(t, o, time.Second/2), start
+		for range 20 { // 5 MiB/s, seen at every quarter of a stride
+			w.queue.Last().Publish(StrideBytes / 4)
+			now = now.Add(time.Second / 10)
+			if w.drain(t, now); w.populatedTo > w.requestedTo {
+				t.Fatalf("prefaulted up to %d, but requested only up to %d", w.populatedTo, w.requestedTo)
+			}
+		}
+		if w.populatedTo <= w.writer.offset+StrideBytes {
+			t.Errorf("prefaulted up to %d, with the writer at %d", w.populatedTo, w.writer.offset)
+		}
+	})
 }
 
 // A writer bypasses the mapping only while it is slow and within the huge pages that a burst has
