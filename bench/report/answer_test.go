@@ -11,22 +11,25 @@ import (
 )
 
 func TestAnswer_OpensWithTheLargestClearGainsAndLosses(t *testing.T) {
-	tables := analyze(t, oneLoad(6, threeStores[:2]...))
-	rows := tables[0].Comparison.Rows
-	for i, ratio := range []float64{1 / 2.0, 1 / 3.0, 1 / 9.0, 5, 4, 8, 1 / 1.5, 1.6} { // the last two are a client's
-		cell := &rows[i].Cells[1]
-		cell.Ratio.Value, cell.Verdict = ratio, compare.Better
-		if ratio > 1 {
-			cell.Verdict = compare.Worse
+	// With many configurations, only the gain inside the store is left to the overview.
+	for count, want := range map[int]string{2: "3.0× 5.0× 1.5× 1.6×", 8: "1.5× 1.6× 5.0×"} {
+		tables := analyze(t, oneLoad(6, eightStores()[:count]...))
+		rows := tables[0].Comparison.Rows
+		for i, ratio := range []float64{1 / 2.0, 1 / 3.0, 1 / 9.0, 5, 4, 8, 1 / 1.5, 1.6} { // the last two are a client's
+			cell := &rows[i].Cells[1]
+			cell.Ratio.Value, cell.Verdict = ratio, compare.Better
+			if ratio > 1 {
+				cell.Verdict = compare.Worse
+			}
 		}
-	}
-	rows[2].Cells[1].Verdict, rows[5].Cells[1].Verdict = compare.Inconclusive, compare.TooFewValues
-	first, _, _ := strings.Cut(render(t, wide.Text, tables), "\n")
-	if got := strings.Join(factorPattern.FindAllString(first, -1), " "); got != "3.0× 5.0× 1.5× 1.6×" {
-		t.Errorf("got the factors %s in %q", got, first)
-	}
-	if top, _, _ := strings.Cut(html(t, tables), "<svg"); !strings.Contains(top, first) {
-		t.Errorf("the page does not open with %q", first)
+		rows[2].Cells[1].Verdict, rows[5].Cells[1].Verdict = compare.Inconclusive, compare.TooFewValues
+		first, _, _ := strings.Cut(render(t, wide.Text, tables), "\n")
+		if got := strings.Join(factorPattern.FindAllString(first, -1), " "); got != want {
+			t.Errorf("got the factors %s in %q, want %s", got, first, want)
+		}
+		if top, _, _ := strings.Cut(html(t, tables), "<svg"); !strings.Contains(top, first) {
+			t.Errorf("the page does not open with %q", first)
+		}
 	}
 }
 

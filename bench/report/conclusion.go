@@ -71,8 +71,8 @@ func versus(c *compare.Comparison, side int) string {
 	return sideName(c.Sides[side]) + " vs " + sideName(c.Sides[0])
 }
 
-// maxDetailedSides is the most sides for which a conclusion covers both the store and the client.
-// With more, it would push the overview off the screen.
+// maxDetailedSides is the most sides for which a conclusion gives the gain inside the store next to
+// that of a client. With more, it would push the overview off the screen.
 const maxDetailedSides = 4
 
 // sideConclusion gives the largest gain and the largest loss of a side, first inside the store and
@@ -104,6 +104,9 @@ func sideConclusion(c *compare.Comparison, side int) string {
 		return text + nothing + "."
 	case inStore == "" || forClient != "" && len(c.Sides) > maxDetailedSides:
 		text += "clients see " + forClient + "."
+		if _, loss := compare.Extremes(store, side, estimates); loss != nil {
+			text += " Inside the store, " + storePhrase(loss.Statistic, latencyScale.formatEstimate(loss.Cells[side].Ratio)) + "."
+		}
 	case anyCell(client, counts):
 		text += "inside the store, " + inStore + ". Clients see " + cmp.Or(forClient, nothing) + "."
 	default:
