@@ -7,6 +7,7 @@ import (
 	"github.com/google/pprof/profile"
 
 	"commitlab/bench/internal/calltrace"
+	"commitlab/bench/machine/host"
 )
 
 // Threshold is the duration above which a call is slow and a wait is a stall. A trace may use a
@@ -65,6 +66,10 @@ type Explanation struct {
 	// IOLimit describes the I/O limits of the process's cgroup and its parents, such as
 	// "8:0 rbps=1048576". It is empty if there are none. They need not have been reached.
 	IOLimit string `json:"-"`
+	// JVM reports whether the process is a HotSpot JVM.
+	JVM bool `json:"-"`
+	// Volume is the disk from which a watched process has mapped the most bytes. It may be zero.
+	Volume host.Volume `json:"-"`
 	// Unseen has a sentence for each source that could not be read, such as the counters of a JVM.
 	Unseen []string `json:"-"`
 	// Profile has the lost time by stack, with the labels "operation" and "cause".

@@ -144,6 +144,7 @@ func (t *tracer) explanation() *Explanation {
 	if len(t.timeline.quotas.releases) > 0 && len(t.tally.machinePeriods[Quota]) == 0 {
 		e.Unseen = append(e.Unseen, "A CPU quota throttled the cgroup, but no single stop exceeded the threshold.")
 	}
+	e.JVM = t.jvm.isJVM || t.jvm.file != nil
 	if t.jvm.isJVM && t.jvm.file == nil {
 		e.Unseen = append(e.Unseen, "The JVM shares no counters, as with -XX:+PerfDisableSharedMem,"+
 			" so its pauses are estimated from the activity of its threads.")

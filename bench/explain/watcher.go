@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/prometheus/procfs"
+
+	"commitlab/bench/machine/host"
 )
 
 // A Watcher traces a process that is already running. It changes nothing in that process, and its
@@ -69,6 +71,7 @@ func (w *Watcher) Name() string { return w.initialStat.Comm }
 func (w *Watcher) Wait(ctx context.Context) *Explanation {
 	children := make(map[int]string)
 	w.findChildren(children)
+	volume := host.MappedVolume(w.process.PID)
 	exited := false
 	for !exited && ctx.Err() == nil {
 		select {
@@ -79,7 +82,7 @@ func (w *Watcher) Wait(ctx context.Context) *Explanation {
 	}
 	w.tracer.stop()
 	e := w.tracer.explanation()
-	e.Exited = exited
+	e.Exited, e.Volume = exited, volume
 	w.findChildren(children)
 	if len(children) > 0 {
 		e.Unseen = append(e.Unseen, describeChildren(children))

@@ -1,17 +1,18 @@
 package report
 
 import (
+	"fmt"
 	"strings"
 
 	"commitlab/bench/explain"
+	"commitlab/bench/internal/human"
+	"commitlab/bench/machine/host"
 )
 
 // remedies says in Markdown what to try against each cause. To copy them to the table in
 // bench/REFERENCE.md, run go test ./bench/report -run Readme -update.
 var remedies = map[explain.Cause]string{
-	explain.FaultRead: "Add memory, or read less old data. " +
-		"In RocketMQ, try `dataReadAheadEnable=false`. " +
-		"In the Go store, set `coldRead=direct`.",
+	explain.FaultRead: "Add memory, or read less old data. In the Go store, set `coldRead=direct`.",
 	explain.Writeback: "Flush less often, or use a faster disk.",
 	explain.PageLock:  "Add memory. Check why the other threads stalled.",
 	explain.Journal: "If the file system is ext4, try XFS. " +
@@ -56,3 +57,22 @@ var remedies = map[explain.Cause]string{
 
 // remedyFor returns the remedy for a cause as plain text.
 func remedyFor(cause explain.Cause) string { return strings.ReplaceAll(remedies[cause], "`", "") }
+
+// readAheadRemedy says how to lower the read-ahead of a watched process's disk, if that is large and
+// the cause is a read in a page fault. Otherwise it returns nothing.
+func readAheadRemedy(e *explain.Explanation, cause explain.Cause) []string {
+	v := e.Volume
+	if v.ReadAheadKiB <= host.MaxReadAheadKiB || cause != explain.FaultRead && cause != explain.SafepointFault {
+		return nil
+	}
+	// A file keeps the read-ahead that its disk had when it was opened.
+	sentences := []string{
+		fmt.Sprintf("Disk %s has a read-ahead of %s, so one fault can read that much. "+
+			"Lower it with this command, and then restart the process:", v.Device, human.Size(v.ReadAheadKiB<<10)),
+		"echo 128 > /sys/" + v.ReadAheadFile,
+	}
+	if e.JVM {
+		sentences = append(sentences, "If you cannot change the disk, set dataReadAheadEnable=false in RocketMQ.")
+	}
+	return sentences
+}

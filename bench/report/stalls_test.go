@@ -15,6 +15,7 @@ import (
 	pprof "github.com/google/pprof/profile"
 
 	"commitlab/bench/explain"
+	"commitlab/bench/machine/host"
 )
 
 // addStalls records count stalls of the same length.
@@ -125,6 +126,29 @@ func TestConclusion_BlamesWhatDelaysRequestsMost(t *testing.T) {
 				t.Errorf("want the I/O limit only if disk waits lead: %s", text)
 			}
 		})
+	}
+}
+
+func TestStalls_AdviseALowerReadAheadOnlyIfItIsLargeAndFaultsLead(t *testing.T) {
+	const file, setting = "block/sdx/queue/read_ahead_kb", "dataReadAheadEnable"
+	for _, c := range []struct {
+		cause                 explain.Cause
+		readAheadKiB          uint64
+		jvm                   bool
+		wantFile, wantSetting bool
+	}{
+		{cause: explain.FaultRead, readAheadKiB: 4096, jvm: true, wantFile: true, wantSetting: true},
+		{cause: explain.FaultRead, readAheadKiB: 4096, wantFile: true},
+		{cause: explain.FaultRead, readAheadKiB: 128, jvm: true},
+		{cause: explain.Journal, readAheadKiB: 4096, jvm: true},
+	} {
+		e := &explain.Explanation{Duration: 10 * time.Second, JVM: c.jvm,
+			Volume: host.Volume{Device: "sdx", ReadAheadKiB: c.readAheadKiB, ReadAheadFile: file}}
+		addStalls(e, "PullMessageThre", c.cause, "", 5000, 5)
+		text := stallsText(t, 80, Traced{Config: "server", Explanation: e})
+		if strings.Contains(text, file) != c.wantFile || strings.Contains(text, setting) != c.wantSetting {
+			t.Errorf("%+v: got\n%s", c, text)
+		}
 	}
 }
 

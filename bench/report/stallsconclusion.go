@@ -25,11 +25,13 @@ func stallsConclusion(traced []Traced) (sentences []string) {
 		blamed = result.AppendNew(blamed, causes...)
 	}
 	for _, cause := range blamed {
-		remedy := remedyFor(cause)
 		if traced[0].Run != nil { // a study's conclusion has several causes
-			remedy = fmt.Sprintf("For %q: %s", cause, remedy)
+			advice = append(advice, fmt.Sprintf("For %q: %s", cause, remedyFor(cause)))
+		} else if specific := readAheadRemedy(traced[0].Explanation, cause); specific != nil {
+			advice = append(advice, specific...)
+		} else {
+			advice = append(advice, remedyFor(cause))
 		}
-		advice = append(advice, remedy)
 	}
 	return append(sentences, advice...)
 }

@@ -18,3 +18,6 @@ func CPUQuota() Quota { return Quota{} }
 
 // VolumeOf returns only the path on systems other than Linux.
 func VolumeOf(dir string) Volume { return Volume{Path: dir} }
+
+// MappedVolume returns the zero Volume on systems other than Linux.
+func MappedVolume(int) Volume { return Volume{} }

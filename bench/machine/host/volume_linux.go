@@ -25,6 +25,30 @@ func VolumeOf(dir string) Volume {
 	return f.Dir
 }
 
+// MappedVolume describes the disk from which a process has mapped the most bytes, even if the process
+// is in a container. It leaves the path and the sizes unset. The result is zero if no disk is known.
+func MappedVolume(pid int) (largest Volume) {
+	process, err := procfs.NewProc(pid)
+	if err != nil {
+		return Volume{}
+	}
+	mappings, _ := process.ProcMaps() // both are empty if the process has ended
+	mounts, _ := process.MountInfo()
+	bytesByDevice := map[string]uintptr{}
+	for _, m := range mappings {
+		bytesByDevice[deviceNumber(m.Dev)] += m.EndAddr - m.StartAddr
+	}
+	var mostBytes uintptr
+	for _, m := range mounts {
+		if s, ok := new(Facts).newSource(); ok && bytesByDevice[m.MajorMinorVer] > mostBytes {
+			if s.readMount(m); !s.Dir.InMemory() {
+				largest, mostBytes = s.Dir, bytesByDevice[m.MajorMinorVer]
+			}
+		}
+	}
+	return largest
+}
+
 // readVolume collects facts about the file system and the block device that hold dir.
 func (s *source) readVolume(dir string) {
 	var st unix.Stat_t
@@ -47,12 +71,18 @@ func (s *source) readVolume(dir string) {
 		s.recordUnknown("volume", fmt.Errorf("cannot find the mount that contains %s", dir))
 		return
 	}
+	s.readMount(m)
+}
+
+// readMount collects facts about a mounted file system and its block device.
+func (s *source) readMount(m *procfs.MountInfo) {
 	s.Dir.FileSystem = m.FSType
 	s.Dir.MountPoint = m.MountPoint
 	s.Dir.Source = m.Source
 	s.Dir.MountOptions = mountOptions(m)
 	s.readDevice(m.MajorMinorVer)
 	if s.Dir.Device == "" { // a btrfs mount has a virtual device number, so try the mount's source
+		var st unix.Stat_t
 		err := unix.Stat(m.Source, &st)
 		if err == nil && st.Mode&unix.S_IFMT == unix.S_IFBLK {
 			s.readDevice(deviceNumber(uint64(st.Rdev)))

@@ -3,6 +3,7 @@ package host
 import (
 	"encoding/binary"
 	"fmt"
+	"os"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -62,5 +63,26 @@ func mountFragmented(t *testing.T) string {
 func TestCollect_CountsFreeSpaceInFragments(t *testing.T) {
 	if v := Collect(mountFragmented(t)).Dir; v.TotalBytes != 1000*4096 || v.AvailableBytes != 400*4096 {
 		t.Errorf("%d of %d bytes are available, want %d of %d", v.AvailableBytes, v.TotalBytes, 400*4096, 1000*4096)
+	}
+}
+
+func TestMappedVolume_IsTheDiskOfTheLargestMapping(t *testing.T) {
+	dir := t.TempDir()
+	want := VolumeOf(dir)
+	if want.Device == "" {
+		t.Skip("the temporary directory has no visible block device")
+	}
+	f, err := os.CreateTemp(dir, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	mapping, err := unix.Mmap(int(f.Fd()), 0, 1<<30, unix.PROT_READ, unix.MAP_SHARED)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer unix.Munmap(mapping)
+	if got := MappedVolume(os.Getpid()); got.Device != want.Device || got.ReadAheadFile != want.ReadAheadFile {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
