@@ -33,7 +33,7 @@ func (s *Session) loop(ctx context.Context, act func(now time.Duration) (next ti
 		}
 		if s.idle() && !s.retention.deleting() {
 			s.lastProgressAt = now // the timeout does not run while the store has no work
-		} else if now-s.lastProgressAt > s.plan.Timeout {
+		} else if now-s.lastProgressAt > s.timeout() {
 			return s.hungError()
 		}
 		if err := s.store.Exchange(min(next-s.now(), maxWait), receive); err != nil {
@@ -41,6 +41,15 @@ func (s *Session) loop(ctx context.Context, act func(now time.Duration) (next ti
 		}
 	}
 	return ctx.Err()
+}
+
+// timeout returns how long the store may make no progress. A JVM gets more time to open its store,
+// because a broker starts slowly on a busy machine.
+func (s *Session) timeout() time.Duration {
+	if isStartingJVM := s.plan.Program.WarmUp > 0 && s.run.Store.Name == ""; isStartingJVM {
+		return 6 * s.plan.Timeout
+	}
+	return s.plan.Timeout
 }
 
 // idle reports whether the store has finished the work that it was given: every request is
@@ -63,7 +72,7 @@ func (s *Session) idle() bool {
 // hungError returns the error for a store that has made no progress within the timeout.
 func (s *Session) hungError() error {
 	err := fmt.Errorf("%w: no progress for %v, with %d requests unanswered and %d appends not dispatched",
-		errHung, s.plan.Timeout, s.requests.inFlight, s.ledger.undispatchedPuts)
+		errHung, s.timeout(), s.requests.inFlight, s.ledger.undispatchedPuts)
 	if s.lastRefusal != "" {
 		err = fmt.Errorf("%w; its last error was: %s", err, s.lastRefusal)
 	}
