@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"commitlab/bench/internal/rocketmq"
+	"commitlab/bench/result"
 	"commitlab/bench/target/brokerconf"
 	"commitlab/bench/workload"
 )
@@ -62,3 +63,21 @@ func confSettings(c Config, w workload.Spec) (settings map[string]string, notes 
 	}
 	return settings, notes, nil
 }
+
+// priceNotes says what RocketMQ's settings cost beyond the latencies in the result.
+func priceNotes(c result.Config, w workload.Spec) (notes []string) {
+	hasPool := c.Set["transientStorePoolEnable"] == "true"
+	syncs := c.Set["flushDiskType"] == "SYNC_FLUSH" || c.Set["flushDiskType"] == "" && w.Sync
+	if hasPool && !syncs {
+		notes = append(notes, c.Name+": a crash of the process can lose acknowledged messages")
+	}
+	if hasPool && w.Memory > 0 {
+		notes = append(notes, c.Name+": its buffers do not count against the memory limit")
+	}
+	if c.Set["warmMapedFileEnable"] == "true" && w.Memory > 0 {
+		notes = append(notes, c.Name+": its locked files count against the memory limit")
+	}
+	return notes
+}
+
+func isWholeBroker(c result.Config) bool { return c.Base == rocketmq.Broker || c.Target != "" }

@@ -33,6 +33,8 @@ type Config struct {
 	Target string `yaml:"target"`
 	// Set overrides settings of the store.
 	Set map[string]string `yaml:"set"`
+
+	repeats string // the name to which SelectConfigs has added a number, if it has
 }
 
 // Command is a program and its arguments. A study file gives it as a list, or as one string that is
@@ -112,6 +114,7 @@ func (s *Spec) SelectConfigs(words []string) {
 		c := s.configNamed(word)
 		count[c.Name]++
 		if count[c.Name] > 1 {
+			c.repeats = c.Name
 			c = c.renamed(fmt.Sprintf("%s-%d", c.Name, count[c.Name]))
 		}
 		selected = append(selected, c)
@@ -145,7 +148,8 @@ func (c Config) WithSettings(settings []string) (Config, error) {
 			return c, fmt.Errorf("got %q, want KEY=VALUE", setting)
 		}
 		set[key] = value
-		c = c.renamed(safeName(c.Name + "+" + setting))
+		c = c.renamed(safeName(cmp.Or(c.repeats, c.Name) + "+" + setting))
+		c.repeats = ""
 	}
 	c.Set = set
 	return c, nil
@@ -211,15 +215,20 @@ func (c Config) resolve(w workload.Spec) (resolved result.Config, notes []string
 		note := c.Name + ": the broker's own memory, flush mode and retention apply, not the workload's"
 		return resolved, []string{note}, c.checkTarget()
 	}
-	var confErr error
 	if c.Conf != "" {
-		resolved.Set, notes, confErr = confSettings(c, w)
+		resolved.Set, notes, err = confSettings(c, w)
 	}
-	if base, err := findBase(resolved.Base); err == nil { // an unknown base is reported later, by Program
-		resolved.Doc = base.Doc
-	}
+	base, _ := findBase(resolved.Base) // an unknown base is reported later, by Program
+	resolved.Doc = base.Doc
 	resolved.RequiredFeatures = requiredTechniques(resolved)
-	return resolved, notes, confErr
+	if err != nil || base.kind != javaStore {
+		return resolved, notes, err
+	}
+	defaults, err := rocketmq.Check(base.Name, c.Set)
+	for _, setting := range defaults {
+		notes = append(notes, setting+" is RocketMQ's default")
+	}
+	return resolved, append(notes, priceNotes(resolved, w)...), err
 }
 
 // check returns an error if the name of c is invalid, or if its fields contradict each other or

@@ -48,6 +48,9 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 	p.Disks, disksErr = parseDisks(s.Disks)
 	p.Notes = slices.Clone(w.Notes)
 	configsErr := s.planConfigs(&p, w)
+	if slices.ContainsFunc(p.Configs, isWholeBroker) { // its dispatch latency cannot be measured
+		p.ExtraMetrics = result.AppendNew(slices.Clone(p.ExtraMetrics), result.EndToEnd)
+	}
 	machineErr := s.planMachine(&p, w)
 	checkLocking(&p)
 	return p, errors.Join(workloadErr, disksErr, checkName(s.Name), CheckBlocks(p.Blocks), machineErr,

@@ -163,4 +163,7 @@ func TestConfig_WithNamesTheSettingsAndKeepsTheBase(t *testing.T) {
 		conf.Name != "broker.conf" || conf.baseName() != "broker" {
 		t.Errorf("got %+v", s.Configs)
 	}
+	if changed, err := again.WithSettings([]string{"a=1", "b=2"}); err != nil || changed.Name != "tuned+a=1+b=2" {
+		t.Errorf("got %q, %v; want a name without the number", changed.Name, err)
+	}
 }

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"commitlab/bench/target"
+	"commitlab/bench/target/brokerconf"
 	"commitlab/bench/workload"
 )
 
@@ -56,11 +57,11 @@ const defaultJVMFlags = "-Xms512m -Xmx512m -XX:+UseG1GC -XX:+AlwaysPreTouch -XX:
 // without a broker accepts only the store's keys. The store refuses to open if a key is unknown or
 // would have no effect. The values of the mappedFileSize keys may have a unit, as in 64MiB.
 func Program(ctx context.Context, config string, overrides map[string]string) (target.Program, error) {
-	i := slices.IndexFunc(Configs, func(c Config) bool { return c.Name == config })
-	if i < 0 {
-		return target.Program{}, fmt.Errorf("RocketMQ has no configuration %q; see loadgen list", config)
+	c, err := findConfig(config)
+	if err != nil {
+		return target.Program{}, err
 	}
-	settings, err := brokerSettings(config, overrides)
+	settings, err := c.brokerSettings(overrides)
 	if err != nil {
 		return target.Program{}, err
 	}
@@ -69,12 +70,12 @@ func Program(ctx context.Context, config string, overrides map[string]string) (t
 	if err != nil {
 		return target.Program{}, err
 	}
-	script, err := build(ctx, Configs[i].generation)
+	script, err := build(ctx, c.generation)
 	if err != nil {
 		return target.Program{}, err
 	}
 	return target.Program{
-		Command:      []string{script, Configs[i].generation, Configs[i].command},
+		Command:      []string{script, c.generation, c.command},
 		Env:          []string{"JAVA_OPTIONS=" + jvmFlags},
 		Settings:     settings,
 		StartupBytes: startup,
@@ -82,17 +83,33 @@ func Program(ctx context.Context, config string, overrides map[string]string) (t
 	}, nil
 }
 
+func findConfig(name string) (Config, error) {
+	i := slices.IndexFunc(Configs, func(c Config) bool { return c.Name == name })
+	if i < 0 {
+		return Config{}, fmt.Errorf("RocketMQ has no configuration %q; see loadgen list", name)
+	}
+	return Configs[i], nil
+}
+
+func (c Config) version() brokerconf.Version {
+	v, _ := brokerconf.ParseVersion(c.generation) // accepts every generation
+	return v
+}
+
 // brokerSettings converts the overrides to broker.conf settings, with file sizes in bytes. It omits
-// "jvm", which holds the JVM's flags. If config is [Broker], the keys that the lab sets itself are
-// rejected.
-func brokerSettings(config string, overrides map[string]string) (map[string]string, error) {
+// "jvm", which holds the JVM's flags. It rejects the keys that the lab sets itself or does not run.
+func (c Config) brokerSettings(overrides map[string]string) (map[string]string, error) {
 	settings := maps.Clone(overrides)
 	delete(settings, "jvm")
 	for name, value := range settings {
-		if config == Broker && LabOverrides(name) {
-			return nil, fmt.Errorf("setting %s cannot be set: the lab chooses a broker's %s", name, OverriddenKinds)
-		}
-		if strings.HasPrefix(name, "mappedFileSize") {
+		switch {
+		case LabOverrides(name):
+			return nil, fmt.Errorf("setting %s cannot be set: the lab chooses RocketMQ's %s", name, OverriddenKinds)
+		case c.Name != Broker && name == "flushDiskType":
+			return nil, fmt.Errorf("setting %s: set sync in the workload, or use the configuration %s", name, Broker)
+		case c.Name != Broker && c.version().NeedsBroker(name):
+			return nil, fmt.Errorf("setting %s: only a whole broker reads it; use the configuration %s", name, Broker)
+		case strings.HasPrefix(name, "mappedFileSize"):
 			n, err := workload.ParseBytes(value)
 			if err != nil {
 				return nil, fmt.Errorf("setting %s: %w", name, err)
@@ -101,6 +118,25 @@ func brokerSettings(config string, overrides map[string]string) (map[string]stri
 		}
 	}
 	return settings, nil
+}
+
+// Check returns an error if a user's overrides for one of Configs would not work as written. It needs
+// no Java. The result lists the overrides that only repeat a default, as KEY=VALUE.
+func Check(config string, overrides map[string]string) (defaults []string, err error) {
+	c, err := findConfig(config)
+	if err != nil {
+		return nil, err
+	}
+	settings, err := c.brokerSettings(overrides)
+	if err != nil || len(settings) == 0 {
+		return nil, err
+	}
+	for _, key := range slices.Sorted(maps.Keys(settings)) {
+		if c.version().IsDefault(key, settings[key]) {
+			defaults = append(defaults, key+"="+overrides[key])
+		}
+	}
+	return defaults, brokerconf.CheckOverrides(c.version(), settings)
 }
 
 // OverriddenKinds says in words what LabOverrides matches.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"flag"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -61,8 +62,6 @@ func TestJava_RejectsSettingsWithoutEffect(t *testing.T) {
 	for _, c := range []struct{ config, workload, key, value string }{
 		{"rocketmq", "async", "storeType", "defaultRocksDB"},       // only a broker reads it
 		{Broker, "async", "waitTimeMillisInSendQueue", "500"},      // misspelt
-		{"rocketmq-4", "async", "fileReservedTime", "1"},           // the generator deletes files
-		{"rocketmq-4", "async", "haListenPort", "1"},               // the lab sets it
 		{"rocketmq-4", "async", "syncFlushTimeout", "1s"},          // not a number
 		{"rocketmq-4", "sync", "transientStorePoolEnable", "true"}, // 4.x turns it off
 	} {
@@ -92,5 +91,40 @@ func TestStartupBytes_CoverTheHeapAndThePool(t *testing.T) {
 	}
 	if _, err := startupBytes("-server", nil); err == nil {
 		t.Error("flags without a heap size are accepted")
+	}
+}
+
+func TestCheck_RejectsWrongSettingsAndNamesTheWayOut(t *testing.T) {
+	for _, c := range []struct{ config, settings, want string }{
+		{"rocketmq", "warmMappedFileEnable=true", "warmMapedFileEnable=true"},
+		{Broker, "warmMappedFileEnable=false", "warmMapedFileEnable=false"},
+		{"rocketmq", "nonsense=", "nonsense"},
+		{"rocketmq", "sendMessageThreadPoolNums=16", Broker},
+		{"rocketmq", "flushDiskType=SYNC_FLUSH", "sync"},
+		{"rocketmq", "dataReadAheadEnable=off", "dataReadAheadEnable"},
+		{"rocketmq", "writeWithoutMmap=true warmMapedFileEnable=true", "writeWithoutMmap"},
+		{Broker, "transientStorePoolEnable=true transientStorePoolSize=1", "transientStorePoolSize"},
+		{"rocketmq-4", "writeWithoutMmap=true", "writeWithoutMmap"},
+		{"rocketmq-4", "fileReservedTime=1", "fileReservedTime"},
+		{"rocketmq-4", "syncFlushTimeout=1s", "syncFlushTimeout"},
+	} {
+		set := map[string]string{}
+		for setting := range strings.FieldsSeq(c.settings) {
+			key, value, _ := strings.Cut(setting, "=")
+			set[key] = value
+		}
+		if _, err := Check(c.config, set); err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s with %s: got %v, want an error with %s", c.config, c.settings, err, c.want)
+		}
+	}
+}
+
+func TestCheck_ListsTheDefaultsAmongValidSettings(t *testing.T) {
+	defaults, err := Check(Broker, map[string]string{
+		"jvm": "-Xmx1g", "mappedFileSizeConsumeQueue": "1MiB", "flushDiskType": "SYNC_FLUSH",
+		"sendMessageThreadPoolNums": "16", "useReentrantLockWhenPutMessage": "true",
+	})
+	if err != nil || !slices.Equal(defaults, []string{"useReentrantLockWhenPutMessage=true"}) {
+		t.Errorf("got %q, %v", defaults, err)
 	}
 }

@@ -132,6 +132,7 @@ func TestExamine_FindsTheLineAndCorrectsIt(t *testing.T) {
 		{V5, raft + "warmMapedFileEnable=true", "4 performance warmMapedFileEnable=false"},
 		{V5, raft + "transientStorePoolEnable=true", "4 performance transientStorePoolEnable=false"},
 		{V5, "transientStorePoolEnable=true\ntransientStorePoolSize=7", ""},
+		{V5, "transientStorePoolEnable=true\ntransientStorePoolSize=1", "2 performance transientStorePoolSize=5"}, // apache/rocketmq#2439
 		{V5, "transientStorePoolEnable=true\ntransientStorePoolSize=7\nwarmMapedFileEnable=true",
 			"2 performance transientStorePoolSize=4"},
 		{V5, "transientStorePoolEnable=true\ntransientStorePoolSize=8", "2 no start transientStorePoolSize=4"},

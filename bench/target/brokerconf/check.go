@@ -288,6 +288,12 @@ func (c *checker) ineffectiveValueFinding(key string, k keyInfo, fileValue strin
 			dledgerLine)
 		f.Effect = "the pool takes its memory, but no message passes through it"
 		f.Fix = key + "=false"
+	case key == "transientStorePoolSize" && c.effective.isTrue("transientStorePoolEnable") &&
+		c.effective.number(key) < minBuffers:
+		f.Consequence = Performance
+		f.Problem = "the current and the next log file each take a buffer, which leaves none free"
+		f.Effect = "the broker rejects messages with [REJECTREQUEST]system busy"
+		f.Fix = key + "=" + k.defaultValue
 	case key == "flushDiskType" && isOverridden:
 		f.Consequence = DataLoss
 		f.Problem = fmt.Sprintf("line %d enables DLedger, and DLedger always flushes asynchronously", dledgerLine)

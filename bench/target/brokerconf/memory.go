@@ -7,6 +7,10 @@ import (
 	"commitlab/bench/internal/human"
 )
 
+// minBuffers is the smallest useful transient pool. The current and the next log file each take a
+// buffer, and a broker rejects sends while none is free.
+const minBuffers = 3
+
 // checkMemory sets c.LockedBytes to the memory that RocketMQ locks for the transient pool and for
 // warmed log files. Each pool buffer has the size of a log file. It adds a finding if the total
 // does not fit in the broker's memory.
@@ -57,9 +61,6 @@ func (c *checker) checkMemory() {
 // buffers and warmedFiles are the configured numbers of pool buffers and warmed log files. Each has
 // the size of one log file. capacity is the number of log files that fit in half of the memory.
 func suggestSmallerPool(f *Finding, buffers, warmedFiles, capacity int64) {
-	// When a file fills up, the pool needs a buffer for that file until it is committed, one for
-	// the new file, and one for the file that is allocated in advance.
-	const minBuffers = 3
 	roomForBuffers := capacity - warmedFiles
 	switch {
 	case roomForBuffers >= minBuffers:

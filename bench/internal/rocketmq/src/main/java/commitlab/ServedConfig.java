@@ -3,7 +3,6 @@ package commitlab;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
@@ -20,15 +19,6 @@ import org.objectweb.asm.ClassReader;
  * rejected unless the code that runs in this server calls its getter and gets the requested value.
  */
 final class ServedConfig {
-    /** The settings that the server chooses itself. */
-    private static final Map<String, String> RESERVED = Map.of(
-        "storePathRootDir", "use --dir", "storePathCommitLog", "use --dir", "haListenPort", "there is no replica",
-        "flushDiskType", "set sync in the workload", "mappedFileSizeCommitLog", "set file in the workload",
-        "messageDelayLevel", "a delayed message is due after one second");
-
-    /** The switches that the store ignores with writeWithoutMmap, although their getters do not. */
-    private static final List<String> NEED_MMAP = List.of("transientStorePoolEnable", "warmMapedFileEnable");
-
     /**
      * The classes in the store's jar that do not run in this server: services that only a broker
      * starts, and deletion by age and disk usage, which the generator replaces.
@@ -63,20 +53,11 @@ final class ServedConfig {
         for (Map.Entry<String, String> setting : setup.settings.entrySet()) {
             checkApplied(config, called, setting.getKey(), setting.getValue());
         }
-        for (String key : NEED_MMAP) {
-            if ("true".equals(setup.settings.get(key)) && "true".equals(setup.settings.get("writeWithoutMmap"))) {
-                throw new IllegalArgumentException(
-                        "setting " + key + "=true would have no effect: writeWithoutMmap turns it off");
-            }
-        }
         return config;
     }
 
     private static void checkApplied(MessageStoreConfig config, Set<String> called, String key, String value)
             throws Exception {
-        if (RESERVED.containsKey(key)) {
-            throw new IllegalArgumentException("setting " + key + " cannot be set: " + RESERVED.get(key));
-        }
         String name = Character.toUpperCase(key.charAt(0)) + key.substring(1);
         String getter = (called.contains("is" + name) ? "is" : "get") + name;
         if (!called.contains(getter)) {
