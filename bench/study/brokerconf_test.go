@@ -43,3 +43,15 @@ func TestConf_AppliesSettingsButNoPathsOrSecrets(t *testing.T) {
 		t.Errorf("the plan has a path, a port or a secret of the file: %s (%v)", text, err)
 	}
 }
+
+func TestPlan_WarnsOfThePoolOnlyIfItCanLoseMessages(t *testing.T) {
+	for sync, wantNotes := range map[string]int{"false": 1, "true": 0} {
+		p := planOf(t, writeFiles(t, map[string]string{
+			"study.yaml": "configs: [{name: pool, base: rocketmq, set: {transientStorePoolEnable: true}}]\n" +
+				"workload: {size: 1KiB, sync: " + sync + "}",
+		}), "ext4")
+		if len(p.Notes) != wantNotes {
+			t.Errorf("with sync %s, got the notes %q", sync, p.Notes)
+		}
+	}
+}
