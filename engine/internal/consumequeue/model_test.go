@@ -17,13 +17,14 @@ type model struct {
 	first    int64           // offset at which the first file starts
 	min, max int64
 	physical int64 // end of the last record put, even if its file is deleted
+	logStart int64 // as of the last expiry; no new record lies before it
 	logEnd   int64 // log offset of the next record
 	serial   int64
 }
 
 // nextEntry returns the entry for a new record at the end of a log that other queues also write to.
 func (m *model) nextEntry(t *rapid.T) Entry {
-	m.logEnd += rapid.Int64Range(0, 3).Draw(t, "others") * recordBytes
+	m.logEnd = max(m.logEnd, m.logStart) + rapid.Int64Range(0, 3).Draw(t, "others")*recordBytes
 	m.serial++
 	u := Entry{PhysicalOffset: m.logEnd, Size: recordBytes, TagsCode: m.serial}
 	m.logEnd += recordBytes
@@ -207,6 +208,7 @@ func TestQueue_MatchesModel(t *testing.T) {
 				must(q.writeBuffer()) // the model does not save the ends of queues
 				deleted, err := q.DeleteBefore(physical, noon)
 				must(err)
+				m.logStart = physical
 				to := m.min
 				for to < m.max {
 					if u, ok := m.entries[to]; ok && u.PhysicalOffset >= physical {
