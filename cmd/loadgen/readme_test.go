@@ -73,7 +73,6 @@ func TestReadme_CommandsWork(t *testing.T) {
 
 // wantedExitCode returns the exit code with which a command from the documents must end.
 func wantedExitCode(args []string) int {
-	needsJava := func(arg string) bool { return arg == "rocketmq" || arg == "broker" || arg == "broker.conf" }
 	switch {
 	case args[0] == "run" && slices.ContainsFunc(args, needsJava):
 		return exitUnavailable
@@ -82,6 +81,8 @@ func wantedExitCode(args []string) int {
 	}
 	return exitOK
 }
+
+func needsJava(arg string) bool { return arg == "rocketmq" || arg == "broker" || arg == "broker.conf" }
 
 // hideJava puts a java that is too old at the start of the PATH.
 func hideJava(t *testing.T) {
@@ -120,6 +121,9 @@ func checkStudyCommand(t *testing.T, args []string) {
 func shortened(t *testing.T, args []string, files map[string]string) []string {
 	shorter := map[string]string{"5s": "200ms"}
 	maps.Copy(shorter, files)
+	if args[0] == "run" && !slices.ContainsFunc(args, needsJava) {
+		args = slices.Concat(args, smallEngine)
+	}
 	if args[0] == "run" && !slices.Contains(args, "--workload") {
 		args = append(args, "--workload", "small")
 	}
@@ -134,7 +138,7 @@ func shortened(t *testing.T, args []string, files map[string]string) []string {
 		}
 	}
 	if args[0] == "run" {
-		return slices.Concat(args, []string{"--out", t.TempDir(), "--quiet", "--duration", "50ms"}, smallEngine)
+		return slices.Concat(args, []string{"--out", t.TempDir(), "--quiet", "--duration", "50ms"})
 	}
 	return args
 }
