@@ -1,8 +1,6 @@
 package audit_test
 
 import (
-	"archive/tar"
-	"compress/gzip"
 	"fmt"
 	"io"
 	"log/slog"
@@ -24,42 +22,8 @@ import (
 // golden unpacks a store that RocketMQ wrote.
 func golden(t *testing.T, name string) string {
 	t.Helper()
-	f, err := os.Open(filepath.Join("..", "testdata", "rocketmq-4.x", name+".tar.gz"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	zipped, err := gzip.NewReader(f)
-	if err != nil {
-		t.Fatal(err)
-	}
-	root, store := dirtest.Scratch(t), ""
-	for archive := tar.NewReader(zipped); ; {
-		h, err := archive.Next()
-		if err == io.EOF {
-			return store
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		path := filepath.Join(root, filepath.FromSlash(h.Name))
-		if h.FileInfo().IsDir() {
-			continue
-		}
-		b, err := io.ReadAll(archive)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, b, 0o644); err != nil {
-			t.Fatal(err)
-		}
-		if filepath.Base(path) == "expect.jsonl" {
-			store = filepath.Join(filepath.Dir(path), "store")
-		}
-	}
+	dir, _ := dirtest.UnpackStore(t, filepath.Join("..", "testdata", "rocketmq-4.x", name+".tar.gz"))
+	return dir
 }
 
 // written creates and closes a store with 300 keyed messages in 3 queues, spread over several log

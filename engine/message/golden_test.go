@@ -1,24 +1,21 @@
 package message
 
 import (
-	"archive/tar"
 	"bytes"
-	"compress/gzip"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
-	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"commitlab/engine/fsutil/dirtest"
 )
 
 // The golden stores were written by RocketMQ, which also recorded their contents. Every record must
@@ -64,44 +61,21 @@ type goldenLine struct {
 
 func loadGolden(t *testing.T, name string) golden {
 	t.Helper()
-	f, err := os.Open(filepath.Join("..", "testdata", "rocketmq-4.x", name+".tar.gz"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	zipped, err := gzip.NewReader(f)
-	if err != nil {
-		t.Fatal(err)
-	}
+	dir, expect := dirtest.UnpackStore(t, filepath.Join("..", "testdata", "rocketmq-4.x", name+".tar.gz"))
 	var g golden
-	for archive := tar.NewReader(zipped); ; {
-		h, err := archive.Next()
-		if err == io.EOF {
-			break
-		}
-		if err != nil {
+	for d := json.NewDecoder(bytes.NewReader(expect)); d.More(); {
+		var line goldenLine
+		if err := d.Decode(&line); err != nil {
 			t.Fatal(err)
 		}
-		content, err := io.ReadAll(archive)
-		if err != nil {
+		g.expect = append(g.expect, line)
+	}
+	for base, content := range dirtest.ReadFiles(t, filepath.Join(dir, "commitlog")) {
+		var offset int64
+		if _, err := fmt.Sscanf(base, "%d", &offset); err != nil {
 			t.Fatal(err)
 		}
-		switch dir, base := path.Split(h.Name); {
-		case base == "expect.jsonl":
-			for d := json.NewDecoder(bytes.NewReader(content)); d.More(); {
-				var line goldenLine
-				if err := d.Decode(&line); err != nil {
-					t.Fatal(err)
-				}
-				g.expect = append(g.expect, line)
-			}
-		case strings.HasSuffix(dir, "/commitlog/") && base != "":
-			var offset int64
-			if _, err := fmt.Sscanf(base, "%d", &offset); err != nil {
-				t.Fatal(err)
-			}
-			g.files = append(g.files, goldenFile{offset, content})
-		}
+		g.files = append(g.files, goldenFile{offset, content})
 	}
 	slices.SortFunc(g.files, func(a, b goldenFile) int { return int(a.offset - b.offset) })
 	return g

@@ -42,6 +42,38 @@ func Unpack(t testing.TB, path string) string {
 	}
 }
 
+// UnpackStore extracts an archive with one top directory, which holds a store that RocketMQ wrote.
+// It returns the store's directory, and the content of the file expect.jsonl next to it.
+func UnpackStore(t testing.TB, path string) (dir string, expect []byte) {
+	t.Helper()
+	root := Unpack(t, path)
+	top, err := os.ReadDir(root)
+	if err != nil || len(top) != 1 {
+		t.Fatalf("%s: want one top directory, got %v, %v", path, top, err)
+	}
+	expect, err = os.ReadFile(filepath.Join(root, top[0].Name(), "expect.jsonl"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return filepath.Join(root, top[0].Name(), "store"), expect
+}
+
+// ReadFiles returns the contents of the files in dir by name. A missing directory has no files.
+func ReadFiles(t testing.TB, dir string) map[string][]byte {
+	t.Helper()
+	entries, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		t.Fatal(err)
+	}
+	files := map[string][]byte{}
+	for _, e := range entries {
+		if files[e.Name()], err = os.ReadFile(filepath.Join(dir, e.Name())); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return files
+}
+
 // writeSparse creates a file and leaves holes for large blocks of zeros.
 func writeSparse(path string, content io.Reader, size int64) error {
 	f, err := os.Create(path)

@@ -1,17 +1,13 @@
 package consumequeue
 
 import (
-	"archive/tar"
 	"bytes"
-	"compress/gzip"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"commitlab/engine/fsutil/dirtest"
@@ -47,48 +43,15 @@ const goldenEntries = 100
 // recorded results.
 func unpackGolden(t *testing.T, name string) (root string, expect []goldenLine) {
 	t.Helper()
-	f, err := os.Open(filepath.Join("..", "..", "testdata", "rocketmq-4.x", name+".tar.gz"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	zipped, err := gzip.NewReader(f)
-	if err != nil {
-		t.Fatal(err)
-	}
-	root = filepath.Join(dirtest.Scratch(t), "consumequeue")
-	for archive := tar.NewReader(zipped); ; {
-		h, err := archive.Next()
-		if err == io.EOF {
-			return root, expect
-		}
-		if err != nil {
+	dir, lines := dirtest.UnpackStore(t, filepath.Join("..", "..", "testdata", "rocketmq-4.x", name+".tar.gz"))
+	for d := json.NewDecoder(bytes.NewReader(lines)); d.More(); {
+		var line goldenLine
+		if err := d.Decode(&line); err != nil {
 			t.Fatal(err)
 		}
-		content, err := io.ReadAll(archive)
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, below, isQueue := strings.Cut(h.Name, "/store/consumequeue/")
-		switch {
-		case strings.HasSuffix(h.Name, "expect.jsonl"):
-			for d := json.NewDecoder(bytes.NewReader(content)); d.More(); {
-				var line goldenLine
-				if err := d.Decode(&line); err != nil {
-					t.Fatal(err)
-				}
-				expect = append(expect, line)
-			}
-		case isQueue && h.Typeflag == tar.TypeReg:
-			path := filepath.Join(root, filepath.FromSlash(below))
-			if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-				t.Fatal(err)
-			}
-			if err := os.WriteFile(path, content, 0o644); err != nil {
-				t.Fatal(err)
-			}
-		}
+		expect = append(expect, line)
 	}
+	return filepath.Join(dir, "consumequeue"), expect
 }
 
 var goldenStores = []string{

@@ -1,21 +1,17 @@
 package index
 
 import (
-	"archive/tar"
 	"bytes"
 	"cmp"
-	"compress/gzip"
 	"encoding/json"
 	"errors"
-	"io"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"testing"
 
+	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/message"
 )
 
@@ -62,50 +58,25 @@ type goldenLine struct {
 
 func loadGolden(t testing.TB, name string) golden {
 	t.Helper()
-	f, err := os.Open(filepath.Join("..", "..", "testdata", "rocketmq-4.x", name+".tar.gz"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	zipped, err := gzip.NewReader(f)
-	if err != nil {
-		t.Fatal(err)
-	}
-	g := golden{index: map[string][]byte{}}
-	for archive := tar.NewReader(zipped); ; {
-		h, err := archive.Next()
-		if err == io.EOF {
-			break
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		content, err := io.ReadAll(archive)
-		if err != nil {
-			t.Fatal(err)
-		}
-		switch dir, base := path.Split(h.Name); {
-		case base == "expect.jsonl":
-			for d := json.NewDecoder(bytes.NewReader(content)); d.More(); {
-				var line goldenLine
-				if err := d.Decode(&line); err != nil {
-					// Another type of line has a field with the same name.
-					var other *json.UnmarshalTypeError
-					if !errors.As(err, &other) {
-						t.Fatal(err)
-					}
-				}
-				g.expect = append(g.expect, line)
-			}
-		case strings.HasSuffix(dir, "/index/") && base != "":
-			g.index[base] = content
-		case strings.HasSuffix(dir, "/commitlog/") && base != "":
-			offset, err := strconv.ParseInt(base, 10, 64)
-			if err != nil {
+	dir, expect := dirtest.UnpackStore(t, filepath.Join("..", "..", "testdata", "rocketmq-4.x", name+".tar.gz"))
+	g := golden{index: dirtest.ReadFiles(t, filepath.Join(dir, "index"))}
+	for d := json.NewDecoder(bytes.NewReader(expect)); d.More(); {
+		var line goldenLine
+		if err := d.Decode(&line); err != nil {
+			// Another type of line has a field with the same name.
+			var other *json.UnmarshalTypeError
+			if !errors.As(err, &other) {
 				t.Fatal(err)
 			}
-			g.log = append(g.log, goldenFile{offset, content})
 		}
+		g.expect = append(g.expect, line)
+	}
+	for base, content := range dirtest.ReadFiles(t, filepath.Join(dir, "commitlog")) {
+		offset, err := strconv.ParseInt(base, 10, 64)
+		if err != nil {
+			t.Fatal(err)
+		}
+		g.log = append(g.log, goldenFile{offset, content})
 	}
 	slices.SortFunc(g.log, func(a, b goldenFile) int { return cmp.Compare(a.offset, b.offset) })
 	return g

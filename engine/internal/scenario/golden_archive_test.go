@@ -1,17 +1,17 @@
 package scenario
 
 import (
-	"archive/tar"
 	"bufio"
-	"compress/gzip"
+	"bytes"
 	"encoding/json"
 	"errors"
 	"io"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"commitlab/engine/fsutil/dirtest"
 )
 
 // A golden is an unpacked golden store together with RocketMQ's recorded answers.
@@ -94,55 +94,16 @@ type goldenQuery struct {
 	MessageOffsets []int64 `json:"messageOffsets"`
 }
 
-// unpackGolden unpacks an archive of testdata into a scratch directory.
+// unpackGolden unpacks an archive of testdata into a temporary directory.
 func unpackGolden(t testing.TB, name string) *golden {
 	t.Helper()
-	root := scratch(t)
-	f, err := os.Open(filepath.Join(archives, "rocketmq-4.x", name+".tar.gz"))
-	if err != nil {
+	dir, expect := dirtest.UnpackStore(t, filepath.Join(archives, "rocketmq-4.x", name+".tar.gz"))
+	g := &golden{dir: dir}
+	if err := g.read(bytes.NewReader(expect)); err != nil {
 		t.Fatal(err)
-	}
-	defer f.Close()
-	zipped, err := gzip.NewReader(f)
-	if err != nil {
-		t.Fatal(err)
-	}
-	g := &golden{}
-	for archive := tar.NewReader(zipped); ; {
-		h, err := archive.Next()
-		if err == io.EOF {
-			break
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		path := filepath.Join(root, filepath.FromSlash(h.Name))
-		switch {
-		case h.FileInfo().IsDir():
-			err = os.MkdirAll(path, 0o755)
-		case filepath.Base(path) == "expect.jsonl":
-			g.dir = filepath.Join(filepath.Dir(path), "store")
-			err = g.read(archive)
-		default:
-			err = writeFile(path, archive)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
 	}
 	slices.SortFunc(g.records, func(a, b goldenRecord) int { return int(a.PhysOffset - b.PhysOffset) })
 	return g
-}
-
-func writeFile(path string, content io.Reader) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return err
-	}
-	b, err := io.ReadAll(content)
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(path, b, 0o644)
 }
 
 func (g *golden) read(lines io.Reader) error {

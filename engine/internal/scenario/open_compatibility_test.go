@@ -38,7 +38,8 @@ func unsized() Options {
 // create writes a file below dir, with its parent directories.
 func create(t testing.TB, dir, name, content string) {
 	t.Helper()
-	if err := writeFile(filepath.Join(dir, name), strings.NewReader(content)); err != nil {
+	path := filepath.Join(dir, name)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(content), 0o644)); err != nil {
 		t.Fatal(err)
 	}
 }
