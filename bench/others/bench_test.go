@@ -28,13 +28,13 @@ func TestMain(m *testing.M) {
 }
 
 func BenchmarkAppend(b *testing.B) {
-	b.Run("config=file", func(b *testing.B) { benchmarkAppend(b, openFile, false) })
+	b.Run("config=bare-file", func(b *testing.B) { benchmarkAppend(b, openFile, false) })
 	b.Run("config=pebble", func(b *testing.B) { benchmarkAppend(b, openPebble, false) })
 }
 
 func BenchmarkAppendSync(b *testing.B) {
-	b.Run("config=file/writers=1", func(b *testing.B) { benchmarkAppend(b, openFile, true) })
-	b.Run("config=file/writers=64", func(b *testing.B) {
+	b.Run("config=bare-file/writers=1", func(b *testing.B) { benchmarkAppend(b, openFile, true) })
+	b.Run("config=bare-file/writers=64", func(b *testing.B) {
 		f, err := openGroupFile(benchtest.Dir(b))
 		benchtest.Check(b, err)
 		body := benchtest.Body()
@@ -46,7 +46,7 @@ func BenchmarkAppendSync(b *testing.B) {
 }
 
 func BenchmarkGet(b *testing.B) {
-	b.Run("config=file", func(b *testing.B) { benchmarkGet(b, openFile) })
+	b.Run("config=bare-file", func(b *testing.B) { benchmarkGet(b, openFile) })
 	b.Run("config=raft-wal", func(b *testing.B) { benchmarkGet(b, openRaftWAL) })
 	b.Run("config=pebble", func(b *testing.B) { benchmarkGet(b, openPebble) })
 }

@@ -11,9 +11,9 @@
 //   - This store appends a record with a topic, a key and a checksum, and builds a queue and a key
 //     index in the background. An Append survives a crash of the process. Get and Lookup return
 //     cached bodies without copying them or verifying their checksums.
-//   - file is a file with a write buffer of 64 KiB, which a crash of the process loses. It has no
-//     keys, so no Lookup. Get relies on all records having one size, and copies and verifies them.
-//     With 64 writers it uses group commit, and overwrites zeros that it has written ahead.
+//   - bare-file is a file with a write buffer of 64 KiB, which a crash of the process loses. It has
+//     no keys, so no Lookup. Get relies on all records having one size, and copies and verifies
+//     them. With 64 writers it uses group commit, and overwrites zeros that it has written ahead.
 //   - raft-wal syncs every write, so it has no Append. It has no keys either. Get reads and copies
 //     one message at a time.
 //   - pebble is a key-value store, here with a message's position as its only key. A crash of the
