@@ -1,6 +1,10 @@
 // Package hist provides the latency histograms of loadgen and report. It records and merges them,
 // computes percentiles, and converts them to and from the HdrHistogram format.
 //
+// The type [Dist] has the buckets of hdrhistogram-go, but is not built on it. A run keeps thousands
+// of histograms, so a finished one is stored compactly, and each keeps its exact maximum. The library
+// prints the .hgrm files and records the Go benchmarks. Tests check that it reads our logs.
+//
 // # Range and resolution
 //
 // Every histogram covers 1 ns to 100 s with three significant digits. All histograms have the same
@@ -17,5 +21,6 @@
 // reported as the exact maximum. An empty distribution has no percentiles, so a report prints no
 // value rather than 0.
 //
-// Percentiles cannot be averaged. Merge the distributions first, and then take the percentile.
+// For the percentile of several intervals, merge their distributions first. Runs are not merged:
+// a report gives the median of their percentiles.
 package hist

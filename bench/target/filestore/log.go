@@ -228,7 +228,7 @@ func (l *log) deleteOldest(limit int64) (start int64) {
 	return start
 }
 
-// destroy deletes a file and frees its space in pieces, at the same pace as the engine. The pauses
+// destroy deletes a file and frees its space in pieces, at the engine's slowest pace. The pauses
 // leave the disk to reads, and do not count as work.
 func destroy(file *os.File, size int64) (work time.Duration, err error) {
 	const pieceBytes = 4 << 20
