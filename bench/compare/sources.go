@@ -128,8 +128,7 @@ func (s *Sources) readResult(i int) (map[string]group, error) {
 		return nil, err
 	}
 	r.Runs = filter(r.Runs, containsRun)
-	const defaultBaseline = ""
-	tables, err := Analyze(r, defaultBaseline)
+	tables, err := Analyze(r, "")
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", s.Paths[i], err)
 	}

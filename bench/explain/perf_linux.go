@@ -66,7 +66,6 @@ func subscriptions(t tracepoints, userStacks bool) []subscription {
 	sleepingFilter := fmt.Sprint("prev_state & ", taskSleeping&^taskBlocked)
 	// A preempted thread has no state bits, or only the preemption flag above them.
 	preemptedFilter := fmt.Sprint("prev_state == 0 || prev_state > ", taskSleeping)
-	const allStacks, noFilter = 0, ""
 	return []subscription{
 		{
 			kind:        unix.PERF_TYPE_SOFTWARE,
@@ -74,10 +73,10 @@ func subscriptions(t tracepoints, userStacks bool) []subscription {
 			period:      tickPeriodNs,
 			excludeBits: alwaysExcluded,
 		},
-		tracepoint(t.switchID, blockedFilter, allStacks),
+		tracepoint(t.switchID, blockedFilter, 0),
 		tracepoint(t.switchID, sleepingFilter, noKernelStack|noUserStack),
 		tracepoint(t.switchID, preemptedFilter, noKernelStack),
-		tracepoint(t.wakingID, noFilter, noKernelStack|noUserStack),
+		tracepoint(t.wakingID, "", noKernelStack|noUserStack),
 	}
 }
 

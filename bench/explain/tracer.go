@@ -17,8 +17,7 @@ const readInterval = 10 * time.Millisecond
 // Check returns an error that wraps [ErrUnavailable] if this user cannot trace on this machine.
 func Check() error {
 	// Try the two steps that need privileges, and discard their results.
-	const userStacks = false
-	events, err := openPerfEvents(userStacks)
+	events, err := openPerfEvents(false)
 	if err != nil {
 		return err
 	}

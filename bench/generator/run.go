@@ -202,8 +202,7 @@ func Ladder(estimates []float64) (rates []float64) {
 	factor = min(max(factor, minFactor), maxFactor)
 	rateLimit := highestEstimate * math.Pow(factor, ladderExtraSteps)
 	for rate := firstRate; rate < rateLimit; rate *= factor {
-		const significantDigits = 2
-		rates = append(rates, roundTo(rate, significantDigits))
+		rates = append(rates, roundTo(rate, 2))
 	}
 	return rates
 }

@@ -106,7 +106,6 @@ const (
 // sustainable. The search moves up or down until one hold has passed and a higher one has failed,
 // and then narrows the gap between them. nextHoldRate returns 0 when the search is complete.
 func nextHoldRate(steps []result.Step) float64 {
-	const significantDigits = 3
 	riseFactor := 1.0 // grows with each hold that has passed
 	for _, s := range steps {
 		if s.IsHold && s.MetObjective {
@@ -126,14 +125,14 @@ func nextHoldRate(steps []result.Step) float64 {
 	case failed == nil: // no higher rate has failed: go up
 		rate = passed.Offered * riseFactor
 	case !failed.IsHold: // only a short step has failed, perhaps by one stall: go up to its rate
-		return min(roundTo(passed.Offered*riseFactor, significantDigits), failed.Offered)
+		return min(roundTo(passed.Offered*riseFactor, 3), failed.Offered)
 	case failed.Offered > resolution*passed.Offered: // the gap is still wide: bisect it
 		midpoint := math.Sqrt(passed.Offered * failed.Offered)
 		rate = min(passed.Offered*riseFactor, midpoint)
 	default: // the gap is within the resolution
 		return 0
 	}
-	return roundTo(rate, significantDigits)
+	return roundTo(rate, 3)
 }
 
 // firstHoldRate returns the rate at which the search for the highest sustainable rate starts. It is

@@ -113,8 +113,7 @@ func (s *Session) beginStep(step *result.Step, start time.Duration) {
 	s.backlog = backlog{Session: s, sampleInterval: max(sampleEvery, load.Duration/maxSamples)}
 	s.watch.stepEnds = start + load.Duration
 	s.producer.begin(step, start)
-	const noBursts = 0
-	s.lookups.schedule = newSchedule(start, load.Duration, s.plan.Workload.LookupRate, noBursts)
+	s.lookups.schedule = newSchedule(start, load.Duration, s.plan.Workload.LookupRate, 0)
 	for _, g := range s.groups {
 		g.begin(load, start)
 	}

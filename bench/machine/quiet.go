@@ -25,12 +25,11 @@ func WaitQuiet(ctx context.Context, dir string, limit time.Duration) (quiet bool
 	case <-synced:
 	case <-ctx.Done():
 	}
-	const noStore = 0
 	meter := NewMeter(dir, nil)
 	for ctx.Err() == nil {
-		before := meter.Read(noStore)
+		before := meter.Read(0)
 		overslept := measureOversleep(100 * time.Millisecond)
-		if isQuiet(meter.Read(noStore).Since(before), overslept) {
+		if isQuiet(meter.Read(0).Since(before), overslept) {
 			return true
 		}
 	}

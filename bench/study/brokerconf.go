@@ -28,8 +28,7 @@ func confSettings(c Config, w workload.Spec) (settings map[string]string, notes 
 	if err != nil {
 		return nil, nil, err
 	}
-	const unknownMemory = 0
-	if len(file.Examine(brokerconf.V5, unknownMemory).Problems()) > 0 {
+	if len(file.Examine(brokerconf.V5, 0).Problems()) > 0 {
 		note("some lines do not work as written; see loadgen doctor %s", c.Conf)
 	}
 	// Parse the file again with the overrides, which can enable or disable its other settings.

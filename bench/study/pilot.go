@@ -88,8 +88,7 @@ func (r *runner) estimateMaxRate(ctx context.Context, s store, d result.Disk) (f
 	var rate float64
 	run, err := r.execute(ctx, s, d, pilotBlock, func(p generator.Plan) (run *result.Run) {
 		// Pilot chooses its own append rates, but needs one step to get the catch-up rate from.
-		const unusedRate = 1
-		p.Steps = r.workload.StepLoads([]float64{unusedRate})[:1]
+		p.Steps = r.workload.StepLoads([]float64{1})[:1] // the rate is not used
 		rate, run = generator.Pilot(ctx, p)
 		return run
 	})

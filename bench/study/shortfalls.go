@@ -102,9 +102,8 @@ func Shortfalls(root string) ([]result.Shortfall, error) {
 	}
 	locking := shortfallsIn(machine.CanLock(int64(w.FileSize)))
 	// Read the kernel's counters once, to see which are missing.
-	const noStorePID = 0
 	meter := machine.NewMeter(root, nil) // nil: no emulated disk
-	counters := meter.Read(noStorePID).Unknown().Shortfalls()
+	counters := meter.Read(0).Unknown().Shortfalls()
 	all := slices.Concat(memory, locking, counters)
 	if volume.ReadOnly || !isDir(root) {
 		return all, nil

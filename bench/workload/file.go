@@ -28,8 +28,7 @@ var Builtin = []struct{ Name, Doc string }{
 // Load returns the resolved workload with a built-in name, or the one in a file. The file may have
 // this project's format or that of the OpenMessaging Benchmark.
 func Load(nameOrPath string) (Spec, error) {
-	var noOpenPaths []string
-	s, err := loadUnresolved(nameOrPath, ".", noOpenPaths)
+	s, err := loadUnresolved(nameOrPath, ".", nil)
 	if err != nil {
 		return Spec{}, err
 	}

@@ -221,8 +221,7 @@ func (p *progress) close() {
 	close(p.stop)
 	p.goroutines.Wait()
 	if p.bar != nil {
-		const eraseBar = true
-		p.bar.Abort(eraseBar)
+		p.bar.Abort(true) // and erase it
 		p.barContainer.Wait()
 	}
 }

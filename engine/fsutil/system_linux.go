@@ -21,15 +21,14 @@ var fallocateCall = unix.Fallocate
 // call, even for blocks that the file already has. If the disk is reported full although the
 // missing blocks fit, fallocate therefore tries again in small increments.
 func fallocate(fd int, size int64) error {
-	const defaultMode = 0 // allocate, and extend the file if necessary
-	err := fallocateCall(fd, defaultMode, 0, size)
+	err := fallocateCall(fd, 0, 0, size) // mode 0 also extends the file
 	retryInIncrements := IsDiskFull(err) && missingBlocksFit(fd, size)
 	if !retryInIncrements {
 		return err
 	}
 	const increment = 1 << 20
 	for off := int64(0); off < size; off += increment {
-		if err := fallocateCall(fd, defaultMode, off, min(increment, size-off)); err != nil {
+		if err := fallocateCall(fd, 0, off, min(increment, size-off)); err != nil {
 			return err
 		}
 	}

@@ -230,8 +230,7 @@ func (r *Record) verify(b []byte, end int, o CheckOptions) *CheckError {
 	switch {
 	case useRecordCRC:
 		if !hasRecordCRC || end != r.Size { // the CRC must be at the very end of the record
-			const gotNoCRC, wantAny = -1, 0
-			return newCheckError(DefectRecordCRC, gotNoCRC, wantAny)
+			return newCheckError(DefectRecordCRC, -1, 0) // -1: the record has no CRC
 		}
 		if got := int64(Checksum32(b[:end-crcPropertyBytes])); got != storedCRC {
 			return newCheckError(DefectRecordCRC, got, storedCRC)

@@ -177,9 +177,8 @@ func (c *aioContext) await(n uintptr) bool {
 	// The poller is edge-triggered, so the eventfd's counter never has to be read.
 	err := c.eventConn.Read(func(uintptr) (done bool) {
 		// Collect the events that are ready, without blocking.
-		const minEvents = 0
 		var noWait unix.Timespec
-		newEvents, _, errno := unix.Syscall6(unix.SYS_IO_GETEVENTS, c.id, minEvents, n-eventCount,
+		newEvents, _, errno := unix.Syscall6(unix.SYS_IO_GETEVENTS, c.id, 0, n-eventCount,
 			uintptr(unsafe.Pointer(&c.events[eventCount])), uintptr(unsafe.Pointer(&noWait)), 0)
 		if errno == 0 {
 			eventCount += newEvents

@@ -27,8 +27,7 @@ type Timer struct {
 
 // NewTimer returns an empty Timer. Call it just before the benchmark's loop.
 func NewTimer(b *testing.B) *Timer {
-	const significantDigits = 3
-	return &Timer{b: b, histogram: hdrhistogram.New(1, int64(time.Hour), significantDigits), created: time.Now()}
+	return &Timer{b: b, histogram: hdrhistogram.New(1, int64(time.Hour), 3), created: time.Now()}
 }
 
 // Start marks the start of an operation.

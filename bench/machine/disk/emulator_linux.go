@@ -115,8 +115,7 @@ func emulate(s *shared) error {
 // disk. The settings are optional, so errors are ignored.
 func lockAndTuneThread() {
 	runtime.LockOSThread()
-	const timerSlackNs = 1
-	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, timerSlackNs, 0, 0, 0)
+	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, 1, 0, 0, 0) // 1 ns
 	// Avoid a deadlock: when this thread needs memory, it must not wait for I/O to its own disk.
 	_ = unix.Prctl(unix.PR_SET_IO_FLUSHER, 1, 0, 0, 0)
 	// Name the thread for the traces of loadgen explain.

@@ -69,8 +69,7 @@ func (c *cgroupReader) readGroup(g procfs.Cgroup) {
 		case v2 && m.FSType == "cgroup2":
 			c.walk(m, g.Path, func(dir string) {
 				c.recordCPULimit(dir, ReadWords(dir, "cpu.max"))
-				const statKeyPrefix = ""
-				c.recordMemoryLimit(dir, "memory.max", "memory.current", statKeyPrefix)
+				c.recordMemoryLimit(dir, "memory.max", "memory.current", "")
 			})
 		case !v2 && m.FSType == "cgroup" && hasKey(m.SuperOptions, g.Controllers[0]):
 			// Version 1 has several mounts, and the options of each list its controllers.
@@ -78,8 +77,7 @@ func (c *cgroupReader) readGroup(g procfs.Cgroup) {
 				quota := ReadWords(dir, "cpu.cfs_quota_us")
 				period := ReadWords(dir, "cpu.cfs_period_us")
 				c.recordCPULimit(dir, append(quota, period...))
-				const statKeyPrefix = "total_"
-				c.recordMemoryLimit(dir, "memory.limit_in_bytes", "memory.usage_in_bytes", statKeyPrefix)
+				c.recordMemoryLimit(dir, "memory.limit_in_bytes", "memory.usage_in_bytes", "total_")
 			})
 		}
 	}

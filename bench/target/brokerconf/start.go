@@ -106,8 +106,7 @@ func (c *checker) checkNameServers() {
 // portOf returns the port of an address HOST:PORT, and whether it has a valid one.
 func portOf(address string) (port int64, ok bool) {
 	colon := strings.LastIndexByte(address, ':')
-	const portBits = 16
-	n, err := strconv.ParseUint(address[colon+1:], 10, portBits)
+	n, err := strconv.ParseUint(address[colon+1:], 10, 16)
 	return int64(n), colon >= 0 && err == nil
 }
 

@@ -71,8 +71,7 @@ func (s Store) open(setup target.Setup, events *target.Events) (target.Store, ta
 	go func() {
 		var p pace
 		for a := range m.arrivals {
-			const maxLead = 0 // never run ahead of the schedule
-			p.wait(s.DispatchPerSecond, maxLead)
+			p.wait(s.DispatchPerSecond, 0) // never run ahead of the schedule
 			time.Sleep(time.Until(a.due))
 			events.Arrived(a.queue, a.endOffset)
 		}
@@ -178,9 +177,7 @@ func (m *memory) put(request, reply *target.Frame) (err error) {
 	}
 	queue := request.Queue
 	if request.Flags&target.Delayed != 0 {
-		const noFault = ""
-		const notFilling = false
-		time.AfterFunc(50*time.Millisecond, func() { m.append(queue, batch, noFault, notFilling) })
+		time.AfterFunc(50*time.Millisecond, func() { m.append(queue, batch, "", false) })
 	} else {
 		reply.Offset, reply.Position = m.append(queue, batch, fault, filling)
 	}

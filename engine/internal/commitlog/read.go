@@ -181,8 +181,7 @@ func (l *Log) ReadAhead(ahead *segment.ReadAhead, offset, limit int64) (loadedTo
 	if f == nil {
 		return limit // nothing to load, so the reader need not call again
 	}
-	const minBytes = 1 // Load chooses how much more to load
-	return f.Base() + ahead.Load(f, offset-f.Base(), minBytes, limit-f.Base())
+	return f.Base() + ahead.Load(f, offset-f.Base(), 1, limit-f.Base()) // Load chooses how much more to load
 }
 
 // ViewRange returns a view of the committed log data in the range [offset, limit), cut off at the

@@ -58,8 +58,7 @@ func (l *Log) roll(tail *segment.File, d *putwait.Deadline) (*segment.File, erro
 	if needsSeal {
 		if err := seal(tail); err != nil {
 			// Delete the unused file, so that the next roll can create it again.
-			const noGrace = 0 // it has no readers
-			_, destroyErr := next.Destroy(time.Now(), noGrace)
+			_, destroyErr := next.Destroy(time.Now(), 0) // it has no readers
 			return nil, errors.Join(err, destroyErr)
 		}
 	}

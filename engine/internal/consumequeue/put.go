@@ -70,8 +70,7 @@ func (q *Queue) putMapped(offset int64, e Entry, ext *ExtEntry) error {
 	if ext != nil {
 		e.TagsCode = q.appendExt(ext)
 	}
-	const copies = 1
-	return q.store(f, e, copies)
+	return q.store(f, e, 1)
 }
 
 // MaxQueueOffset keeps byte positions in a queue from overflowing an int64.

@@ -178,8 +178,7 @@ func (x *extFiles) resumeAfter(lastAddress int64) error {
 func (x *extFiles) restartAfterLoss(lostAddress int64) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	const beforeAllFiles = -1
-	if err := x.files.Truncate(beforeAllFiles); err != nil {
+	if err := x.files.Truncate(-1); err != nil { // before all files
 		return fmt.Errorf("discard consume queue extension %s: %w", x.files.Dir(), err)
 	}
 	nextFileIndex := ExtOffset(lostAddress)/x.opt.Files.FileBytes + 1

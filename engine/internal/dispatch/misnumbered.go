@@ -43,8 +43,7 @@ const minRecordBytes = 64
 // An unreadable record gives false.
 func (d *Dispatcher) hasSamePosition(offset int64, rec *message.Record) bool {
 	var other message.Record
-	const unknownSize = 0
-	view, err := d.log.ReadRecord(&other, offset, unknownSize)
+	view, err := d.log.ReadRecord(&other, offset, 0)
 	defer view.Release()
 	return err == nil && sameQueue(&other, rec) && other.QueueOffset == rec.QueueOffset
 }

@@ -61,13 +61,12 @@ func (s *Set) finishTruncation() error {
 func (s *Set) deleteFrom(i int) error {
 	files := s.Files()
 	s.setFiles(files[:i:i]) // no spare capacity, because searches may still use the old slice
-	const noGracePeriod = 0
 	var errs []error
 	for _, f := range slices.Backward(files[i:]) {
 		s.logger.Info("removing an index file that cannot be kept; records that are still in the log will be indexed again",
 			"file", f.Path(), "items", f.Len())
 		f.releaseView()
-		_, err := f.seg.Destroy(s.opt.Now(), noGracePeriod)
+		_, err := f.seg.Destroy(s.opt.Now(), 0)
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)

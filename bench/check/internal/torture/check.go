@@ -290,8 +290,7 @@ func (c *checker) checkTagFilter(queue engine.QueueName, ledgerIndexes []int, be
 func (c *checker) checkKeys(want storedRecord) {
 	properties := c.content.message(want.ID).Properties
 	uniqueKey, _ := properties.Get(message.PropertyUniqueKey) // every generated message has one
-	const earliestMs = 0
-	offsets := c.queryOffsets(want, string(uniqueKey), earliestMs, want.StoreMs+1)
+	offsets := c.queryOffsets(want, string(uniqueKey), 0, want.StoreMs+1)
 	if len(offsets) != 1 || offsets[0] != want.Offset {
 		c.failf("%v at log offset %d: a query by its unique key returned the offsets %v, want only this message",
 			want.ID, want.Offset, offsets)

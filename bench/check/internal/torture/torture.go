@@ -344,10 +344,9 @@ func (r *run) checkWithTimeout(
 	case err := <-done:
 		return err
 	case <-time.After(checkTimeout):
-		const allGoroutines = true
 		stacks := make([]byte, 64<<10)
 		return fmt.Errorf("check of store %s did not finish within %v; goroutine stacks: %s",
-			r.dir.storePath(), checkTimeout, stacks[:runtime.Stack(stacks, allGoroutines)])
+			r.dir.storePath(), checkTimeout, stacks[:runtime.Stack(stacks, true)])
 	}
 }
 
