@@ -81,7 +81,10 @@ func TestFioMeasuresTheModel(t *testing.T) {
 				latency = m.Seek + seconds(4096/m.BytesPerSecond)
 				iops = 1 / latency.Seconds()
 			}
-			for _, direction := range []string{"write", "read"} { // the first job fills the file
+			// The first write to each block also allocates the storage behind it. At 250 MiB/s, that
+			// can take a whole CPU, and would measure the machine instead of the model.
+			fio(t, d, "--bs=1m --rw=write --iodepth=8")
+			for _, direction := range []string{"write", "read"} {
 				wantRate(t, d, "--bs=1m --rw="+direction, 8, m.BytesPerSecond/(1<<20))
 				wantRate(t, d, "--runtime=1 --bs=4k --rw=rand"+direction, 32, iops)
 			}
