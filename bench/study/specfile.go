@@ -71,7 +71,7 @@ func (w workloadField) load(dir string) (workload.Spec, error) {
 var builtin embed.FS
 
 // Builtin lists the names of the built-in studies, starting with the default.
-var Builtin = []string{"quick", "production", "techniques", "capacity"}
+var Builtin = []string{"quick", "production", "techniques", "rocketmq-settings", "capacity"}
 
 // Load returns a built-in study, or reads a study file. The study's default name is that of its
 // file.
