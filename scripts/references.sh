@@ -21,7 +21,7 @@ set -euo pipefail
 
 all_parts="quick explanation ablation ablation-fast ablation-gp3 production production-gp3"
 all_parts+=" writer journal mlock techniques capacity benchmarks profiles soak"
-all_parts+=" rocketmq-ext4 rocketmq-gp3 rocketmq-sparse rocketmq-disks rocketmq-4mib"
+all_parts+=" rocketmq-ext4 rocketmq-gp3 rocketmq-disks rocketmq-4mib sparse-ext4 sparse-read-ahead sparse-4mib"
 flamegraph=${FLAMEGRAPH:-/usr/share/perl5/Devel/NYTProf/flamegraph.pl}
 
 # prepare makes the checkout and builds the commands in it. All parts run in that directory, so that
@@ -52,8 +52,6 @@ measure() {
   local out=(--out "results/$1") stores=plain,random,tuned,rocketmq
   local ablation=scripts/ablation.yaml doubtful=tuned,no-huge-pages,no-fallocate
   local useful=no-prefaulting,no-direct-io,no-paced-deletion
-  local ext4=(--disk real,fs=ext4) ext4_4mib=(--disk real,fs=ext4,readahead=4MiB)
-  local settings=(study rocketmq-settings "${out[@]}") sparse=(--workload scripts/sparse-queues.yaml)
   case $1 in
     quick | techniques) loadgen study "$1" "${out[@]}" ;;
     explanation) loadgen explain "${out[@]}" ;;
@@ -66,14 +64,24 @@ measure() {
     journal) loadgen explain production --config plain --disk gp3 --disk gp3,fs=xfs "${out[@]}" ;;
     mlock) loadgen study production --config plain,locked --blocks 6 --memory 16GiB --log-size 20GiB "${out[@]}" ;;
     capacity) loadgen study capacity --config rocketmq,plain,tuned --disk gp3 "${out[@]}" ;;
-    rocketmq-ext4) loadgen "${settings[@]}" "${ext4[@]}" ;;
-    rocketmq-gp3) loadgen "${settings[@]}" --disk gp3 ;;
-    rocketmq-sparse) loadgen "${settings[@]}" "${sparse[@]}" "${ext4[@]}" ;;
-    rocketmq-disks) loadgen "${settings[@]}" --config rocketmq "${ext4[@]}" "${ext4_4mib[@]}" --disk real,fs=xfs ;;
-    rocketmq-4mib) loadgen "${settings[@]}" --config rocketmq,no-read-ahead "${ext4_4mib[@]}" ;;
+    rocketmq-*) measure_rocketmq "${1#rocketmq-}" "${out[@]}" ;;
+    sparse-*) measure_rocketmq "${1#sparse-}" --workload scripts/sparse-queues.yaml "${out[@]}" ;;
     benchmarks | profiles) "measure_$1" ;;
     soak) check soak --dir results ;;
   esac | tee "results/$1.txt"
+}
+
+# measure_rocketmq KIND FLAG… runs the study rocketmq-settings, or a part of it.
+measure_rocketmq() {
+  local study=(loadgen study rocketmq-settings "${@:2}")
+  local ext4=real,fs=ext4 ext4_4mib=real,fs=ext4,readahead=4MiB
+  case $1 in
+    ext4) "${study[@]}" --disk $ext4 ;;
+    gp3) "${study[@]}" --disk gp3 ;;
+    disks) "${study[@]}" --blocks 6 --config rocketmq --disk $ext4 --disk $ext4_4mib --disk real,fs=xfs ;;
+    read-ahead) "${study[@]}" --blocks 6 --config rocketmq --disk $ext4 --disk $ext4_4mib ;;
+    4mib) "${study[@]}" --blocks 6 --config rocketmq,no-read-ahead --disk $ext4_4mib ;;
+  esac
 }
 
 measure_benchmarks() {

@@ -15,5 +15,5 @@ lookups: 0
 catchUp: 1MB/s
 log: 2GiB
 memory: 768MiB
-file: 64MiB  # RocketMQ flushes one file per interval, so it would fall behind with smaller files
-duration: 16s
+file: 48MiB  # RocketMQ flushes one file per interval, so it would fall behind with smaller files
+duration: 12s

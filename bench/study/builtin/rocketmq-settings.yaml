@@ -1,7 +1,6 @@
 # Changes one setting of RocketMQ's store at a time. bench/BROKER-BUSY.md has our results.
 name: rocketmq-settings
-doc: what six of RocketMQ's settings each change in its store; 40 minutes
-blocks: 6
+doc: what six of RocketMQ's settings each change in its store; 50 minutes
 configs:
   - {name: rocketmq}
   - {name: pool, base: rocketmq, set: {transientStorePoolEnable: "true"}}
@@ -16,9 +15,9 @@ workload:
   rate: 4k  # the defaults then leave about half of two CPUs idle
   lookups: 300
   catchUp: 4MB/s
-  log: 2GiB
-  memory: 1280MiB
-  file: 64MiB    # the pool's five buffers are as large as a quarter of the memory
-  duration: 16s  # fills four files
+  log: 1536MiB
+  memory: 960MiB
+  file: 48MiB    # the pool's five buffers are as large as a quarter of the memory
+  duration: 12s  # fills four files
 fitDisks: true
 latencies: [end_to_end]
