@@ -13,7 +13,7 @@
 # still 1. The checkout and the complete raw results are kept in results/raw/COMMIT, which Git
 # ignores; delete it when you no longer need them.
 #
-# All parts together take about eight hours on an idle machine. They need root, JDK 17, Maven,
+# All parts together take about twelve hours on an idle machine. They need root, JDK 17, Maven,
 # mkfs.xfs and flamegraph.pl. The part mlock needs 16 GiB of free memory and 50 GiB of free disk.
 # Afterwards, "go test ./bench/report -run Readme -update" writes the chart and the tables of the
 # READMEs.
@@ -21,7 +21,10 @@ set -euo pipefail
 
 all_parts="quick explanation ablation ablation-fast ablation-gp3 production production-gp3"
 all_parts+=" writer journal mlock techniques capacity benchmarks profiles soak"
-all_parts+=" rocketmq-ext4 rocketmq-gp3 rocketmq-disks rocketmq-4mib sparse-ext4 sparse-read-ahead sparse-4mib"
+all_parts+=" rocketmq-ext4 rocketmq-gp3 rocketmq-disks rocketmq-4mib broker-read-ahead broker-threads"
+all_parts+=" sparse-ext4 sparse-gp3 sparse-read-ahead sparse-4mib"
+ext4=real,fs=ext4
+ext4_4mib=real,fs=ext4,readahead=4MiB
 flamegraph=${FLAMEGRAPH:-/usr/share/perl5/Devel/NYTProf/flamegraph.pl}
 
 # prepare makes the checkout and builds the commands in it. All parts run in that directory, so that
@@ -65,7 +68,9 @@ measure() {
     mlock) loadgen study production --config plain,locked --blocks 6 --memory 16GiB --log-size 20GiB "${out[@]}" ;;
     capacity) loadgen study capacity --config rocketmq,plain,tuned --disk gp3 "${out[@]}" ;;
     rocketmq-*) measure_rocketmq "${1#rocketmq-}" "${out[@]}" ;;
+    sparse-gp3) measure_rocketmq gp3 --workload scripts/sparse-queues.yaml --config rocketmq,no-mmap,flush-100ms "${out[@]}" ;;
     sparse-*) measure_rocketmq "${1#sparse-}" --workload scripts/sparse-queues.yaml "${out[@]}" ;;
+    broker-*) measure_broker "${1#broker-}" "${out[@]}" ;;
     benchmarks | profiles) "measure_$1" ;;
     soak) check soak --dir results ;;
   esac | tee "results/$1.txt"
@@ -74,13 +79,22 @@ measure() {
 # measure_rocketmq KIND FLAG… runs the study rocketmq-settings, or a part of it.
 measure_rocketmq() {
   local study=(loadgen study rocketmq-settings "${@:2}")
-  local ext4=real,fs=ext4 ext4_4mib=real,fs=ext4,readahead=4MiB
   case $1 in
     ext4) "${study[@]}" --disk $ext4 ;;
-    gp3) "${study[@]}" --disk gp3 ;;
+    gp3) "${study[@]}" --blocks 6 --disk gp3 ;;
     disks) "${study[@]}" --blocks 6 --config rocketmq --disk $ext4 --disk $ext4_4mib --disk real,fs=xfs ;;
     read-ahead) "${study[@]}" --blocks 6 --config rocketmq --disk $ext4 --disk $ext4_4mib ;;
     4mib) "${study[@]}" --blocks 6 --config rocketmq,no-read-ahead --disk $ext4_4mib ;;
+  esac
+}
+
+# measure_broker KIND FLAG… runs the workload of rocketmq-settings on a whole broker. The rate is
+# lower, because the network and the protocol need CPU time too.
+measure_broker() {
+  local study=(loadgen study rocketmq-settings --rate 1k --duration 24s --blocks 6 --disk "$ext4" "${@:2}")
+  case $1 in
+    read-ahead) "${study[@]}" --config broker --disk $ext4_4mib ;;
+    threads) "${study[@]}" --config broker,broker --set sendMessageThreadPoolNums=1,16 ;;
   esac
 }
 

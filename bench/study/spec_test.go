@@ -45,7 +45,7 @@ func TestBuiltin_StudiesAreValid(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		oneRate := slices.Contains([]string{"quick", "production", "techniques"}, name)
+		oneRate := slices.Contains([]string{"quick", "production", "techniques", "rocketmq-settings"}, name)
 		p, err := s.plan(host.Facts{}, Options{})
 		if err != nil || p.Name != name || (p.Blocks == singleRateBlocks) != oneRate {
 			t.Errorf("%s: plan %+v, error %v", name, p, err)
