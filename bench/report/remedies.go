@@ -13,7 +13,7 @@ import (
 // bench/REFERENCE.md, run go test ./bench/report -run Readme -update.
 var remedies = map[explain.Cause]string{
 	explain.FaultRead: "Add memory, or read less old data. In the Go store, set `coldRead=direct`.",
-	explain.Writeback: "Flush less often, or use a faster disk.",
+	explain.Writeback: "Use a faster disk.",
 	explain.PageLock:  "Add memory. Check why the other threads stalled.",
 	explain.Journal: "If the file system is ext4, try XFS. " +
 		"In the Go store, prefault the log (`populate=window`).",
