@@ -20,11 +20,12 @@
 set -euo pipefail
 
 all_parts="quick explanation ablation ablation-fast ablation-gp3 production production-gp3"
-all_parts+=" writer journal mlock techniques capacity benchmarks profiles soak"
+all_parts+=" stores-ext4 stores-xfs stores-gp3 writer journal mlock techniques capacity benchmarks profiles soak"
 all_parts+=" rocketmq-ext4 rocketmq-gp3 rocketmq-disks rocketmq-4mib broker-read-ahead broker-threads"
-all_parts+=" sparse-ext4 sparse-gp3 sparse-read-ahead sparse-4mib"
+all_parts+=" sparse-ext4 sparse-gp3 sparse-disks sparse-4mib"
 ext4=real,fs=ext4
 ext4_4mib=real,fs=ext4,readahead=4MiB
+declare -A disks=([ext4]=$ext4 [xfs]=real,fs=xfs,readahead=4MiB [gp3]=gp3)
 flamegraph=${FLAMEGRAPH:-/usr/share/perl5/Devel/NYTProf/flamegraph.pl}
 
 # prepare makes the checkout and builds the commands in it. All parts run in that directory, so that
@@ -55,7 +56,10 @@ measure() {
   local out=(--out "results/$1") stores=plain,random,tuned,rocketmq
   local ablation=scripts/ablation.yaml doubtful=tuned,no-huge-pages,no-fallocate
   local useful=no-prefaulting,no-direct-io,no-paced-deletion
+  local sparse=(--workload scripts/sparse-queues.yaml --blocks 6)
+  local half=(--workload scripts/half.yaml)
   case $1 in
+    stores-*) loadgen study production "${half[@]}" --config plain,file,rocketmq,tuned --disk "${disks[${1#*-}]}" "${out[@]}" ;;
     quick | techniques) loadgen study "$1" "${out[@]}" ;;
     explanation) loadgen explain "${out[@]}" ;;
     ablation) loadgen study $ablation --config $doubtful,$useful,plain,file "${out[@]}" ;;
@@ -68,8 +72,9 @@ measure() {
     mlock) loadgen study production --config plain,locked --blocks 6 --memory 16GiB --log-size 20GiB "${out[@]}" ;;
     capacity) loadgen study capacity --config rocketmq,plain,tuned --disk gp3 "${out[@]}" ;;
     rocketmq-*) measure_rocketmq "${1#rocketmq-}" "${out[@]}" ;;
-    sparse-gp3) measure_rocketmq gp3 --workload scripts/sparse-queues.yaml --config rocketmq,no-mmap,flush-100ms "${out[@]}" ;;
-    sparse-*) measure_rocketmq "${1#sparse-}" --workload scripts/sparse-queues.yaml "${out[@]}" ;;
+    sparse-ext4) measure_rocketmq ext4 "${sparse[@]}" --config rocketmq,pool,warm-up,no-read-ahead,flush-100ms "${out[@]}" ;;
+    sparse-gp3) measure_rocketmq gp3 "${sparse[@]}" --config rocketmq,no-mmap,flush-100ms "${out[@]}" ;;
+    sparse-*) measure_rocketmq "${1#sparse-}" "${sparse[@]}" "${out[@]}" ;;
     broker-*) measure_broker "${1#broker-}" "${out[@]}" ;;
     benchmarks | profiles) "measure_$1" ;;
     soak) check soak --dir results ;;
@@ -83,7 +88,6 @@ measure_rocketmq() {
     ext4) "${study[@]}" --disk $ext4 ;;
     gp3) "${study[@]}" --blocks 6 --disk gp3 ;;
     disks) "${study[@]}" --blocks 6 --config rocketmq --disk $ext4 --disk $ext4_4mib --disk real,fs=xfs ;;
-    read-ahead) "${study[@]}" --blocks 6 --config rocketmq --disk $ext4 --disk $ext4_4mib ;;
     4mib) "${study[@]}" --blocks 6 --config rocketmq,no-read-ahead --disk $ext4_4mib ;;
   esac
 }
