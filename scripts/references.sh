@@ -20,7 +20,7 @@
 set -euo pipefail
 
 all_parts="quick explanation ablation ablation-fast ablation-gp3 production production-gp3"
-all_parts+=" stores-ext4 stores-xfs stores-gp3 writer journal mlock techniques capacity benchmarks profiles soak"
+all_parts+=" stores-ext4 stores-xfs stores-gp3 writer queues journal mlock techniques capacity benchmarks profiles soak"
 all_parts+=" rocketmq-ext4 rocketmq-gp3 rocketmq-disks rocketmq-4mib broker-read-ahead broker-threads"
 all_parts+=" sparse-ext4 sparse-gp3 sparse-disks sparse-4mib"
 ext4=real,fs=ext4
@@ -67,7 +67,8 @@ measure() {
     ablation-gp3) loadgen study $ablation --config $doubtful,file --disk gp3 "${out[@]}" ;;
     production) loadgen study production --config $stores --blocks 6 "${out[@]}" ;;
     production-gp3) loadgen study production --config $stores --blocks 6 --disk gp3 "${out[@]}" ;;
-    writer) loadgen study production --pressure page-writer=100MB/s --blocks 6 "${out[@]}" ;;
+    writer) loadgen study production "${half[@]}" --config plain,tuned --disk $ext4 --pressure page-writer=100MB/s "${out[@]}" ;;
+    queues) loadgen study production --workload scripts/2000-queues.yaml --config plain,tuned --disk $ext4 "${out[@]}" ;;
     journal) loadgen explain production --config plain --disk gp3 --disk gp3,fs=xfs "${out[@]}" ;;
     mlock) loadgen study production --config plain,locked --blocks 6 --memory 16GiB --log-size 20GiB "${out[@]}" ;;
     capacity) loadgen study capacity --config rocketmq,plain,tuned --disk gp3 "${out[@]}" ;;
