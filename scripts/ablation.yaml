@@ -1,9 +1,8 @@
-# Removes one technique at a time from tuned, at a real size. "Slower" thus means that the technique
-# helps. Run it as root, which takes about 45 minutes: loadgen study scripts/ablation.yaml
+# Removes one technique at a time from tuned. "Slower" thus means that the technique helps. Run it as
+# root, which takes about 35 minutes: loadgen study scripts/ablation.yaml
 name: ablation
-workload: production
+workload: half.yaml
 fitDisks: true
-blocks: 6
 configs:
   - {name: tuned}
   - {name: no-prefaulting, base: tuned, set: {populate: none}}

@@ -14,13 +14,13 @@
 # ignores; delete it when you no longer need them.
 #
 # All parts together take about twelve hours on an idle machine. They need root, JDK 17, Maven,
-# mkfs.xfs and flamegraph.pl. The part mlock needs 16 GiB of free memory and 50 GiB of free disk.
+# mkfs.xfs and flamegraph.pl. They also need 16 GiB of free memory and 40 GiB of free disk.
 # Afterwards, "go test ./bench/report -run Readme -update" writes the chart and the tables of the
 # READMEs.
 set -euo pipefail
 
-all_parts="quick explanation ablation ablation-fast ablation-gp3 production production-gp3"
-all_parts+=" stores-ext4 stores-xfs stores-gp3 writer queues journal mlock techniques capacity benchmarks profiles soak"
+all_parts="quick stores-ext4 stores-xfs stores-gp3 ablation-ext4 ablation-xfs techniques mlock"
+all_parts+=" production discard writer queues cached benchmarks tails profiles soak"
 all_parts+=" rocketmq-ext4 rocketmq-gp3 rocketmq-disks rocketmq-4mib broker-read-ahead broker-threads"
 all_parts+=" sparse-ext4 sparse-gp3 sparse-disks sparse-4mib"
 ext4=real,fs=ext4
@@ -51,34 +51,43 @@ latest() {
   echo "$found"
 }
 
+# on_ext4 OPTIONS COMMAND… runs a command while a new ext4 with these mount options is at $mounted.
+# It makes the file system as "--disk real,fs=ext4" does, for the parts that cannot use that flag.
+on_ext4() (
+  local image=$PWD/results/ext4.image device
+  mounted=$(mktemp -d -p /var/tmp) # where every user can reach it
+  trap 'umount -q "$mounted" || true; rmdir "$mounted"; rm -f "$image"' EXIT
+  fallocate -l 32G "$image"
+  mkfs.ext4 -q -b 4096 -I 256 -N 131072 -m 0 -E nodiscard,lazy_itable_init=1,lazy_journal_init=1 "$image"
+  mount -o "loop,noinit_itable,$1" "$image" "$mounted"
+  device=$(findmnt -no SOURCE "$mounted")
+  losetup --direct-io=on "$device"
+  blockdev --setra 256 "$device" # 128 KiB
+  "${@:2}"
+)
+
 # measure PART runs the part, and keeps its standard output in results/PART.txt.
 measure() {
-  local out=(--out "results/$1") stores=plain,random,tuned,rocketmq
-  local ablation=scripts/ablation.yaml doubtful=tuned,no-huge-pages,no-fallocate
-  local useful=no-prefaulting,no-direct-io,no-paced-deletion
+  local out=(--out "results/$1") half=(--workload scripts/half.yaml)
   local sparse=(--workload scripts/sparse-queues.yaml --blocks 6)
-  local half=(--workload scripts/half.yaml)
+  local production=(loadgen study production "${out[@]}") ablation=(loadgen study scripts/ablation.yaml "${out[@]}")
   case $1 in
-    stores-*) loadgen study production "${half[@]}" --config plain,file,rocketmq,tuned --disk "${disks[${1#*-}]}" "${out[@]}" ;;
-    quick | techniques) loadgen study "$1" "${out[@]}" ;;
-    explanation) loadgen explain "${out[@]}" ;;
-    ablation) loadgen study $ablation --config $doubtful,$useful,plain,file "${out[@]}" ;;
-    ablation-fast) loadgen study $ablation --config $doubtful --rate 30k --duration 15s "${out[@]}" ;;
-    ablation-gp3) loadgen study $ablation --config $doubtful,file --disk gp3 "${out[@]}" ;;
-    production) loadgen study production --config $stores --blocks 6 "${out[@]}" ;;
-    production-gp3) loadgen study production --config $stores --blocks 6 --disk gp3 "${out[@]}" ;;
-    writer) loadgen study production "${half[@]}" --config plain,tuned --disk $ext4 --pressure page-writer=100MB/s "${out[@]}" ;;
-    queues) loadgen study production --workload scripts/2000-queues.yaml --config plain,tuned --disk $ext4 "${out[@]}" ;;
-    journal) loadgen explain production --config plain --disk gp3 --disk gp3,fs=xfs "${out[@]}" ;;
-    mlock) loadgen study production --config plain,locked --blocks 6 --memory 16GiB --log-size 20GiB "${out[@]}" ;;
-    capacity) loadgen study capacity --config rocketmq,plain,tuned --disk gp3 "${out[@]}" ;;
+    stores-*) "${production[@]}" "${half[@]}" --config plain,file,rocketmq,tuned --disk "${disks[${1#*-}]}" ;;
+    ablation-ext4) "${ablation[@]}" --disk $ext4 ;;
+    ablation-xfs) "${ablation[@]}" --config tuned,no-prefaulting,no-huge-pages,no-direct-io --disk "${disks[xfs]}" ;;
+    techniques) loadgen study techniques --config plain,mlock,warm-up,willneed,random,locked --disk $ext4 "${out[@]}" ;;
+    mlock) "${production[@]}" --config plain,locked --blocks 6 --memory 8GiB --log-size 10GiB --duration 100s --disk $ext4 ;;
+    production) "${production[@]}" --blocks 6 --disk $ext4 ;;
+    discard) on_ext4 discard measure_discard ;;
+    writer) "${production[@]}" "${half[@]}" --config plain,tuned --pressure page-writer=100MB/s --disk $ext4 ;;
+    queues) "${production[@]}" --workload scripts/2000-queues.yaml --config plain,tuned --disk $ext4 ;;
+    cached) "${production[@]}" "${half[@]}" --config file,tuned --log-size 1GiB --disk $ext4 ;;
     rocketmq-*) measure_rocketmq "${1#rocketmq-}" "${out[@]}" ;;
     sparse-ext4) measure_rocketmq ext4 "${sparse[@]}" --config rocketmq,pool,warm-up,no-read-ahead,flush-100ms "${out[@]}" ;;
     sparse-gp3) measure_rocketmq gp3 "${sparse[@]}" --config rocketmq,no-mmap,flush-100ms "${out[@]}" ;;
     sparse-*) measure_rocketmq "${1#sparse-}" "${sparse[@]}" "${out[@]}" ;;
     broker-*) measure_broker "${1#broker-}" "${out[@]}" ;;
-    benchmarks | profiles) "measure_$1" ;;
-    soak) check soak --dir results ;;
+    quick | benchmarks | tails | profiles | soak) on_ext4 defaults "measure_$1" ;;
   esac | tee "results/$1.txt"
 }
 
@@ -103,19 +112,44 @@ measure_broker() {
   esac
 }
 
+measure_discard() {
+  loadgen study production --config plain,tuned --blocks 6 --dir "$mounted" --out results/discard
+}
+
+# measure_quick runs the README's first command as a user without privileges.
+measure_quick() {
+  cp results/bin/loadgen "$mounted"
+  chown nobody "$mounted"
+  prlimit --memlock=$((8 << 20)) setpriv --reuid=nobody --regid=65534 --clear-groups \
+    env -i -C "$mounted" HOME="$mounted" ./loadgen --out quick
+  cp -r "$mounted/quick" results
+}
+
 measure_benchmarks() {
-  local flags=(-run '^$' -bench . -count 6 -timeout 1h -dir "$PWD/results")
+  local flags=(-run '^$' -bench . -count 6 -timeout 1h -dir "$mounted")
   go test ./bench "${flags[@]}"
   go -C bench/others test -vet=off "${flags[@]}"
 }
 
+# measure_tails repeats three benchmarks with enough operations for a p99.9.
+measure_tails() {
+  local bench=(go test ./bench -run '^$' -dir "$mounted") configs='config=(plain|tuned)$'
+  for _ in {1..6}; do
+    "${bench[@]}" -bench "AppendSync\$/$configs/writers=1\$" -benchtime 10000x
+    "${bench[@]}" -bench "GetCold\$/$configs" -benchtime 10000x
+    "${bench[@]}" -bench "Dispatch\$/$configs" -benchtime 20000x
+  done
+}
+
 measure_profiles() {
-  local config load=(--workload quick --rate 20k --duration 30s)
+  local config load=(--workload quick --rate 20k --duration 30s --dir "$mounted")
   for config in plain tuned; do
     loadgen run --config $config "${load[@]}" --profile cpu,wall --out results/profiles/$config
   done
   loadgen explain --config plain,tuned "${load[@]}" --out results/profiles/stalls
 }
+
+measure_soak() { check soak --dir "$mounted"; }
 
 # save PART turns the raw result into a reference, and replaces the old one if that succeeds.
 save() {
@@ -123,11 +157,11 @@ save() {
   rm -rf "$new"
   mkdir "$new"
   case $1 in
-    quick | explanation | journal | benchmarks | profiles | soak) "save_$1" "$new" ;;
+    quick | benchmarks | tails | profiles | soak) "save_$1" "$new" ;;
     *) save_summaries "$1" "$new" ;;
   esac
   case $1 in
-    benchmarks | soak) to=$root/results/reference-benchmarks ;;
+    benchmarks | tails | soak) to=$root/results/reference-benchmarks ;;
     profiles) to=$root/profiles ;;
     *) rm -rf "$to" ;; # the part has this directory to itself
   esac
@@ -153,19 +187,12 @@ save_quick() {
   rm -f "$1"/runs/*/*/store.log
 }
 
-save_explanation() {
-  local raw
-  raw=$(latest explanation)
-  cp "$raw"/{stalls.json,report.html,*.stalls.pprof} "$1"
-  explanation_text explanation > "$1/stalls.txt"
-}
-
-save_journal() { explanation_text journal > "$1/stalls.txt"; }
-
 save_benchmarks() {
   { echo "commit: $commit"; cat results/benchmarks.txt; } > "$1/benchmarks.txt"
   (cd "$1"; go tool benchstat -col /config -table filesystem benchmarks.txt > benchstat.txt)
 }
+
+save_tails() { { echo "commit: $commit"; cat results/tails.txt; } > "$1/tails.txt"; }
 
 save_profiles() {
   local config kind raw stalls
@@ -181,13 +208,6 @@ save_profiles() {
 }
 
 save_soak() { cp results/soak.txt "$1"; }
-
-# explanation_text PART prints the commit, and the output of loadgen explain without the path of its
-# raw report.
-explanation_text() {
-  printf 'commit: %s\n\n' "$commit"
-  grep -v '^report: ' "results/$1.txt"
-}
 
 # flame_graph PROFILE TITLE prints an SVG. It omits the directories of packages, to save room.
 flame_graph() {
