@@ -20,7 +20,7 @@
 set -euo pipefail
 
 all_parts="quick stores-ext4 stores-xfs stores-gp3 ablation-ext4 ablation-xfs techniques mlock"
-all_parts+=" production discard writer queues cached benchmarks tails profiles soak"
+all_parts+=" production discard own-disk writer queues cached benchmarks tails profiles soak"
 all_parts+=" rocketmq-ext4 rocketmq-gp3 rocketmq-disks rocketmq-4mib broker-read-ahead broker-threads"
 all_parts+=" sparse-ext4 sparse-gp3 sparse-disks sparse-4mib"
 ext4=real,fs=ext4
@@ -79,6 +79,7 @@ measure() {
     mlock) "${production[@]}" --config plain,locked --blocks 6 --memory 8GiB --log-size 10GiB --duration 100s --disk $ext4 ;;
     production) "${production[@]}" --blocks 6 --disk $ext4 ;;
     discard) on_ext4 discard measure_discard ;;
+    own-disk) "${production[@]}" --config plain,tuned --blocks 6 ;; # ours has discard and no journal
     writer) "${production[@]}" "${half[@]}" --config plain,tuned --pressure page-writer=100MB/s --disk $ext4 ;;
     queues) "${production[@]}" --workload scripts/2000-queues.yaml --config plain,tuned --disk $ext4 ;;
     cached) "${production[@]}" "${half[@]}" --config file,tuned --log-size 1GiB --disk $ext4 ;;
