@@ -25,7 +25,7 @@ archives:
       - bench/target/example/*.py
       - bench/workload/builtin/*.yaml
       - bench/study/builtin/*.yaml
-      - engine/DESIGN.md
+      - engine/*.md
       - profiles/README.md
       - scripts/ablation.yaml
       - results/*.md

@@ -26,8 +26,8 @@ func main() {
 %s}
 `
 
-// The test follows the README: it creates a module outside the tree, adds the README's lines to
-// go.mod, runs go mod tidy, and runs the README's code as the body of a main function.
+// The test follows this directory's README: it creates a module outside the tree, adds the README's
+// lines to go.mod, runs go mod tidy, and runs the README's code as the body of a main function.
 func TestReadme_ProgramRunsInAModuleOutsideTheTree(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds a program, which is too slow for -short")
@@ -36,7 +36,7 @@ func TestReadme_ProgramRunsInAModuleOutsideTheTree(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	readme, err := os.ReadFile(filepath.Join(root, "README.md"))
+	readme, err := os.ReadFile("README.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,6 +19,7 @@
 # READMEs.
 set -euo pipefail
 
+# results/reference-stores-ext4-xeon is the part stores-ext4, measured on another machine and renamed.
 all_parts="quick stores-ext4 stores-xfs stores-gp3 ablation-ext4 ablation-xfs techniques mlock"
 all_parts+=" production discard own-disk writer queues cached benchmarks tails profiles soak"
 all_parts+=" rocketmq-ext4 rocketmq-gp3 rocketmq-disks rocketmq-4mib broker-read-ahead broker-threads"

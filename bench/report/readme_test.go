@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"flag"
 	"os"
 	"path/filepath"
@@ -16,60 +17,72 @@ var update = flag.Bool("update", false, "write the tables and the chart of the R
 
 const references = "../../results/reference-"
 
-// A part is the text between <!-- MARKER --> and the next <!-- end --> in a README.
-type part struct {
-	marker    string
-	reference string   // the NAME of results/reference-NAME
-	baseline  string   // default: the first column
-	columns   []string // the configurations to show; default: all
-	show      func(*testing.T, []*compare.Table) string
+// A part makes the text between <!-- MARKER --> and the next <!-- end --> in a README.
+type part func(*testing.T) string
+
+// A pair compares one configuration of results/reference-NAME with a baseline.
+type pair struct {
+	label            string // names the pair in a table
+	reference        string // the NAME
+	baseline, config string
 }
 
-// readmes lists the generated parts of each file. To add a table, add its row here and its two
-// markers to the file, and run go test ./bench/report -run Readme -update.
-var readmes = map[string][]part{
-	"../../README.md": {
-		{marker: "quick", reference: "quick", show: terminalOutput},
-	},
+// readmes lists the generated parts of each file by their markers. To add a table, add its part here
+// and its two markers to the file, and run go test ./bench/report -run Readme -update.
+var readmes = map[string]map[string]part{
+	"../../README.md": {"quick": terminalOutput("quick")},
 	"../../results/README.md": {
-		{marker: "file", reference: "ablation", columns: []string{"file", "tuned"}, show: detailedTable},
-		{marker: "file-gp3", reference: "ablation-gp3", columns: []string{"file", "tuned"}, show: detailedTable},
-		{marker: "ablation", reference: "ablation", columns: removals, show: overviewTable},
-		{marker: "ablation-fast", reference: "ablation-fast", show: overviewTable},
-		{marker: "ablation-gp3", reference: "ablation-gp3", columns: removals[:3], show: overviewTable},
-		{marker: "production", reference: "ablation", columns: []string{"plain", "tuned"}, show: detailedTable},
-		{marker: "random", reference: "production", columns: []string{"plain", "random"}, show: detailedTable},
-		{marker: "rocketmq", reference: "production", columns: []string{"rocketmq", "tuned"}, show: detailedTable},
-		{marker: "gp3", reference: "production-gp3", columns: []string{"plain", "tuned"}, show: detailedTable},
-		{marker: "java-gp3", reference: "production-gp3", columns: []string{"rocketmq", "tuned"}, show: detailedTable},
-		{marker: "mlock", reference: "mlock", show: detailedTable},
-		{marker: "writer", reference: "writer", columns: []string{"plain", "tuned"}, show: detailedTable},
-		{marker: "quick", reference: "quick", show: detailedTable},
-		{marker: "capacity", reference: "capacity", baseline: "plain", show: briefTable},
+		"plain": valuesTable(
+			pair{"ext4", "stores-ext4", "plain", "tuned"},
+			pair{"XFS, 4 MiB", "stores-xfs", "plain", "tuned"},
+			pair{"`gp3`", "stores-gp3", "plain", "tuned"},
+			pair{"ext4, slower machine", "stores-ext4-xeon", "plain", "tuned"},
+		),
+		"rivals": factorsTable(
+			pair{"`file`, ext4", "stores-ext4", "file", "tuned"},
+			pair{"`file`, XFS, 4 MiB", "stores-xfs", "file", "tuned"},
+			pair{"`file`, `gp3`", "stores-gp3", "file", "tuned"},
+			pair{"RocketMQ, ext4", "stores-ext4", "rocketmq", "tuned"},
+			pair{"RocketMQ, XFS, 4 MiB", "stores-xfs", "rocketmq", "tuned"},
+			pair{"RocketMQ, `gp3`", "stores-gp3", "rocketmq", "tuned"},
+		),
+		"techniques of tuned": factorsTable(
+			pair{"prefaulting, ext4", "ablation-ext4", "no-prefaulting", "tuned"},
+			pair{"direct I/O, ext4", "ablation-ext4", "no-direct-io", "tuned"},
+			pair{"huge pages, ext4", "ablation-ext4", "no-huge-pages", "tuned"},
+			pair{"fallocate, ext4", "ablation-ext4", "no-fallocate", "tuned"},
+			pair{"paced deletion, ext4", "ablation-ext4", "no-paced-deletion", "tuned"},
+			pair{"prefaulting, XFS, 4 MiB", "ablation-xfs", "no-prefaulting", "tuned"},
+			pair{"direct I/O, XFS, 4 MiB", "ablation-xfs", "no-direct-io", "tuned"},
+			pair{"huge pages, XFS, 4 MiB", "ablation-xfs", "no-huge-pages", "tuned"},
+		),
+		"mlock": factorsTable(
+			pair{"`locked`, files of 4 MiB", "quick", "plain", "locked"},
+			pair{"`locked`, files of 1 GiB (version 0.3)", "mlock", "plain", "locked"},
+		),
+		"deletion": valuesTable(
+			pair{"ext4", "production", "plain", "tuned"},
+			pair{"with `discard`", "discard", "plain", "tuned"},
+			pair{"with `discard`, no journal", "own-disk", "plain", "tuned"},
+		),
 	},
 }
-
-var removals = []string{"tuned", "no-huge-pages", "no-fallocate", "no-prefaulting", "no-direct-io", "no-paced-deletion"}
-
-var detailedTable, briefTable = mainTable(showIntervals), mainTable(hideIntervals)
 
 func TestReadme_ShowsTheReferences(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for -short")
 	}
-	wantFile(t, references+"quick/latency.svg", export(t, "svg", part{reference: "quick"}.tables(t)))
-	production := part{reference: "ablation", columns: []string{"plain", "file", "tuned"}}
-	wantFile(t, references+"ablation/latency.svg", export(t, "svg", production.tables(t)))
+	wantFile(t, references+"quick/latency.svg", export(t, "svg", analyzeReference(t, "quick")))
 	for path, parts := range readmes {
 		text := readFile(t, path)
-		for _, p := range parts {
-			begin, end := "<!-- "+p.marker+" -->\n", "<!-- end -->"
+		for marker, show := range parts {
+			begin, end := "<!-- "+marker+" -->\n", "<!-- end -->"
 			before, rest, _ := strings.Cut(text, begin)
 			_, after, found := strings.Cut(rest, end)
 			if !found {
-				t.Fatalf("%s has no part %s", path, p.marker)
+				t.Fatalf("%s has no part %s", path, marker)
 			}
-			text = before + begin + p.show(t, p.tables(t)) + "\n" + end + after
+			text = before + begin + show(t) + "\n" + end + after
 		}
 		wantFile(t, path, text)
 	}
@@ -84,22 +97,23 @@ func TestReferences_CanBeOpened(t *testing.T) {
 		t.Error("found no reference")
 	}
 	for _, path := range plans {
-		whole := part{reference: strings.TrimPrefix(filepath.Dir(path), references)}
-		text := render(t, Terminal{Columns: lineWidth, ShowIntervals: true}.Text, whole.tables(t))
+		tables := analyzeReference(t, strings.TrimPrefix(filepath.Dir(path), references))
+		text := render(t, Terminal{Columns: lineWidth, ShowIntervals: true}.Text, tables)
 		if !strings.Contains(text, statisticName(compare.Statistic{Metric: result.Append, Percentile: 99})) {
 			t.Errorf("%s gives no latencies:\n%s", path, text)
 		}
 	}
 }
 
-// tables analyzes the columns of the part's reference.
-func (p part) tables(t *testing.T) []*compare.Table {
+// analyzeReference compares the named configurations of a reference with the first of them. Without
+// names, it compares all of them.
+func analyzeReference(t *testing.T, name string, configs ...string) []*compare.Table {
 	t.Helper()
-	r := readReference(t, p.reference)
-	if len(p.columns) > 0 {
-		keepConfigs(t, r, p.columns)
+	r := readReference(t, name)
+	if len(configs) > 0 {
+		keepConfigs(t, r, configs)
 	}
-	tables, err := compare.Analyze(r, p.baseline)
+	tables, err := compare.Analyze(r, "")
 	must(t, err)
 	return tables
 }
@@ -136,48 +150,84 @@ func keepConfigs(t *testing.T, r *result.Result, names []string) {
 }
 
 // terminalOutput shows what the command report prints.
-func terminalOutput(t *testing.T, tables []*compare.Table) string {
-	return "```\n" + render(t, Terminal{Columns: lineWidth}.Text, tables) + "```"
+func terminalOutput(reference string) part {
+	return func(t *testing.T) string {
+		return "```\n" + render(t, Terminal{Columns: lineWidth}.Text, analyzeReference(t, reference)) + "```"
+	}
 }
 
-// mainTable shows a study's first table: its highest rates or its latencies.
-func mainTable(withIntervals bool) func(*testing.T, []*compare.Table) string {
-	return func(_ *testing.T, tables []*compare.Table) string {
-		if tables[0].HasRateSearch() {
-			return markdown(highestRatesGrid(tables[0], withIntervals))
+// A difference is one statistic of a pair, as text.
+type difference struct {
+	name     string // such as "append p99.9"
+	values   string // that of the baseline, an arrow, and that of the other configuration
+	factor   string // bold if it is a loss
+	isSubset bool   // covers only a part of each run
+}
+
+// differences returns the compared statistics of the pair.
+func (p pair) differences(t *testing.T) []difference {
+	c := analyzeReference(t, p.reference, p.baseline, p.config)[0].Comparison
+	var list []difference
+	for _, row := range slices.Concat(storeAndClientRows(c)) {
+		d := difference{name: rowName(c, row.Statistic), isSubset: row.IsSubset()}
+		if row.IsResponseTime() {
+			d.name = "client " + d.name
 		}
-		return markdown(latencyGrid(tables[0].Comparison, withIntervals))
+		before, after := row.Cells[0], row.Cells[1]
+		d.values = formatLatency(row.Statistic, before) + " → " + formatLatency(row.Statistic, after)
+		if after.Ratio != nil {
+			d.factor = latencyScale.ratioCell(after.Ratio, after.Verdict, hideIntervals).Text
+		}
+		if after.Verdict == compare.Worse {
+			d.factor = "**" + d.factor + "**"
+		}
+		list = append(list, d)
+	}
+	return list
+}
+
+// valuesTable has a column for each pair, with its values and factors.
+func valuesTable(pairs ...pair) part {
+	return func(t *testing.T) string {
+		rows := [][]string{{""}}
+		for _, p := range pairs {
+			rows[0] = append(rows[0], p.label)
+			for i, d := range p.differences(t) {
+				if i+1 == len(rows) {
+					rows = append(rows, []string{d.name})
+				}
+				rows[i+1] = append(rows[i+1], strings.TrimSuffix(d.values+", "+d.factor, ", "))
+			}
+		}
+		return markdown(rows)
 	}
 }
 
-// overviewTable shows the factors, with a row for each configuration.
-func overviewTable(_ *testing.T, tables []*compare.Table) string {
-	g := overviewGrid(tables[0].Comparison)
-	store, _ := storeAndClientRows(tables[0].Comparison)
-	for i := 1 + len(store); i < len(g.Columns); i++ {
-		g.Columns[i].Name = "a client's " + g.Columns[i].Name
+// factorsTable has a row for each pair, with its factors for whole runs.
+func factorsTable(pairs ...pair) part {
+	return func(t *testing.T) string {
+		rows := [][]string{nil}
+		for _, p := range pairs {
+			names, factors := []string{""}, []string{p.label}
+			for _, d := range p.differences(t) {
+				if !d.isSubset {
+					names, factors = append(names, d.name), append(factors, cmp.Or(d.factor, "–"))
+				}
+			}
+			rows[0] = names
+			rows = append(rows, factors)
+		}
+		return markdown(rows)
 	}
-	return markdown(g)
 }
 
-// markdown returns a table in which the losses are bold.
-func markdown(g *grid) string {
+// markdown returns a table whose header is the first row.
+func markdown(rows [][]string) string {
 	var lines []string
-	for _, row := range g.withHeader() {
-		line := "|"
-		for _, c := range row {
-			c.Text = strings.Replace(oneLine(c.Text), unclearMark, "no clear difference", 1)
-			if c.Class == headingClass {
-				c.Text = "*" + c.Text + "*"
-			}
-			if c.Class == string(compare.Worse) {
-				c.Text = "**" + c.Text + "**"
-			}
-			line += " " + c.Text + " |"
-		}
-		lines = append(lines, line)
+	for _, row := range rows {
+		lines = append(lines, "| "+strings.Join(row, " | ")+" |")
 	}
-	return strings.Join(slices.Insert(lines, 1, strings.Repeat("|---", len(g.Columns))+"|"), "\n")
+	return strings.Join(slices.Insert(lines, 1, strings.Repeat("|---", len(rows[0]))+"|"), "\n")
 }
 
 // wantFile checks the contents of a file, or writes them if -update is set.
