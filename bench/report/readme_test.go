@@ -211,7 +211,8 @@ func factorsTable(pairs ...pair) part {
 			names, factors := []string{""}, []string{p.label}
 			for _, d := range p.differences(t) {
 				if !d.isSubset {
-					names, factors = append(names, d.name), append(factors, cmp.Or(d.factor, "–"))
+					name, _, _ := strings.Cut(d.name, " (") // the size of a file can differ between the rows
+					names, factors = append(names, name), append(factors, cmp.Or(d.factor, "–"))
 				}
 			}
 			rows[0] = names
