@@ -21,7 +21,7 @@ set -euo pipefail
 
 # results/reference-stores-ext4-xeon is the part stores-ext4, measured on another machine and renamed.
 all_parts="quick stores-ext4 stores-xfs stores-gp3 ablation-ext4 ablation-xfs techniques mlock"
-all_parts+=" production discard own-disk writer queues cached benchmarks tails profiles soak"
+all_parts+=" mlock-16mib production discard own-disk writer queues cached benchmarks tails profiles soak"
 all_parts+=" rocketmq-ext4 rocketmq-gp3 rocketmq-disks rocketmq-4mib broker-read-ahead broker-threads"
 all_parts+=" sparse-ext4 sparse-gp3 sparse-disks sparse-4mib"
 ext4=real,fs=ext4
@@ -78,6 +78,7 @@ measure() {
     ablation-xfs) "${ablation[@]}" --config tuned,no-prefaulting,no-huge-pages,no-direct-io --disk "${disks[xfs]}" ;;
     techniques) loadgen study techniques --config plain,mlock,warm-up,willneed,random,locked --disk $ext4 "${out[@]}" ;;
     mlock) "${production[@]}" --config plain,locked --blocks 6 --memory 8GiB --log-size 10GiB --duration 100s --disk $ext4 ;;
+    mlock-16mib) loadgen study techniques --config plain,locked --file-size 16MiB --disk $ext4 "${out[@]}" ;;
     production) "${production[@]}" --blocks 6 --disk $ext4 ;;
     discard) on_ext4 discard measure_discard ;;
     own-disk) "${production[@]}" --config plain,tuned --blocks 6 ;; # ours has discard and no journal
