@@ -57,8 +57,16 @@ var readmes = map[string]map[string]part{
 			pair{"huge pages, XFS, 4 MiB", "ablation-xfs", "no-huge-pages", "tuned"},
 		),
 		"mlock": factorsTable(
-			pair{"`locked`, files of 4 MiB", "quick", "plain", "locked"},
-			pair{"`locked`, files of 1 GiB (version 0.3)", "mlock", "plain", "locked"},
+			pair{"mlock", "techniques", "plain", "mlock"},
+			pair{"warm-up", "techniques", "plain", "warm-up"},
+			pair{"`MADV_WILLNEED`", "techniques", "plain", "willneed"},
+			pair{"`MADV_RANDOM`", "techniques", "plain", "random"},
+		),
+		"locked": factorsTable(
+			pair{"4 MiB, the README's model", "quick", "plain", "locked"},
+			pair{"16 MiB", "mlock-16mib", "plain", "locked"},
+			pair{"128 MiB", "techniques", "plain", "locked"},
+			pair{"1 GiB", "mlock", "plain", "locked"},
 		),
 		"deletion": valuesTable(
 			pair{"ext4", "production", "plain", "tuned"},
