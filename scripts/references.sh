@@ -20,6 +20,7 @@
 set -euo pipefail
 
 # results/reference-stores-ext4-xeon is the part stores-ext4, measured on another machine and renamed.
+# The part cached is valid only if neither store reads from the disk; see "How we measured" in results/.
 all_parts="quick stores-ext4 stores-xfs stores-gp3 ablation-ext4 ablation-xfs techniques mlock"
 all_parts+=" mlock-16mib production discard own-disk writer queues cached benchmarks tails profiles soak"
 all_parts+=" rocketmq-ext4 rocketmq-gp3 rocketmq-disks rocketmq-4mib broker-read-ahead broker-threads"
