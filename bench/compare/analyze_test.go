@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -238,6 +239,34 @@ func TestRatio_IsTheQuotientOfTheMediansAndNeverContradictsTheVerdict(t *testing
 		quotient := float64(cells[1].Value) / float64(cells[0].Value)
 		if got := cells[1]; got.Ratio.Value != quotient || got.Ratio.Low <= 1 || got.Verdict != want {
 			t.Errorf("got %+v, %s; want %v with an interval above 1, %s", got.Ratio, got.Verdict, quotient, want)
+		}
+	}
+}
+
+func TestAnalyze_HasRowsOnlyForWhatTheRunsMeasured(t *testing.T) {
+	lookupP99, endToEnd := Statistic{result.LookupService, 99}, Statistic{result.EndToEnd, 99}
+	for _, c := range []struct {
+		lookups, consumed int64 // in each run
+		want              []Statistic
+	}{
+		{0, 0, nil},
+		{0, 1000, []Statistic{endToEnd}},
+		{lookupTail.MinValues() - 1, 0, []Statistic{lookupP99}},
+		{lookupTail.MinValues(), 1000, []Statistic{lookupP99, lookupTail, endToEnd}},
+	} {
+		steps := []result.Step{step(100, 1, ms, func(s *result.Step) {
+			s.Latency[result.Lookup] = result.Summary{Count: c.lookups}
+			s.Latency[result.LookupService] = result.Summary{Count: c.lookups}
+			s.Latency[result.EndToEnd] = result.Summary{Count: c.consumed}
+		})}
+		var got []Statistic
+		for _, row := range analyze(t, repeated(9, steps, steps), "").Comparison.Rows {
+			if s := row.Statistic; s == lookupP99 || s == lookupTail || s == endToEnd {
+				got = append(got, s)
+			}
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%d lookups and %d consumed messages: got the rows %v, want %v", c.lookups, c.consumed, got, c.want)
 		}
 	}
 }

@@ -68,14 +68,42 @@ type Cell struct {
 func (c Cell) unavailable() bool { return c.Unmeasured || c.Unsupported }
 
 // evaluate computes the comparison of the sides, the first of which is the baseline. It fills in
-// c.Sides and a row for each statistic. The caller must have set c.Load and c.Paired.
+// c.Sides and a row for each statistic that applies. The caller must have set c.Load and c.Paired.
 func (c *Comparison) evaluate(sides []Side, statistics []Statistic) {
 	for _, s := range sides {
 		c.Sides = append(c.Sides, s.summarizeAt(c.Load))
 	}
 	for _, statistic := range statistics {
-		c.Rows = append(c.Rows, c.newRow(statistic))
+		if c.applies(statistic) {
+			c.Rows = append(c.Rows, c.newRow(statistic))
+		}
 	}
+}
+
+// applies reports whether c has a row for a statistic. See [Statistics] for the rule.
+func (c *Comparison) applies(statistic Statistic) bool {
+	if statistic == lookupTail {
+		counts := c.countsPerRun(statistic.Metric)
+		return len(counts) > 0 && slices.Min(counts) >= statistic.MinValues()
+	}
+	operation := statistic.Metric.Operation()
+	if operation != result.Lookup && operation != result.EndToEnd {
+		return true
+	}
+	declined := func(s Side) bool { return !s.Supports(operation) }
+	return len(c.countsPerRun(operation)) > 0 || slices.ContainsFunc(c.Sides, declined)
+}
+
+// countsPerRun returns the number of values of a metric in each run that has any.
+func (c *Comparison) countsPerRun(m result.Metric) (counts []int64) {
+	for _, side := range c.Sides {
+		for _, run := range side.runs {
+			if n := run.Steps[stepIndex(run, c.Load)].Latency[m].Count; n > 0 {
+				counts = append(counts, n)
+			}
+		}
+	}
+	return counts
 }
 
 func logMissing(run *result.Run) bool { return run.LogMissing }

@@ -47,3 +47,16 @@ func TestGate_PassesOnlyWithVerdicts(t *testing.T) {
 		}
 	}
 }
+
+func TestGate_FailsIfOnlyTheConsumersWaitLonger(t *testing.T) {
+	steps := func(p99 time.Duration) []result.Step {
+		return []result.Step{step(100, 1, ms, func(s *result.Step) {
+			s.Latency[result.Destroy] = result.Summary{Count: 10, P50: ms}
+			s.Latency[result.EndToEnd] = result.Summary{Count: 1000, P99: p99}
+		})}
+	}
+	table := analyze(t, repeated(6, steps(ms), steps(2*ms)), "")
+	if err := (Gate{50}).CheckStudy([]*Table{table}).Err(); !errors.Is(err, ErrWorse) {
+		t.Errorf("got %v, want %v", err, ErrWorse)
+	}
+}

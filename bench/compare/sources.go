@@ -287,6 +287,10 @@ func (g group) conditions() map[string]string {
 		"disk":          t.Disk.String(),
 		"step duration": t.Disk.Steps[0].Duration.String(),
 	}
+	settings["timing of requests"] = "a fixed grid (before version 0.6)"
+	if t.Study.Schedule == result.RandomSchedule {
+		settings["timing of requests"] = "random instants"
+	}
 	if lowestMemoryLimit(g.runs) != 0 {
 		settings["memory limit"] = "by a cgroup"
 		if g.runs[0].LimitedByEviction {

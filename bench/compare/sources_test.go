@@ -70,7 +70,7 @@ func TestCompare_PairsOnlyEqualLoads(t *testing.T) {
 	for kind := range a {
 		c := loadLogs(t, a[kind], b[kind]).Comparisons[0]
 		put := c.Row(result.Append).Cells[1]
-		if c.Load.Offered != 200 || len(c.Rows) != len(Statistics) || put.Value.Round(ms) != 5*ms {
+		if c.Load.Offered != 200 || c.Row(result.Destroy).Cells == nil || put.Value.Round(ms) != 5*ms {
 			t.Errorf("%s: got %+v at %v/s, want the highest load that both sustained",
 				a[kind].Path, put, c.Load.Offered)
 		}
@@ -90,6 +90,19 @@ func TestCompare_WarnsIfMemoryWasLimitedByDifferentMethods(t *testing.T) {
 	}
 	for byEviction, want := range map[bool]int{true: 0, false: 1} {
 		if got := loadLogs(t, limited(true), limited(byEviction)).Differences; len(got) != want {
+			t.Errorf("got the differences %q, want %d", got, want)
+		}
+	}
+}
+
+func TestCompare_WarnsIfTheSchedulesDiffer(t *testing.T) {
+	scheduled := func(schedule string) Source {
+		r := repeated(1, []result.Step{good(100)}, []result.Step{good(100)})
+		r.Study.Schedule = schedule
+		return Source{Path: saved(t, r)}
+	}
+	for schedule, want := range map[string]int{result.RandomSchedule: 0, "": 1} {
+		if got := loadLogs(t, scheduled(schedule), scheduled(result.RandomSchedule)).Differences; len(got) != want {
 			t.Errorf("got the differences %q, want %d", got, want)
 		}
 	}

@@ -22,7 +22,7 @@ const maxSpeedRatio = 1.2
 // sameGeneratorWork reports whether the generator had the same work per message in both groups.
 func (g group) sameGeneratorWork(other group) bool {
 	a, b := g.table.Study, other.table.Study
-	return g.runs[0].Store.Name == other.runs[0].Store.Name && a.Pressure == b.Pressure &&
+	return g.runs[0].Store.Name == other.runs[0].Store.Name && a.Pressure == b.Pressure && a.Schedule == b.Schedule &&
 		g.table.Disk.Name == other.table.Disk.Name && maps.Equal(workloadSettings(a.Workload), workloadSettings(b.Workload))
 }
 

@@ -13,19 +13,25 @@ type Statistic struct {
 	Percentile float64
 }
 
-// Statistics lists the latencies that every comparison of the lab's runs evaluates: first those
-// inside the store, then those that a client sees. A run has few deletions, so destroy has its
-// median.
+// Statistics lists the latencies that a comparison of the lab's runs evaluates: first those inside
+// the store, then those that a client sees. A run has few deletions, so destroy has its median.
+//
+// A comparison omits the lookups or the consumers if its workload has none. It has the lookup p99.9
+// only if each run has enough lookups for it.
 var Statistics = []Statistic{
 	{result.AppendService, 50},
 	{result.AppendService, 99.9},
 	{result.Dispatch, 99},
 	{result.LookupService, 50},
 	{result.LookupService, 99},
+	lookupTail,
 	{result.Destroy, 50},
 	{result.Append, 99},
 	{result.Lookup, 99},
+	{result.EndToEnd, 99},
 }
+
+var lookupTail = Statistic{result.LookupService, 99.9}
 
 // IsResponseTime reports whether s starts when an operation is due. It then includes queueing and
 // the generator's lateness.

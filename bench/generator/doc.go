@@ -9,7 +9,8 @@
 //
 // The load is open-loop. The response time of each operation is measured from its due time, so a
 // store that is slow cannot reduce the load or hide its stalls. The requests in flight are bounded;
-// a put that has to wait for room keeps its due time.
+// a put that has to wait for room keeps its due time. The rates are exact, but the due times are
+// random, so that the load has no rhythm (schedule.go).
 //
 // All actors run on one goroutine, in the loop of [Session]: send what is due, then wait for the
 // store's answers or the next due time. The ledger (ledger.go) remembers which message was

@@ -37,6 +37,8 @@ type group struct {
 
 	load           result.Load
 	stepStart      time.Duration
+	jitter         jitter
+	pacedGets      int64 // sent in this step
 	receivedBytes  int64 // of the bodies received in this step
 	lastReplyBytes int64 // of the bodies in the last reply
 }
@@ -134,6 +136,8 @@ func (g *group) expectMessage(queue int, offset int64, sequence uint64) {
 func (g *group) begin(load result.Load, start time.Duration) {
 	g.load = load
 	g.stepStart = start
+	g.jitter = g.jitterOf(firstGroupActor + g.number)
+	g.pacedGets = 0
 	g.receivedBytes = 0
 }
 
@@ -179,14 +183,16 @@ func (g *group) sendPacedGets(now time.Duration) (next time.Duration) {
 	}
 	for g.getsInFlight < maxLagGets && g.readyQueues.len() > 0 {
 		// The next get is due when a reader at the catch-up rate would have read all bytes
-		// requested so far. Assume that each get in flight returns as much as the last reply.
-		requestedBytes := float64(g.receivedBytes + int64(g.getsInFlight)*g.lastReplyBytes)
-		secondsToRead := requestedBytes / g.load.CatchUpOffered
+		// requested so far, and a random part of the next reply. Assume that each get returns as
+		// much as the last one.
+		replies := float64(g.getsInFlight) + g.jitter.at(g.pacedGets)
+		secondsToRead := (float64(g.receivedBytes) + replies*float64(g.lastReplyBytes)) / g.load.CatchUpOffered
 		due := g.stepStart + time.Duration(secondsToRead*float64(time.Second))
 		if due > now {
 			return due
 		}
 		g.sendGets(g.getsInFlight + 1) // one more get
+		g.pacedGets++
 	}
 	return never
 }

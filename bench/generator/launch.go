@@ -14,10 +14,9 @@ import (
 	"commitlab/bench/target"
 )
 
-// launch makes the store ready for requests. It starts the store's process, asks it to open the
-// store, and adjusts the memory limit. If the process turns out to be a broker, launch also
-// connects to it over the network. If the plan has the address of a running broker, launch only
-// connects.
+// launch makes the store ready for requests. It starts the store's process and asks it to open the
+// store. If the process turns out to be a broker, launch also connects to it over the network. If
+// the plan has the address of a running broker, launch only connects.
 func (s *Session) launch(ctx context.Context) error {
 	if address := s.plan.Program.Address; address != "" {
 		return s.connect(ctx, address)
@@ -35,11 +34,9 @@ func (s *Session) launch(ctx context.Context) error {
 		return fmt.Errorf("open the store: %w", err)
 	}
 	if s.brokerAddress != "" { // set by the reply to OpOpen
-		if err := s.connect(ctx, s.brokerAddress); err != nil {
-			return err
-		}
+		return s.connect(ctx, s.brokerAddress)
 	}
-	return s.addAnonMemoryToLimit()
+	return nil
 }
 
 // setup returns the content of the request to open the store.
@@ -73,7 +70,7 @@ func (s *Session) startProcess() (err error) {
 	limits := target.Limits{OpenFiles: s.plan.Pressure.MaxOpenFiles}
 	if s.cgroup != nil {
 		limits.Cgroup = s.cgroup.ProcsFile()
-		if err := s.cgroup.SetLimit(s.plan.MemoryLimit + program.StartupBytes); err != nil {
+		if err := s.cgroup.SetLimit(s.plan.MemoryLimit + program.ExtraMemoryBytes); err != nil {
 			return err
 		}
 	}
@@ -112,13 +109,13 @@ func (s *Session) handleOpenReply(reply *target.Frame) error {
 	return nil
 }
 
-// markUnsupported records that the store does not support an operation, which the generator then
-// omits.
+// markUnsupported records that the store does not support an operation of the workload, which the
+// generator then omits.
 func (s *Session) markUnsupported(operation result.Metric) {
-	s.run.Store.Unsupported = result.AppendNew(s.run.Store.Unsupported, operation)
-	if operation == result.Lookup {
-		s.plan.Workload.LookupRate = 0
+	if operation == result.Lookup && s.plan.Workload.LookupRate == 0 {
+		return // nothing is omitted
 	}
+	s.run.Store.Unsupported = result.AppendNew(s.run.Store.Unsupported, operation)
 }
 
 // askStatus asks the store which of the requested techniques, such as mlock or huge pages, are not
@@ -156,15 +153,15 @@ func (s *Session) handleStatusReply(reply *target.Frame) error {
 
 // addAnonMemoryToLimit gives a store with a large heap, such as a JVM, as much page cache as other
 // stores. It sets the cgroup's limit to the plan's limit plus the store's current anonymous memory.
-// A program asks for this by setting StartupBytes.
+// A program asks for this by setting ExtraMemoryBytes, which is the most that it gets.
 func (s *Session) addAnonMemoryToLimit() error {
-	if s.cgroup == nil || s.plan.Program.StartupBytes == 0 {
+	if s.cgroup == nil || s.plan.Program.ExtraMemoryBytes == 0 {
 		return nil
 	}
 	anonBytes, err := s.cgroup.AnonBytes()
 	if err != nil {
 		return err
 	}
-	s.run.MemoryLimitBytes = s.plan.MemoryLimit + anonBytes
+	s.run.MemoryLimitBytes = s.plan.MemoryLimit + min(anonBytes, s.plan.Program.ExtraMemoryBytes)
 	return s.cgroup.SetLimit(s.run.MemoryLimitBytes)
 }

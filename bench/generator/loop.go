@@ -6,6 +6,7 @@ import (
 	"math"
 	"time"
 
+	"commitlab/bench/machine"
 	"commitlab/bench/target"
 )
 
@@ -21,6 +22,8 @@ func (s *Session) now() time.Duration { return time.Since(s.origin) }
 // callback sends the requests that are due, and returns the next due time. The loop fails if the
 // store has work but makes no progress for the plan's timeout.
 func (s *Session) loop(ctx context.Context, act func(now time.Duration) (next time.Duration, done bool)) error {
+	restoreTimers := machine.UsePreciseTimers()
+	defer restoreTimers()
 	receive := s.receive // allocate the method value once, outside the loop
 	s.lastProgressAt = s.now()
 	for ctx.Err() == nil {

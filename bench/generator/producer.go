@@ -47,7 +47,8 @@ func (p *producer) begin(step *result.Step, start time.Duration) {
 	w := &p.plan.Workload
 	putsPerSecond := step.Offered / float64(w.BatchSize)
 	p.step = step
-	p.sendCursor = newSchedule(start, step.Duration, putsPerSecond, time.Duration(w.ArrivalInterval))
+	p.sendCursor = newSchedule(start, step.Duration, putsPerSecond, time.Duration(w.ArrivalInterval),
+		p.jitterOf(producerActor))
 	p.dueCursor = p.sendCursor
 }
 

@@ -132,6 +132,9 @@ func openAndFill(ctx context.Context, plan Plan) (s *Session, err error) {
 			return s, err
 		}
 	}
+	if err := s.fillStaleCache(); err != nil {
+		return s, fmt.Errorf("fill the page cache with stale pages: %w", err)
+	}
 	s.reportProgress("opening")
 	if err := s.launch(ctx); err != nil {
 		return s, err
@@ -142,6 +145,22 @@ func openAndFill(ctx context.Context, plan Plan) (s *Session, err error) {
 		return s, fmt.Errorf("fill the log: %w", err)
 	}
 	return s, s.addAnonMemoryToLimit()
+}
+
+// fillStaleCache fills the memory of the store before it starts, if the plan asks for that.
+func (s *Session) fillStaleCache() error {
+	if !s.plan.Pressure.StaleCache {
+		return nil
+	}
+	if s.cgroup == nil {
+		return errors.New("the store has no cgroup")
+	}
+	err := s.cgroup.FillCache(s.plan.Dir, s.plan.MemoryLimit)
+	if shortfall, ok := errors.AsType[result.Shortfall](err); ok {
+		s.run.NotInEffect = append(s.run.NotInEffect, shortfall)
+		return nil
+	}
+	return err
 }
 
 // addNotes adds notes to the run, skipping duplicates.

@@ -113,7 +113,9 @@ func (s *Session) beginStep(step *result.Step, start time.Duration) {
 	s.backlog = backlog{Session: s, sampleInterval: max(sampleEvery, load.Duration/maxSamples)}
 	s.watch.stepEnds = start + load.Duration
 	s.producer.begin(step, start)
-	s.lookups.schedule = newSchedule(start, load.Duration, s.plan.Workload.LookupRate, 0)
+	if s.run.Store.Supports(result.Lookup) {
+		s.lookups.schedule = newSchedule(start, load.Duration, s.plan.Workload.LookupRate, 0, s.jitterOf(lookupActor))
+	}
 	for _, g := range s.groups {
 		g.begin(load, start)
 	}

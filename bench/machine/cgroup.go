@@ -17,23 +17,25 @@ import (
 )
 
 // A Cgroup limits the memory of the processes that join it, including the page cache that they
-// fill. They cannot swap. Its methods are safe for concurrent use, except for Remove.
+// fill. They cannot swap. Its methods are safe for concurrent use, except for FillCache and Remove.
 type Cgroup struct {
 	controller
-	dir *os.File // locked for as long as the cgroup is in use
+	dir       *os.File // locked for as long as the cgroup is in use
+	staleFile *os.File // nil unless FillCache was called
 }
 
 // A controller holds the names that differ between the versions of the memory controller.
 type controller struct {
-	limitFile   string
-	swapFile    string // writing 0 forbids swapping
-	eventsFile  string // has the key oom_kill
-	anonStatKey string // key in memory.stat
+	limitFile  string
+	swapFile   string // writing 0 forbids swapping
+	eventsFile string // has the key oom_kill
+	// These are keys in memory.stat.
+	anonStatKey, cacheStatKey string
 }
 
 var (
-	version1 = controller{"memory.limit_in_bytes", "memory.swappiness", "memory.oom_control", "rss"}
-	version2 = controller{"memory.max", "memory.swap.max", "memory.events", "anon"}
+	version1 = controller{"memory.limit_in_bytes", "memory.swappiness", "memory.oom_control", "rss", "cache"}
+	version2 = controller{"memory.max", "memory.swap.max", "memory.events", "anon", "file"}
 )
 
 const cgroupPrefix = "commitlab-store-"
@@ -138,7 +140,7 @@ func createCgroup(limitBytes int64) (*Cgroup, error) {
 	case err != nil:
 		return nil, fmt.Errorf("create a cgroup: %w", err)
 	}
-	c := &Cgroup{version, dir}
+	c := &Cgroup{controller: version, dir: dir}
 	if err := errors.Join(c.forbidSwap(), c.SetLimit(limitBytes)); err != nil {
 		return nil, errors.Join(err, c.Remove())
 	}
@@ -221,12 +223,14 @@ func (c *Cgroup) SetLimit(bytes int64) error {
 }
 
 // AnonBytes returns the anonymous memory of the cgroup's processes, such as heaps and stacks.
-func (c *Cgroup) AnonBytes() (int64, error) {
+func (c *Cgroup) AnonBytes() (int64, error) { return c.stat(c.anonStatKey) }
+
+func (c *Cgroup) stat(key string) (int64, error) {
 	text, err := os.ReadFile(c.path("memory.stat"))
 	if err != nil {
 		return 0, err
 	}
-	return int64(host.ValueOf(strings.Fields(string(text)), c.anonStatKey)), nil
+	return int64(host.ValueOf(strings.Fields(string(text)), key)), nil
 }
 
 // OOMKilled reports whether the kernel has killed a process of the cgroup for lack of memory. Call
@@ -238,6 +242,9 @@ func (c *Cgroup) OOMKilled() bool {
 // Remove kills the processes that are still in the cgroup, waits for them and removes the cgroup.
 func (c *Cgroup) Remove() error {
 	defer c.dir.Close()
+	if c.staleFile != nil {
+		c.staleFile.Close() // frees its pages
+	}
 	const timeout = 30 * time.Second // a dying process may have to wait for the disk
 	start := time.Now()
 	for {

@@ -25,13 +25,17 @@ type competitor struct {
 	out, errOut bytes.Buffer
 }
 
+// inheritedFD is the descriptor of the file that a competitor gets from its parent.
+const inheritedFD = 3
+
 // roleVariable is the environment variable that gives a competitor its role.
 const roleVariable = "COMMITLAB_COMPETITOR"
 
 const (
-	cpuHog     = "CPU hog"
-	pageWriter = "page writer"
-	pageReader = "page reader"
+	cpuHog      = "CPU hog"
+	pageWriter  = "page writer"
+	pageReader  = "page reader"
+	cacheFiller = "cache filler"
 )
 
 // init turns this process into a competitor, and never returns, if the environment gives it a role.
@@ -43,6 +47,8 @@ func init() {
 		compete(writePages)
 	case pageReader:
 		compete(readPages)
+	case cacheFiller:
+		compete(readOnce)
 	}
 }
 

@@ -3,6 +3,7 @@ package machine
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -153,6 +154,29 @@ func fillsTheCache(t *testing.T, p Pressure) {
 	}
 }
 
+func TestFillCache_FillsTheCgroupWithPagesThatGiveWay(t *testing.T) {
+	const limit = 64 << 20
+	c, dir := newCgroup(t, limit), t.TempDir()
+	if host.VolumeOf(dir).InMemory() {
+		t.Skip("files on tmpfs cannot be evicted")
+	}
+	must(t, c.FillCache(dir, limit))
+	if cached, err := c.stat(c.cacheStatKey); err != nil || cached < limit*3/4 {
+		t.Errorf("%d bytes are cached (%v), want about %d", cached, err, limit)
+	}
+	if left, _ := os.ReadDir(dir); len(left) > 0 {
+		t.Errorf("the store's directory has the files %v", left)
+	}
+	must(t, startIn(t, c, "dd if=/dev/zero of=/dev/null bs=32M count=1").Wait())
+}
+
+func TestFillCache_ReportsPagesThatDidNotStay(t *testing.T) {
+	c := newCgroup(t, 16<<20)
+	if err := c.FillCache(t.TempDir(), 64<<20); !errors.As(err, new(result.Shortfall)) {
+		t.Errorf("got %v, want a shortfall", err)
+	}
+}
+
 func TestPressure_PageWriterReachesTheDiskEvenWithAmpleMemory(t *testing.T) {
 	dir := t.TempDir()
 	if host.VolumeOf(dir).FileSystem == "tmpfs" {
@@ -226,7 +250,7 @@ func TestPressure_EndsWhenItsOwnerIsKilled(t *testing.T) {
 func TestParsePressure_RoundTripsAndRejectsNonsense(t *testing.T) {
 	var all []string
 	for _, k := range PressureKinds {
-		all = append(all, k.Name+"="+k.Example)
+		all = append(all, k.Example)
 	}
 	for _, text := range []string{"", strings.Join(all, ",")} {
 		if p, err := ParsePressure(text); err != nil || p.String() != text {
@@ -235,7 +259,7 @@ func TestParsePressure_RoundTripsAndRejectsNonsense(t *testing.T) {
 	}
 	for _, text := range []string{
 		"readers=8", "cpu-hog", "cpu-hog=0", "cpu-hog=1,cpu-hog=2",
-		"held-readers=8/0s", "page-writer=200MB", "memory-limit=1MiB", "open-files=3",
+		"held-readers=8/0s", "page-writer=200MB", "memory-limit=1MiB", "open-files=3", "stale-cache=1GiB",
 	} {
 		name, _, _ := strings.Cut(text, "=")
 		if _, err := ParsePressure(text); err == nil || !strings.Contains(err.Error(), name) {

@@ -32,20 +32,30 @@ func startNeighbour(role, dir string, bytesPerSecond int64, cgroup *Cgroup) (*co
 		return nil, fmt.Errorf("start a %s: %s has %s free, want at least %s",
 			role, dir, human.Size(usage.Available), human.Size(4*neighbourBlockBytes))
 	}
-	file, err := os.CreateTemp(dir, "neighbour-")
+	file, err := createUnlinked(dir)
 	if err != nil {
 		return nil, fmt.Errorf("start a %s: %w", role, err)
 	}
 	defer file.Close()
-	if err := os.Remove(file.Name()); err != nil {
-		return nil, fmt.Errorf("start a %s: %w", role, err)
-	}
 	if role == pageReader {
 		if err := fillUncached(file, fileBytes); err != nil {
 			return nil, fmt.Errorf("start a %s: %w", role, err)
 		}
 	}
 	return startCompetitor(role, cgroup, file, fmt.Sprint(bytesPerSecond), fmt.Sprint(fileBytes))
+}
+
+// createUnlinked creates a file in dir that exists only for as long as it is open.
+func createUnlinked(dir string) (*os.File, error) {
+	file, err := os.CreateTemp(dir, "neighbour-")
+	if err != nil {
+		return nil, err
+	}
+	if err := os.Remove(file.Name()); err != nil {
+		file.Close()
+		return nil, err
+	}
+	return file, nil
 }
 
 func randomBlock() []byte {
@@ -98,7 +108,6 @@ func passOverFile(
 	if _, err := fmt.Sscan(strings.Join(os.Args[1:], " "), &bytesPerSecond, &fileBytes); err != nil {
 		return 0, err
 	}
-	const inheritedFD = 3
 	file := os.NewFile(inheritedFD, "its file") // the name appears in errors
 	block := randomBlock()
 	start := time.Now()

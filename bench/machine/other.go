@@ -24,4 +24,7 @@ func (m *Meter) read(c *Counters, _ int) {
 
 func SyncFileSystem(string) { syscall.Sync() }
 
+// UsePreciseTimers does nothing, because only Linux has timer slack.
+func UsePreciseTimers() (restore func()) { return func() {} }
+
 func (e *Evictor) sweep() error { return errors.ErrUnsupported }

@@ -22,12 +22,13 @@ type Pressure struct {
 	PageReadRate  int64 // bytes per second that are read from another file
 	CPUHogs       int   // processes that only use CPU time
 	MaxOpenFiles  int   // limit on the store's file descriptors
+	StaleCache    bool  // the store's memory is full before it starts; see Cgroup.FillCache
 }
 
 // A Kind is one type of pressure in the text form of a Pressure.
 type Kind struct {
 	Name    string
-	Example string // a valid argument
+	Example string // a valid item, such as "cpu-hog=1"
 	Doc     string // one line
 
 	// parse returns an error that names the valid arguments.
@@ -38,33 +39,39 @@ type Kind struct {
 var PressureKinds = []Kind{
 	{
 		"held-readers",
-		"8/2s",
+		"held-readers=8/2s",
 		"readers that each hold a record in the oldest file for this long (default 2s)",
 		(*Pressure).parseHeldReaders,
 	},
 	{
 		"page-writer",
-		"200MB/s",
+		"page-writer=200MB/s",
 		"write to another file at this rate, within the store's memory limit",
 		(*Pressure).parsePageWriter,
 	},
 	{
 		"page-reader",
-		"200MB/s",
+		"page-reader=200MB/s",
 		"read a large file at this rate, within the store's memory limit, as a backup does",
 		(*Pressure).parsePageReader,
 	},
 	{
 		"open-files",
-		"4096",
+		"open-files=4096",
 		"limit the store's open files, like ulimit -n",
 		(*Pressure).parseOpenFiles,
 	},
 	{
 		"cpu-hog",
-		"1",
+		"cpu-hog=1",
 		"run this many processes that do nothing but use CPU time",
 		(*Pressure).parseCPUHogs,
+	},
+	{
+		"stale-cache",
+		"stale-cache",
+		"start with the store's memory full of another file's pages, as on a server that has been running",
+		(*Pressure).parseStaleCache,
 	},
 }
 
@@ -100,7 +107,7 @@ func (p *Pressure) parseItem(name, argument string, earlierNames []string) error
 	}
 	kind := PressureKinds[i]
 	if err := kind.parse(p, argument); err != nil {
-		return fmt.Errorf("pressure %s: got %q, want %w, as in %s=%s", name, argument, err, name, kind.Example)
+		return fmt.Errorf("pressure %s: got %q, want %w, as in %s", name, argument, err, kind.Example)
 	}
 	return nil
 }
@@ -142,6 +149,14 @@ func (p *Pressure) parseCPUHogs(argument string) (err error) {
 	return err
 }
 
+func (p *Pressure) parseStaleCache(argument string) error {
+	if argument != "" {
+		return errors.New("no value")
+	}
+	p.StaleCache = true
+	return nil
+}
+
 // parseCount parses an integer within inclusive bounds. The error describes the valid arguments.
 func parseCount(text string, least, most int) (int, error) {
 	n, err := strconv.Atoi(text)
@@ -164,6 +179,7 @@ func (p Pressure) String() string {
 	addIf(p.PageReadRate > 0, "page-reader=%v/s", workload.Bytes(p.PageReadRate))
 	addIf(p.MaxOpenFiles > 0, "open-files=%d", p.MaxOpenFiles)
 	addIf(p.CPUHogs > 0, "cpu-hog=%d", p.CPUHogs)
+	addIf(p.StaleCache, "stale-cache")
 	return strings.Join(items, ",")
 }
 

@@ -131,15 +131,15 @@ func gainAndLoss(rows []compare.LatencyRow, side int, estimates bool, phrase fun
 	return strings.Join(phrases, ", but ")
 }
 
-// storePhrase returns words such as "slow appends (p99.9) are 8.2× faster".
+// storePhrase returns words such as "appends are 8.2× faster at p99.9".
 func storePhrase(s compare.Statistic, factor string) string {
 	switch {
 	case s.Metric == "": // from the log of another tool
 		return fmt.Sprintf("the p%v is %s", s.Percentile, factor)
 	case s.Percentile == 50:
-		return fmt.Sprintf("typical %s are %s", plural(s.Metric), factor)
+		return fmt.Sprintf("%s are %s at the median", plural(s.Metric), factor)
 	}
-	return fmt.Sprintf("slow %s (p%v) are %s", plural(s.Metric), s.Percentile, factor)
+	return fmt.Sprintf("%s are %s at p%v", plural(s.Metric), factor, s.Percentile)
 }
 
 // clientPhrase returns words such as "1.3× faster lookups (p99)".
@@ -155,13 +155,13 @@ func plural(m result.Metric) string {
 	case result.Destroy, result.DestroyService:
 		return "deletions"
 	case result.EndToEnd:
-		return "deliveries to consumers"
+		return "end-to-end delivery"
 	case result.Lateness:
 		return "wake-ups of the generator"
 	case result.AppendDeleting, result.LookupDeleting:
-		return plural(operationOf(m)) + " during a deletion"
+		return plural(m.Operation()) + " during a deletion"
 	case result.AppendOther:
 		return "appends between deletions"
 	}
-	return metricName(operationOf(m)) + "s"
+	return metricName(m.Operation()) + "s"
 }

@@ -172,13 +172,24 @@ func runColumns(t *compare.Table) []string {
 	names := []string{leftAligned + "configuration", "block", leftAligned + "status", "memory limit"}
 	switch {
 	case !t.HasSeveralSteps():
-		for _, s := range compare.Statistics {
+		for _, s := range comparedStatistics(t) {
 			names = append(names, statisticName(s))
 		}
 	case t.HasRateSearch():
 		names = append(names, "highest rate", leftAligned+"holds")
 	}
 	return names
+}
+
+// comparedStatistics returns the statistics for which the table of latencies has a row.
+func comparedStatistics(t *compare.Table) (statistics []compare.Statistic) {
+	if t.Comparison == nil {
+		return nil
+	}
+	for _, row := range shownRows(t.Comparison) {
+		statistics = append(statistics, row.Statistic)
+	}
+	return statistics
 }
 
 // runTexts returns a run's cells in a runGrid. They match runColumns, without the configuration.
@@ -194,7 +205,7 @@ func runTexts(t *compare.Table, r compare.RunRate) []string {
 	texts := []string{fmt.Sprint(r.Block), status, memoryLimit}
 	switch {
 	case !t.HasSeveralSteps():
-		for _, s := range compare.Statistics {
+		for _, s := range comparedStatistics(t) {
 			latency := r.Run.Steps[0].Latency[s.Metric]
 			value := compare.Cell{Count: latency.Count, Value: latency.Percentile(s.Percentile)}
 			texts = append(texts, formatLatency(s, value))

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -261,8 +260,7 @@ func writeBenchmarks(b *strings.Builder, row compare.Row) {
 // benchmarkValues returns the rate and the latencies of a step, each followed by its unit.
 func benchmarkValues(s result.Step) string {
 	text := plainNumber(s.Achieved) + " msgs/s"
-	endToEnd := compare.Statistic{Metric: result.EndToEnd, Percentile: 99}
-	for _, statistic := range append(slices.Clone(compare.Statistics), endToEnd) {
+	for _, statistic := range compare.Statistics {
 		if l := s.Latency[statistic.Metric]; l.Count > 0 {
 			name := strings.ReplaceAll(metricName(statistic.Metric), " ", "-")
 			text += fmt.Sprintf(" %d %s-p%v-ns/op", l.Percentile(statistic.Percentile), name, statistic.Percentile)

@@ -51,17 +51,11 @@ func pressureSizes(c *compare.Comparison) []string {
 func rowName(c *compare.Comparison, s compare.Statistic) string {
 	switch {
 	case s.Metric == result.AppendService || s.Metric == result.LookupService:
-		s.Metric = operationOf(s.Metric)
+		s.Metric = s.Metric.Operation()
 	case s.Metric == result.Destroy && c.Workload.FileBytes > 0:
 		return statisticName(s) + " (" + human.Size(c.Workload.FileBytes) + ")"
 	}
 	return statisticName(s)
-}
-
-// operationOf returns "lookup" for "lookup.service" and the like.
-func operationOf(m result.Metric) result.Metric {
-	operation, _, _ := strings.Cut(string(m), ".")
-	return result.Metric(operation)
 }
 
 // statisticName returns a name such as "append p99" or "max".
@@ -98,16 +92,11 @@ func formatLatency(s compare.Statistic, cell compare.Cell) string {
 
 func sideName(s compare.Side) string { return Shorten(oneLine(s.Name), 64) }
 
-// shownRows returns the rows of c, without those that no store lets the lab measure, and without
-// the operations that the workload does not have.
+// shownRows returns the rows of c, without those that no store lets the lab measure.
 func shownRows(c *compare.Comparison) []compare.LatencyRow {
 	measurable := func(v compare.Cell) bool { return !v.Unmeasured }
-	requested := func(v compare.Cell) bool { return v.Count > 0 || v.Unsupported }
 	return slices.DeleteFunc(slices.Clone(c.Rows), func(row compare.LatencyRow) bool {
-		operation := operationOf(row.Metric)
-		optional := operation == result.Lookup || operation == result.EndToEnd
-		absent := optional && !slices.ContainsFunc(c.Row(operation).Cells, requested)
-		return absent || !slices.ContainsFunc(row.Cells, measurable)
+		return !slices.ContainsFunc(row.Cells, measurable)
 	})
 }
 

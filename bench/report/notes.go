@@ -143,7 +143,7 @@ func moreValuesAdvice(c *compare.Comparison, s compare.Statistic, count int64) s
 	case count > 0:
 		neededSeconds := margin * stepSeconds * float64(s.MinValues()) / float64(count)
 		return fmt.Sprintf("use --duration %.0fs", math.Ceil(neededSeconds))
-	case operationOf(s.Metric) == result.Lookup:
+	case s.Metric.Operation() == result.Lookup:
 		return "raise --lookups or --duration"
 	case s.Metric != result.EndToEnd && c.Workload.FileBytes > 0 && c.Workload.RecordBytes > 0:
 		// Any other metric presumably has no values because no file was deleted. Files are deleted

@@ -18,12 +18,21 @@ const maxSideBySide = 3
 var arrows = strings.NewReplacer(
 	" "+latencyScale.below, "↓", " "+latencyScale.above, "↑", string(compare.NoVerdict), chart.NoData)
 
+// endToEndTerm shortens the name of a column.
+var endToEndTerm = fact{"e2e", "end-to-end, from producer to consumer"}
+
 // overviewGrid has a row for each side except the baseline, with its factor for each latency.
 func overviewGrid(c *compare.Comparison) *grid {
 	rows := slices.DeleteFunc(slices.Concat(storeAndClientRows(c)), compare.LatencyRow.IsSubset)
 	names := []string{unnamedColumn}
-	for _, row := range rows {
-		names = append(names, leftAligned+fmt.Sprintf("%s\np%v", metricName(operationOf(row.Metric)), row.Percentile))
+	for i, row := range rows {
+		operation := metricName(row.Metric.Operation())
+		if row.Metric == result.EndToEnd {
+			operation = endToEndTerm.Name
+		} else if i > 0 && rows[i-1].Metric == row.Metric {
+			operation = "" // the previous column names it
+		}
+		names = append(names, leftAligned+fmt.Sprintf("%s\np%v", operation, row.Percentile))
 	}
 	g := newGrid(names...)
 	for side := 1; side < len(c.Sides); side++ {
@@ -65,6 +74,9 @@ func (a *answer) addOverview(c *compare.Comparison) bool {
 	parts = pad(parts, g.columnStart(1+len(store)), alignLeft) + "for a client"
 	a.sections = append(a.sections, append([]string{parts}, a.alignedLines(g)...))
 	a.legend = result.AppendNew(a.legend, g.Legend()...)
+	if c.Row(result.EndToEnd).Cells != nil {
+		a.legend = result.AppendNew(a.legend, endToEndTerm)
+	}
 	return true
 }
 

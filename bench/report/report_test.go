@@ -62,7 +62,8 @@ func TestReport_AnswersOneLoadWithLatenciesAlone(t *testing.T) {
 	r.Runs[0].MachineBusy, r.Runs[1].MachineBusy = true, true
 	tables := analyze(t, r)
 	text, encoded := render(t, wide.Text, tables), export(t, "json", tables)
-	if strings.Count(text, latencyScale.below) < len(compare.Statistics) {
+	rows := len(compare.Statistics) - 1 // the runs have too few lookups for a p99.9
+	if strings.Count(text, latencyScale.below) < rows {
 		t.Errorf("verdicts are missing:\n%s", text)
 	}
 	all := text + encoded + html(t, tables) + export(t, "bench", tables) + export(t, "svg", tables)
@@ -78,7 +79,7 @@ func TestReport_AnswersOneLoadWithLatenciesAlone(t *testing.T) {
 		}
 	}
 	must(t, json.Unmarshal([]byte(encoded), &got))
-	if len(got.Latencies) != len(compare.Statistics)*len(threeStores) {
+	if len(got.Latencies) != rows*len(threeStores) {
 		t.Fatalf("got %+v", got)
 	}
 	for _, l := range got.Latencies {

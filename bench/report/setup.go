@@ -126,6 +126,12 @@ func describeConfig(c result.Config) string {
 	case len(c.Set) > 0:
 		text += " with " + formatSettings(c.Set)
 	}
+	if c.WarmUp > 0 {
+		text += ", warmed up for " + chart.RoundDuration(float64(c.WarmUp))
+	}
+	if c.ExtraMemoryBytes > 0 {
+		text += ", with up to " + human.Size(c.ExtraMemoryBytes) + " of extra memory for its heap"
+	}
 	return text
 }
 

@@ -1,6 +1,7 @@
 package result
 
 import (
+	"strings"
 	"time"
 
 	"commitlab/bench/result/hist"
@@ -32,6 +33,12 @@ const (
 var Metrics = []Metric{
 	Append, AppendService, AppendDeleting, AppendOther, Dispatch, EndToEnd,
 	Lookup, LookupService, LookupDeleting, Destroy, DestroyService, Lateness,
+}
+
+// Operation returns the operation that m times, such as "lookup" for "lookup.service".
+func (m Metric) Operation() Metric {
+	operation, _, _ := strings.Cut(string(m), ".")
+	return Metric(operation)
 }
 
 // A Summary holds the usual statistics of a distribution of durations.

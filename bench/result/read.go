@@ -93,6 +93,8 @@ func (s *Study) mergeShard(other Study) error {
 	switch {
 	case s.Seed != other.Seed:
 		differingPart = "seed"
+	case s.Schedule != other.Schedule:
+		differingPart = "schedule of requests"
 	case s.Blocks != other.Blocks:
 		differingPart = "number of blocks"
 	case !reflect.DeepEqual(s.Configs, other.Configs):

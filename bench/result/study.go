@@ -14,6 +14,10 @@ import (
 // Schema identifies the version of the result files.
 const Schema = "commitlab/result/1"
 
+// RandomSchedule is the Schedule of a study whose requests are due at random instants. Studies
+// before version 0.6 have no Schedule, and sent their requests on a fixed grid.
+const RandomSchedule = "random"
+
 // A Study is the plan for a set of runs. It is stored as study.json before the first run starts.
 type Study struct {
 	Schema  string     `json:"schema"`
@@ -22,7 +26,8 @@ type Study struct {
 	Command string     `json:"command"` // the command line that started the study
 	Machine host.Facts `json:"machine"`
 
-	Seed uint64 `json:"seed"`
+	Seed     uint64 `json:"seed"`
+	Schedule string `json:"schedule,omitempty"`
 	// Blocks is the number of blocks in all shards together. Shard is the part of them that this
 	// directory holds, such as "1/3", or empty for all.
 	Blocks int    `json:"blocks"`
@@ -98,6 +103,9 @@ type Config struct {
 	Command []string          `json:"command,omitempty"`
 	Target  string            `json:"target,omitempty"`
 	Set     map[string]string `json:"set,omitempty"`
+	// WarmUp and ExtraMemoryBytes are what a Command asked for; see target.Program.
+	WarmUp           time.Duration `json:"warm_up_ns,omitempty"`
+	ExtraMemoryBytes int64         `json:"extra_memory_bytes,omitempty"`
 
 	// RequiredFeatures lists the techniques that define the configuration. Without them it gets no
 	// verdict.

@@ -78,5 +78,3 @@ func priceNotes(c result.Config, w workload.Spec) (notes []string) {
 	}
 	return notes
 }
-
-func isWholeBroker(c result.Config) bool { return c.Base == rocketmq.Broker || c.Target != "" }

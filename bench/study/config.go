@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"time"
 
 	"commitlab/bench/internal/configs"
 	"commitlab/bench/internal/rocketmq"
@@ -33,6 +34,10 @@ type Config struct {
 	Target string `yaml:"target"`
 	// Set overrides settings of the store.
 	Set map[string]string `yaml:"set"`
+	// WarmUp lengthens the warm-up of Command, and ExtraMemory gives it room for its heap. See
+	// target.Program.
+	WarmUp      workload.Duration `yaml:"warmUp"`
+	ExtraMemory workload.Bytes    `yaml:"extraMemory"`
 
 	repeats string // the name to which SelectConfigs has added a number, if it has
 }
@@ -207,6 +212,9 @@ func (c Config) resolve(w workload.Spec) (resolved result.Config, notes []string
 		Command: c.Command,
 		Target:  c.Target,
 		Set:     c.Set,
+
+		WarmUp:           time.Duration(c.WarmUp),
+		ExtraMemoryBytes: int64(c.ExtraMemory),
 	}
 	if err := c.check(w); err != nil {
 		return resolved, nil, err
@@ -241,6 +249,8 @@ func (c Config) check(w workload.Spec) error {
 	switch {
 	case len(c.Command) > 0 && c.Conf != "":
 		return errors.New("command cannot be combined with conf")
+	case len(c.Command) == 0 && (c.WarmUp != 0 || c.ExtraMemory != 0):
+		return errors.New("warmUp and extraMemory need a command; the built-in stores get what they need")
 	case isBuiltinConfig(c.Name) && hasOwnSettings:
 		return errors.New("this name is built in and stands for other settings; " +
 			"choose another name, and use base to start from a built-in configuration")
@@ -261,7 +271,9 @@ func Program(ctx context.Context, executable string, c result.Config) (target.Pr
 		return target.Program{Address: c.Target, WarmUp: rocketmq.WarmUp}, nil
 	}
 	if len(c.Command) > 0 {
-		return commandProgram(c)
+		program, err := commandProgram(c)
+		program.WarmUp, program.ExtraMemoryBytes = c.WarmUp, c.ExtraMemoryBytes
+		return program, err
 	}
 	base, err := findBase(c.Base)
 	switch {

@@ -61,7 +61,7 @@ func (r *runner) remainingCost(finished []*result.Run) (total cost) {
 // runCost estimates the duration, disk space and memory of one run.
 func (r *runner) runCost(s store, d result.Disk) cost {
 	w := r.workload
-	c := cost{memoryBytes: max(int64(w.Memory), workload.MinMemoryBytes) + s.program.StartupBytes}
+	c := cost{memoryBytes: max(int64(w.Memory), workload.MinMemoryBytes) + s.program.ExtraMemoryBytes}
 	fillRate := assumedFillRate
 	switch {
 	case isRealDisk(d):

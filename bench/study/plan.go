@@ -31,6 +31,7 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 		Command:      o.Command,
 		Machine:      facts,
 		Seed:         s.Seed,
+		Schedule:     result.RandomSchedule,
 		Shard:        o.Shard.String(),
 		ExtraMetrics: s.Latencies,
 		Pressure:     s.Pressure.String(),
@@ -48,9 +49,6 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 	p.Disks, disksErr = parseDisks(s.Disks)
 	p.Notes = slices.Clone(w.Notes)
 	configsErr := s.planConfigs(&p, w)
-	if slices.ContainsFunc(p.Configs, isWholeBroker) { // its dispatch latency cannot be measured
-		p.ExtraMetrics = result.AppendNew(slices.Clone(p.ExtraMetrics), result.EndToEnd)
-	}
 	machineErr := s.planMachine(&p, w)
 	checkLocking(&p)
 	return p, errors.Join(workloadErr, disksErr, checkName(s.Name), CheckBlocks(p.Blocks), machineErr,
@@ -160,6 +158,7 @@ func checkFit(w workload.Spec, facts host.Facts, configs []result.Config) (missi
 // checks again that the workload fits, and that memory can be limited and locked.
 func adaptPlanToMachine(p result.Study, facts host.Facts) (result.Study, error) {
 	p.Machine = facts
+	p.Schedule = result.RandomSchedule
 	var w workload.Spec
 	err := json.Unmarshal(p.Workload.Definition, &w)
 	if err != nil {
@@ -185,7 +184,7 @@ func planIdentity(p result.Study) string {
 	// Marshal cannot fail for a plan that was decoded or validated.
 	text, _ := json.Marshal([]any{
 		p.Name, p.Seed, p.Blocks, p.Configs, disks, p.Workload.Definition,
-		p.Pressure, p.Objective, p.HoldDuration,
+		p.Pressure, p.Objective, p.HoldDuration, p.Schedule,
 	})
 	return string(text)
 }

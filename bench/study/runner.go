@@ -69,6 +69,9 @@ func newRunner(ctx context.Context, plan result.Study, o Options) (*runner, erro
 	if len(r.schedule()) == 0 {
 		return nil, InputError{fmt.Errorf("the plan of study %s has no runs", plan.Name)}
 	}
+	if err := r.checkStaleCache(); err != nil {
+		return nil, InputError{fmt.Errorf("pressure stale-cache fills the memory of the store's cgroup, but %w", err)}
+	}
 	if o.CheckPlan != nil {
 		if err := o.CheckPlan(plan); err != nil {
 			return nil, InputError{err}

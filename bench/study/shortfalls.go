@@ -2,6 +2,7 @@ package study
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"commitlab/bench/machine"
@@ -40,6 +41,24 @@ func MemoryLimit(w workload.Spec, v host.Volume, canEvict bool) (limit int64, ev
 		return 0, false, noCgroup
 	}
 	return int64(w.Memory), noCgroup != nil, nil
+}
+
+// checkStaleCache returns an error if the plan asks for a stale cache, and the stores will have no
+// cgroup. The pages would then fill the memory of the whole machine.
+func (r *runner) checkStaleCache() error {
+	if !r.pressure.StaleCache {
+		return nil
+	}
+	if r.workload.Memory == 0 {
+		return errors.New("the workload has no memory limit; set one with --memory")
+	}
+	if v := r.plan.Machine.Dir; v.InMemory() && slices.ContainsFunc(r.plan.Disks, isRealDisk) {
+		return fmt.Errorf("files on %s have no memory limit; choose a directory on a disk with --dir", v.FileSystem)
+	}
+	if noCgroup := shortfallsIn(machine.CanLimitMemory()); noCgroup != nil {
+		return fmt.Errorf("%s; %s", noCgroup[0].Reason, noCgroup[0].Remedy)
+	}
+	return nil
 }
 
 // allCanEvict reports whether eviction can limit the memory of every configuration. To limit only

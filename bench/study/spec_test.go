@@ -11,6 +11,7 @@ import (
 
 	"commitlab/bench/machine/host"
 	"commitlab/bench/result"
+	"commitlab/bench/workload"
 )
 
 // writeFiles creates a directory with the given names and contents.
@@ -165,5 +166,28 @@ func TestConfig_WithNamesTheSettingsAndKeepsTheBase(t *testing.T) {
 	}
 	if changed, err := again.WithSettings([]string{"a=1", "b=2"}); err != nil || changed.Name != "tuned+a=1+b=2" {
 		t.Errorf("got %q, %v; want a name without the number", changed.Name, err)
+	}
+}
+
+func TestProgram_GivesACommandItsWarmUpAndExtraMemory(t *testing.T) {
+	dir := writeFiles(t, map[string]string{"study.yaml": "configs: [{name: jvm, command: sh, warmUp: 8s, extraMemory: 1GiB}]"})
+	program, err := Program(t.Context(), "", planOf(t, dir, "ext4").Configs[0])
+	if err != nil || program.WarmUp != 8*time.Second || program.ExtraMemoryBytes != 1<<30 {
+		t.Errorf("got %+v, %v", program, err)
+	}
+	if err := (Config{Name: "tuned", ExtraMemory: 1 << 30}).check(workload.Spec{}); err == nil {
+		t.Error("a built-in store got extra memory")
+	}
+}
+
+func TestRun_RefusesAStaleCacheWithoutAMemoryLimit(t *testing.T) {
+	dir := writeFiles(t, map[string]string{"study.yaml": "{configs: [{name: tuned}], pressure: stale-cache, workload: {log: 8MiB, file: 1MiB}}"})
+	s, err := Load(filepath.Join(dir, "study.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = Run(t.Context(), s, Options{Out: dir})
+	if !errors.As(err, new(InputError)) || !strings.Contains(err.Error(), "stale-cache") {
+		t.Errorf("got %v, want a refusal that names the pressure", err)
 	}
 }

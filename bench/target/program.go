@@ -24,10 +24,10 @@ type Program struct {
 	Command  []string
 	Env      []string          // added to this process's environment
 	Settings map[string]string // see Setup.Settings
-	// StartupBytes, if not 0, grants the process its own anonymous memory on top of the memory
-	// limit, so that a JVM has as much page cache as other stores. The process may use StartupBytes
-	// until that memory can be measured.
-	StartupBytes int64
+	// ExtraMemoryBytes is the most anonymous memory that the process is granted on top of the memory
+	// limit, so that a JVM has as much page cache as other stores. The process may use all of it
+	// until the log is filled. It then keeps as much as it has in use.
+	ExtraMemoryBytes int64
 	// WarmUp is added to the warm-up step, for a store whose code is compiled while it runs.
 	WarmUp time.Duration
 }

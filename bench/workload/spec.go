@@ -54,7 +54,7 @@ type Spec struct {
 	// Steps lists the steps one by one. Rate then has at most one entry.
 	Steps []Step `yaml:"steps" json:"steps,omitempty"`
 	// ArrivalInterval is the interval at which puts reach the broker: all puts that are due within
-	// one interval arrive together at its start. Default: 1ms.
+	// one interval arrive together, at a random instant within it. Default: 1ms.
 	ArrivalInterval Duration `yaml:"arrivals" json:"arrivals" check:"positive"`
 	// Producers is the number of threads that put messages. Default: 1, or 64 if Sync is set. A
 	// whole broker uses its own send threads instead.

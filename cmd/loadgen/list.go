@@ -52,7 +52,7 @@ func printNames(out io.Writer) error {
 	}
 	fmt.Fprintln(w, "\nPressure (--pressure KIND=…,KIND=…)")
 	for _, k := range machine.PressureKinds {
-		fmt.Fprintf(w, "  %s=%s\t%s\n", k.Name, k.Example, k.Doc)
+		fmt.Fprintf(w, "  %s\t%s\n", k.Example, k.Doc)
 	}
 	fmt.Fprintln(w, "\nFor the settings of the engine (--set KEY=VALUE): loadgen list --options")
 	return w.Flush()

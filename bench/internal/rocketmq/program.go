@@ -75,11 +75,11 @@ func Program(ctx context.Context, config string, overrides map[string]string) (t
 		return target.Program{}, err
 	}
 	return target.Program{
-		Command:      []string{script, c.generation, c.command},
-		Env:          []string{"JAVA_OPTIONS=" + jvmFlags},
-		Settings:     settings,
-		StartupBytes: startup,
-		WarmUp:       WarmUp,
+		Command:          []string{script, c.generation, c.command},
+		Env:              []string{"JAVA_OPTIONS=" + jvmFlags},
+		Settings:         settings,
+		ExtraMemoryBytes: startup,
+		WarmUp:           WarmUp,
 	}, nil
 }
 

@@ -9,7 +9,7 @@ name: production
 topics: 16
 queues: 4         # per topic
 size: 4KiB        # of each body; every message also has a unique key
-arrivals: 1ms     # the appends of each millisecond arrive together
+arrivals: 1ms     # the appends of each millisecond arrive together, at a random instant
 
 groups:
   - name: tailing    # reads every queue and verifies each body as soon as it is visible
