@@ -22,7 +22,7 @@ set -euo pipefail
 # results/reference-stores-ext4-xeon is the part stores-ext4, measured on another machine and renamed.
 # The part cached is valid only if neither store reads from the disk; see "How we measured" in results/.
 all_parts="quick stores-ext4 stores-xfs stores-gp3 ablation-ext4 ablation-xfs techniques mlock"
-all_parts+=" mlock-16mib production discard own-disk writer queues cached benchmarks tails profiles soak"
+all_parts+=" mlock-16mib production discard own-disk writer queues cached stale-cache benchmarks tails profiles soak"
 all_parts+=" rocketmq-ext4 rocketmq-gp3 rocketmq-disks rocketmq-4mib broker-read-ahead broker-threads"
 all_parts+=" sparse-ext4 sparse-gp3 sparse-disks sparse-4mib"
 ext4=real,fs=ext4
@@ -86,6 +86,7 @@ measure() {
     writer) "${production[@]}" "${half[@]}" --config plain,tuned --pressure page-writer=100MB/s --disk $ext4 ;;
     queues) "${production[@]}" --workload scripts/2000-queues.yaml --config plain,tuned --disk $ext4 ;;
     cached) "${production[@]}" "${half[@]}" --config file,tuned --log-size 1GiB --disk $ext4 ;;
+    stale-cache) loadgen --config plain,tuned --workload scripts/fits.yaml --pressure stale-cache --disk $ext4 "${out[@]}" ;;
     rocketmq-*) measure_rocketmq "${1#rocketmq-}" "${out[@]}" ;;
     sparse-ext4) measure_rocketmq ext4 "${sparse[@]}" --config rocketmq,pool,warm-up,no-read-ahead,flush-100ms "${out[@]}" ;;
     sparse-gp3) measure_rocketmq gp3 "${sparse[@]}" --config rocketmq,no-mmap,flush-100ms "${out[@]}" ;;

@@ -128,7 +128,10 @@ func TestStudy_FindsKnownAnswersForEachLatency(t *testing.T) {
 				want = factor
 				t.Logf("%v: %v, ratio %.2f, %s", row.Statistic, cell.Value, cell.Ratio.Value, cell.Verdict)
 			}
-			if math.Abs(cell.Ratio.Value/want-1) > 0.25 || want == factor && cell.Verdict != compare.Worse {
+			if row.Metric == result.EndToEnd && (slow == result.Append || slow == result.Dispatch) {
+				want = (1 + factor) / 2 // it is the sum of the two
+			}
+			if math.Abs(cell.Ratio.Value/want-1) > 0.25 || want > 1 && cell.Verdict != compare.Worse {
 				t.Errorf("%v with a slow %s: got %+v, %s; want a ratio within 25 %% of %v",
 					row.Statistic, slow, cell.Ratio, cell.Verdict, want)
 			}
