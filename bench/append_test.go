@@ -59,8 +59,8 @@ func benchmarkPut(b *testing.B, options engine.Options) {
 }
 
 // BenchmarkDispatch measures the time from the end of a put until a waiting consumer can read the
-// message, in an otherwise idle store. Nearly all of that is the pause between two polls of the
-// dispatcher; BenchmarkDispatchBacklog measures its work.
+// message, in an otherwise idle store. Most of that is the time to wake the dispatcher and the
+// consumer; BenchmarkDispatchBacklog measures the dispatcher's work.
 func BenchmarkDispatch(b *testing.B) {
 	eachConfig(b, func(b *testing.B, options engine.Options) {
 		store := newStore(b, options)
@@ -115,38 +115,5 @@ func BenchmarkDispatchBacklog(b *testing.B) {
 		}
 		timer.Report()
 		b.ReportMetric(float64(total)/float64(b.N*backlog), "ns/message")
-	})
-}
-
-// BenchmarkFollow measures the time from the start of a put until Follow yields the message in
-// another goroutine. At 100 appends/s, the store falls asleep between the puts.
-func BenchmarkFollow(b *testing.B) {
-	eachConfig(b, func(b *testing.B, options engine.Options) {
-		store := newStore(b, options)
-		store.putFirst()
-		type arrival struct {
-			at  time.Time
-			err error
-		}
-		arrivals := make(chan arrival, 1) // has room for the error that ends Follow
-		followed := store.Follow(b.Context(), topic, queueID, 1)
-		go func() {
-			for _, err := range followed {
-				arrivals <- arrival{time.Now(), err}
-			}
-		}()
-
-		due := time.Tick(time.Second / 100)
-		timer := benchtest.NewTimer(b)
-		for i := 0; b.Loop(); i++ {
-			<-due
-			start := time.Now()
-			_, err := store.Put(nthMessage(i))
-			benchtest.Check(b, err)
-			arrived := <-arrivals
-			benchtest.Check(b, arrived.err)
-			timer.Record(arrived.at.Sub(start))
-		}
-		timer.Report()
 	})
 }

@@ -40,7 +40,7 @@ func newColdStore(b *testing.B, options engine.Options) (_ *store, evict func())
 	store.fill()
 	// The store would otherwise prepare pages for further puts during the measurement.
 	benchtest.Check(b, store.Close())
-	store.options.ColdAfterBytes = 1 // only now, so that the fill leaves the queue and the index cached
+	store.options.ColdAfterBytes = 1
 	store.open()
 
 	mappings := logMappings(b, store)

@@ -209,8 +209,7 @@ func (s *Store) readMessages(r *GetResult, req *getRequest, entries *consumequeu
 	}
 	var source recordSource
 	if s.log.ShouldGather(firstLogOffset) {
-		// The records are old. Read them from the disk in one batch.
-		source.unusedCopies = s.gatherOldRecords(r, req, entries)
+		source.unusedCopies, source.inPageCache = s.gatherOldRecords(r, req, entries)
 	} else if req.filter == nil {
 		// Without a filter, every record is needed, so prefetch them into the CPU cache.
 		source.prefetcher.entryCount = min(req.maxMessages, s.readLimits.cached.messages, entries.Len())
@@ -230,7 +229,7 @@ func (s *Store) addMessages(r *GetResult, req *getRequest, entries *consumequeue
 		offset := req.startOffset + int64(i)
 		r.Next = offset // before the entry is read, which may fault
 		entry := entries.At(i)
-		if !s.fitsReadLimits(r, entry, req.maxMessages, source.hasCopy()) {
+		if !s.fitsReadLimits(r, entry, req.maxMessages, source.inMemory()) {
 			return nil
 		}
 		source.prefetcher.Advance(s.log, entries, entry)
@@ -250,7 +249,7 @@ func (s *Store) addMessages(r *GetResult, req *getRequest, entries *consumequeue
 			continue
 		}
 
-		kept, err := source.addMessage(&s.reader, &r.Result, req, offset, entry.PhysicalOffset)
+		kept, err := source.addMessage(&s.reader, &r.Result, req, offset, entry)
 		switch {
 		case kept:
 			r.Status = Found
@@ -337,14 +336,14 @@ func (s *Store) isProbablyOld(offset, first, next int64) bool {
 
 // fitsReadLimits reports whether r has room for the message of entry e, within both the caller's
 // maxMessages and the store's limits for one Get. The first message always fits. Lower limits apply
-// to an old message, unless it has already been read from the disk.
-func (s *Store) fitsReadLimits(r *GetResult, e consumequeue.Entry, maxMessages int, alreadyRead bool) bool {
+// to an old message, unless it is known to be in memory.
+func (s *Store) fitsReadLimits(r *GetResult, e consumequeue.Entry, maxMessages int, inMemory bool) bool {
 	count := len(r.Messages)
 	if count == 0 {
 		return true
 	}
 	storeLimit := s.readLimits.cached
-	if !alreadyRead && s.log.IsOld(e.PhysicalOffset) {
+	if !inMemory && s.log.IsOld(e.PhysicalOffset) {
 		storeLimit = s.readLimits.cold
 	}
 	return count < maxMessages && storeLimit.allows(count+1, r.Bytes+int64(e.Size))

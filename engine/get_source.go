@@ -11,23 +11,25 @@ import (
 type recordSource struct {
 	// unusedCopies are the remaining records of those that gatherOldRecords has read.
 	unusedCopies []blockcache.Item
+	inPageCache  bool // gatherOldRecords has found the records there
 	// heldSpan is the part of the log that the result's newest view covers. Reading a record in
 	// this span needs no new view.
 	heldSpan   logSpan
 	prefetcher prefetcher
 }
 
-// hasCopy reports whether gatherOldRecords has already copied the next record into memory.
-func (s *recordSource) hasCopy() bool {
-	return len(s.unusedCopies) > 0 && s.unusedCopies[0].Bytes != nil
+// inMemory reports whether gatherOldRecords has found or put the next record in memory.
+func (s *recordSource) inMemory() bool {
+	return s.inPageCache || len(s.unusedCopies) > 0 && s.unusedCopies[0].Bytes != nil
 }
 
 // addMessage reads one message of a Get, and adds it to r unless the filter rejects it. Calls must
 // be in queue order. The errors are those of recordReader.ReadQueued. The caller must guard against
 // memory faults.
 func (s *recordSource) addMessage(
-	reader *recordReader, r *Result, req *getRequest, queueOffset, logOffset int64,
+	reader *recordReader, r *Result, req *getRequest, queueOffset int64, entry consumequeue.Entry,
 ) (kept bool, err error) {
+	logOffset := entry.PhysicalOffset
 	// First look in memory that r already holds: the next copy that gatherOldRecords has made, or
 	// else the view of the log that an earlier call has taken.
 	span := s.heldSpan
@@ -48,7 +50,7 @@ func (s *recordSource) addMessage(
 	}
 
 	// Otherwise take a new view of the log.
-	view, err := reader.ReadQueued(&m.Record, req.queue, queueOffset, logOffset)
+	view, err := reader.ReadQueued(&m.Record, req.queue, queueOffset, logOffset, entry.Size)
 	if err != nil {
 		m.dropBytes()
 		return false, err
@@ -78,19 +80,27 @@ type coldGet struct {
 // overlap. It returns copies of them, in a buffer that r owns. If the block cache supplies only
 // some of the records, it lowers req.maxMessages so that the Get ends after them.
 //
-// A record whose Bytes is nil was not copied, and the caller must read it from the log.
-func (s *Store) gatherOldRecords(r *GetResult, req *getRequest, entries *consumequeue.Entries) []blockcache.Item {
+// A record whose Bytes is nil was not copied, and the caller must read it from the log. If the first
+// and the last record are in the page cache, none is copied.
+func (s *Store) gatherOldRecords(
+	r *GetResult, req *getRequest, entries *consumequeue.Entries,
+) (copies []blockcache.Item, inPageCache bool) {
 	// The buffers are part of r's pooled holder, so they stay valid until r is released.
 	r.ensureLease()
 	cold := &r.lease.holder.cold
 	cold.log = s.log
 	cold.request = *req
 	cold.lookAheadEntries = s.readLimits.entriesToExamine
+	// The holder is pooled, and must not keep the store alive.
+	defer func() { cold.log, cold.request = nil, getRequest{} }()
 
 	// List as many records as Get could return if all of them were cached.
 	batch := s.readLimits.cached
 	batch.messages = min(batch.messages, req.maxMessages)
 	cold.gathered, _ = cold.appendOldRecords(cold.gathered[:0], entries, req.startOffset, batch)
+	if n := len(cold.gathered); n > 0 && s.log.Cached(cold.gathered[0].Offset) && s.log.Cached(cold.gathered[n-1].Offset) {
+		return nil, true
+	}
 
 	// Copy them. Records that must come from the disk have a stricter limit.
 	maxFromDisk := countWithin(cold.gathered, s.readLimits.cold)
@@ -99,11 +109,7 @@ func (s *Store) gatherOldRecords(r *GetResult, req *getRequest, entries *consume
 	if supplied < len(cold.gathered) {
 		req.maxMessages = supplied
 	}
-
-	// The holder is pooled, and must not keep the store alive.
-	cold.log = nil
-	cold.request = getRequest{}
-	return cold.gathered[:supplied]
+	return cold.gathered[:supplied], false
 }
 
 // countWithin returns how many leading records fit within limit. The first one always fits.
@@ -148,7 +154,7 @@ func (g *coldGet) appendOldRecords(
 		}
 		bytes += int64(entry.Size)
 		full := bytes > limit.bytes && len(items) > 0 // the first record always fits
-		if full || !g.log.IsOld(entry.PhysicalOffset) {
+		if full || !g.log.MayBeUncached(entry.PhysicalOffset) {
 			break
 		}
 		items = append(items, blockcache.Item{Offset: entry.PhysicalOffset, Size: int64(entry.Size)})

@@ -108,7 +108,7 @@ type storeTimes struct {
 // message. Corruption is also recorded in t.corruptionAt.
 func (t *storeTimes) readStoreTime(offset int64, entry consumequeue.Entry) (ms int64, err error) {
 	var rec message.Record
-	view, err := t.reader.ReadQueued(&rec, t.queue, offset, entry.PhysicalOffset)
+	view, err := t.reader.ReadQueued(&rec, t.queue, offset, entry.PhysicalOffset, entry.Size)
 	switch {
 	case isCorruption(err):
 		if t.corruptionAt == nil {

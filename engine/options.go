@@ -75,8 +75,7 @@ type Options struct {
 	// memory with mlock(2). Files that existed before Open are not locked. If RLIMIT_MEMLOCK is too
 	// low, the store logs a warning and continues without the lock.
 	MemoryLock bool
-	// Advise is the madvise(2) hint for commit log files. Default: AdviseHugePage, or AdviseNormal
-	// with FlushSync or SyncPwrite.
+	// Advise is the madvise(2) hint for commit log files. Default: AdviseNormal.
 	Advise Advice
 	// ColdRead selects how to read records that are probably not in the page cache; see
 	// ColdAfterBytes. Default: ColdDirect.
@@ -154,10 +153,9 @@ type Options struct {
 	// least 16 MiB and at most 64 MiB.
 	PopulateWindowBytes int64
 	// ColdAfterBytes is the distance from the end of the commit log beyond which a record is cold,
-	// that is, assumed not to be in the page cache. With ColdDirect, records become cold at as
-	// little as half that distance while free memory is short, or an eighth next to a large index.
-	// Default: 40% of MemoryBytes, or with ColdDirect 80% of what remains after 96 MiB for the
-	// store's other needs. RocketMQ: accessMessageInMemoryMaxRatio.
+	// that is, may have left the page cache. It does not limit how much stays cached. Default: 40%
+	// of MemoryBytes, or with ColdDirect of what remains after 96 MiB for the store's other needs.
+	// RocketMQ: accessMessageInMemoryMaxRatio.
 	ColdAfterBytes int64
 
 	// Dispatch and consume queues
@@ -317,7 +315,8 @@ type PopulateMode string
 
 const (
 	// PopulateWindow faults in the pages that the writer will reach within a quarter of a second,
-	// up to Options.PopulateWindowBytes. A writer below 4 MiB/s faults its pages in itself.
+	// up to Options.PopulateWindowBytes. A writer below 4 MiB/s faults its pages in itself. With
+	// AdviseNormal, the window replaces the kernel's read-ahead in the file that is being written.
 	PopulateWindow PopulateMode = "window"
 	// PopulateNone leaves every page fault to the writer, as RocketMQ does.
 	PopulateNone PopulateMode = "none"
@@ -328,10 +327,8 @@ type Advice string
 
 const (
 	// AdviseHugePage requests 2 MiB pages while a file is being written (MADV_HUGEPAGE). They are
-	// cheaper to fault in and to flush, but each sync writes whole 2 MiB pages. Without WarmUp or
-	// MemoryLock, they are therefore used only while the log grows by 6 MiB or more per
-	// FlushInterval, and a slow writer appends with pwrite(2) where such pages may be left. The
-	// file system must support them, as XFS does and ext4 since Linux 6.16.
+	// cheaper to fault in, but each flush writes whole 2 MiB pages, which multiplies the bytes
+	// written at a low rate. The file system must support them, as XFS does and ext4 since Linux 6.16.
 	AdviseHugePage Advice = "hugepage"
 	// AdviseNormal keeps the kernel's default read-ahead.
 	AdviseNormal Advice = "normal"
@@ -346,13 +343,12 @@ const (
 type ColdRead string
 
 const (
-	// ColdDirect keeps old data out of the page cache, so that reading it cannot slow down puts or
-	// the readers of recent data. The store writes new data back continuously, drops it from the
-	// page cache after Options.ColdAfterBytes, and reads it with O_DIRECT from then on. Consumers
-	// that catch up share a cache of up to half that size, between 4 and 512 MiB. The index keeps
-	// an eighth, but at least 4 MiB, in the page cache, or up to half if the keys of the retained
-	// messages need that. If the file system has no direct I/O, the store logs a warning and loads
-	// old records into the page cache with a system call (MADV_POPULATE_READ).
+	// ColdDirect reads what is not in the page cache with O_DIRECT, so that old data cannot evict
+	// recent data. The store writes new data back continuously, and tells the kernel to evict the
+	// log beyond Options.ColdAfterBytes first (MADV_COLD). Consumers of uncached records share a
+	// cache of up to that size, between 4 and 512 MiB. If the file system has no direct I/O, the
+	// store logs a warning and loads records into the page cache with a system call
+	// (MADV_POPULATE_READ).
 	ColdDirect ColdRead = "direct"
 	// ColdFault reads the mapping directly, as RocketMQ does. The Go scheduler cannot see the page
 	// fault, so one of the GOMAXPROCS threads stalls until the disk answers.

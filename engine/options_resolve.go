@@ -88,18 +88,15 @@ func (o *Options) resolveLog(r *resolver) {
 }
 
 // resolveFiles fills in and validates the options for allocating, mapping and caching log files. It
-// must run after resolveLog, because its defaults depend on Flush and SyncPath.
+// must run after resolveLog, because its defaults depend on SyncPath.
 func (o *Options) resolveFiles(r *resolver) {
 	// oneOfOrFirst defaults to the first value listed, so set any other default before calling it.
-	if o.Flush == FlushSync || o.SyncPath == SyncPwrite {
-		o.Advise = cmp.Or(o.Advise, AdviseNormal)
-	}
 	if o.SyncPath == SyncPwrite {
 		o.Populate = cmp.Or(o.Populate, PopulateNone)
 	}
 	oneOfOrFirst(r, "allocate", &o.Allocate, AllocateFallocate, AllocateSparse)
 	oneOfOrFirst(r, "populate", &o.Populate, PopulateWindow, PopulateNone)
-	oneOfOrFirst(r, "advise", &o.Advise, AdviseHugePage, AdviseNormal, AdviseRandom, AdviseWillNeed)
+	oneOfOrFirst(r, "advise", &o.Advise, AdviseNormal, AdviseRandom, AdviseWillNeed, AdviseHugePage)
 	oneOfOrFirst(r, "coldRead", &o.ColdRead, ColdDirect, ColdFault)
 
 	const assumedMemoryBytes = 4 << 30 // if the system does not report its memory
@@ -107,8 +104,8 @@ func (o *Options) resolveFiles(r *resolver) {
 	defaultMinMax(r, "memoryBytes", &o.MemoryBytes, cmp.Or(memory, assumedMemoryBytes), 1<<20, 1<<50)
 	window := defaultPopulateWindow(o.CommitLogFileBytes, o.MemoryBytes)
 	defaultMinMax(r, "populateWindowBytes", &o.PopulateWindowBytes, window, segment.StrideBytes, 1<<31)
-	cached := budget.CachedLogBytes(o.MemoryBytes, o.usesDirectIO())
-	defaultMinMax(r, "coldAfterBytes", &o.ColdAfterBytes, cached, 1, 1<<50)
+	recent := budget.RecentLogBytes(o.MemoryBytes, o.usesDirectIO())
+	defaultMinMax(r, "coldAfterBytes", &o.ColdAfterBytes, recent, 1, 1<<50)
 }
 
 // defaultPopulateWindow returns the default of PopulateWindowBytes, which limits how far ahead of

@@ -19,13 +19,13 @@ func (r *recordReader) Bounds(q *consumequeue.Queue) (first, next int64) {
 }
 
 // ReadQueued reads the message at queueOffset of q into rec, and returns a view that the caller
-// must release. logOffset comes from the message's queue entry. If another record or no record
-// starts there, it reports corruption. The error is ErrNotFound only if the message was deleted or
+// must release. logOffset and size come from the message's queue entry. If another record or no
+// record starts there, it reports corruption. The error is ErrNotFound only if the message was deleted or
 // lies in a range that recovery skipped.
 func (r *recordReader) ReadQueued(
-	rec *message.Record, q consumequeue.NamedQueue, queueOffset, logOffset int64,
+	rec *message.Record, q consumequeue.NamedQueue, queueOffset, logOffset int64, size int32,
 ) (segment.View, error) {
-	view, err := r.ReadRecord(rec, logOffset, unknownSize)
+	view, err := r.ReadRecord(rec, logOffset, int64(size))
 	if err == nil && isMessageAt(rec, q.Topic, q.ID, queueOffset) {
 		return view, nil
 	}

@@ -11,7 +11,6 @@ import (
 	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/service"
-	"commitlab/engine/mmap"
 )
 
 const (
@@ -29,7 +28,6 @@ type job struct {
 
 	// These say when and how the loop runs; see service.Options.
 	interval   time.Duration
-	nap        time.Duration
 	idle       func() time.Duration
 	waker      *service.Waker
 	nice       int
@@ -75,8 +73,7 @@ func (s *Store) jobs() []job {
 		},
 		{ // adds new records to the queues and the index
 			service:   s.dispatch,
-			interval:  dispatch.Interval,
-			nap:       dispatchNap(s.opt.Flush),
+			interval:  dispatch.RetryInterval,
 			idle:      s.dispatch.Idle,
 			waker:     s.wakers.dispatch,
 			afterStop: s.dispatch.Finish,
@@ -112,8 +109,8 @@ func (s *Store) jobs() []job {
 			waker:      log.Pulse.Waker,
 			beforeStop: s.rejectAppends,
 		},
-		{ // writes new data back, and drops old data from the page cache
-			service:  s.log.PageCache(s.keepCachedFrom, mmap.FreeMemory(), s.lentCacheBytes),
+		{ // writes new data back, and tells the kernel which data is old
+			service:  s.log.PageCache(s.dispatch.NextOffset),
 			disabled: !s.opt.usesDirectIO(),
 			interval: commitlog.PageCacheInterval,
 			idle:     s.idleUntilGrowth,
@@ -169,7 +166,6 @@ func newServices(jobs []job, logger *slog.Logger) (enabled services) {
 		}
 		j.loop = service.New(j.service, service.Options{
 			Interval:   j.interval,
-			Nap:        j.nap,
 			Idle:       j.idle,
 			Waker:      j.waker,
 			Nice:       j.nice,
@@ -231,17 +227,6 @@ func (w wakers) queuesSynced() {
 	w.checkpoint.Wake()
 }
 
-// dispatchNap returns how long the dispatcher first sleeps when it polls for new records, or 0 if
-// it should wait to be woken instead; see service.Options.Nap.
-func dispatchNap(flush FlushMode) time.Duration {
-	if flush == FlushSync {
-		// Records become ready only when a sync ends. One wake-up then costs less than polling
-		// throughout the sync.
-		return 0
-	}
-	return dispatch.Nap
-}
-
 // idleUntilGrowth returns the sleep time (service.Options.Idle) of a job whose only work comes from
 // new records. The time is 0 while records are being appended or dispatched. Otherwise it is
 // service.Forever, and the log wakes the job when it grows again.
@@ -274,22 +259,6 @@ func (s *Store) waitWhileOverloaded() {
 // dispatchPending reports whether the dispatcher has yet to reach the end of the log.
 func (s *Store) dispatchPending() bool {
 	return s.dispatch.NextOffset() < s.log.Appended()
-}
-
-// keepCachedFrom returns the log offset from which records should stay in the page cache, because
-// the dispatcher has yet to read them.
-func (s *Store) keepCachedFrom() int64 {
-	return s.dispatch.NextOffset()
-}
-
-// lentCacheBytes returns how many bytes of the log's page cache budget are used by the consume
-// queues and the index. The log caches less of its own data to make room for them.
-func (s *Store) lentCacheBytes() int64 {
-	n := s.queues.CacheBytes()
-	if s.index != nil {
-		n += s.index.BorrowedBytes()
-	}
-	return n
 }
 
 // rejectAppends makes all further puts fail, during Close. It always returns nil.

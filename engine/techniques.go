@@ -39,8 +39,8 @@ type Technique struct {
 // their observed effect, such as locked bytes or the number of page faults, since a system call may
 // succeed and do nothing. A technique is in effect if most checks saw it work; for mlock, all must.
 //
-// A technique is missing until the store has needed it. For example, a slow writer gets no huge
-// pages, and only old records are read with direct I/O. Huge pages are checked only where the store
+// A technique is missing until the store has needed it. For example, a slow writer gets no
+// prefaulting, and only uncached records are read with direct I/O. Huge pages are checked only where the store
 // faults them in ahead of the writer, so they may be missing with PopulateNone.
 //
 // Techniques is safe for concurrent use.

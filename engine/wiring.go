@@ -42,10 +42,6 @@ func (s *Store) recoveryConfig() recovery.Config {
 	return cfg
 }
 
-func (o Options) memoryBudget() budget.Memory {
-	return budget.DivideMemory(o.ColdAfterBytes, o.usesDirectIO())
-}
-
 // usesDirectIO reports whether old records bypass the page cache.
 func (o Options) usesDirectIO() bool { return o.ColdRead != ColdFault }
 
@@ -68,10 +64,13 @@ func (o Options) logOptions(optionalCalls *segment.OptionalCalls, reaper *segmen
 		Reaper:              reaper,
 		ModTimes:            o.modTimes,
 	}
-	// Use huge pages only while a file is being written. Later, they would make the read of one old
-	// record load 2 MiB.
-	if o.Advise == AdviseHugePage {
+	switch {
+	case o.Advise == AdviseHugePage:
+		// Use huge pages only while a file is being written. Later, they would make the read of one
+		// old record load 2 MiB.
 		files.Advise, files.WriteAdvice = segment.AdviseNormal, segment.AdviseHugePage
+	case o.Advise == AdviseNormal && o.Populate == PopulateWindow && !o.WarmUp && !o.MemoryLock:
+		files.WriteAdvice = segment.AdviseRandom // the window takes the place of read-ahead
 	}
 	return commitlog.Options{
 		Files:              files,
@@ -89,8 +88,8 @@ func (o Options) logOptions(optionalCalls *segment.OptionalCalls, reaper *segmen
 		TransientBufferBytes: o.transientBufferBytes(),
 
 		ColdRead:       segment.ColdRead(o.ColdRead),
-		ColdAfterBytes: o.memoryBudget().Log,
-		ColdCacheBytes: o.memoryBudget().BlockCache,
+		ColdAfterBytes: o.ColdAfterBytes,
+		ColdCacheBytes: budget.BlockCacheBytes(o.ColdAfterBytes),
 		Logger:         o.Logger,
 	}
 }
@@ -120,7 +119,7 @@ func (s *Store) queueOptions() consumequeue.Options {
 	options := consumequeue.Options{
 		Files:              s.opt.derivedFileOptions(s.optionalCalls, s.reaper),
 		Logger:             s.opt.Logger,
-		CachedLogBytes:     s.opt.memoryBudget().QueuedLog,
+		WriteBack:          s.opt.usesDirectIO(),
 		MaxMappedInProcess: budget.MaxMappedQueues(),
 		// The entries of delayed messages hold delivery times, which should survive a kill.
 		// A mapping keeps them in the page cache, whereas a buffer is lost with the process.
@@ -141,15 +140,13 @@ func (s *Store) queueOptions() consumequeue.Options {
 func (s *Store) indexOptions() index.Options {
 	files := s.opt.derivedFileOptions(s.optionalCalls, s.reaper)
 	files.WriteAdvice = "" // use the madvise hint files.Advise even while a file is being written
-	memory := s.opt.memoryBudget()
 	return index.Options{
-		Slots:            s.opt.IndexSlots,
-		Items:            s.opt.IndexItems,
-		Files:            files,
-		CachedBytes:      memory.Index,
-		MaxBorrowedBytes: memory.MaxIndexExtra,
-		Wake:             s.wakers.index.Wake,
-		Logger:           s.opt.Logger,
+		Slots:          s.opt.IndexSlots,
+		Items:          s.opt.IndexItems,
+		Files:          files,
+		WatchPageCache: s.opt.usesDirectIO(),
+		Wake:           s.wakers.index.Wake,
+		Logger:         s.opt.Logger,
 	}
 }
 

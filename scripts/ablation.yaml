@@ -6,9 +6,7 @@ fitDisks: true
 configs:
   - {name: tuned}
   - {name: no-prefaulting, base: tuned, set: {populate: none}}
-  # The kernel's read-ahead then chooses the page size. advise=random would be a weaker rival.
-  - {name: no-huge-pages, base: tuned, set: {advise: normal}}
-  # The store then also leaves it to the kernel to write new pages back and to drop old ones.
+  # The store then also leaves it to the kernel to write new pages back and to find old ones.
   - {name: no-direct-io, base: tuned, set: {coldRead: fault}}
   - {name: no-fallocate, base: tuned, set: {allocate: sparse}}
   - {name: no-paced-deletion, base: tuned, set: {destroy: blocking}}

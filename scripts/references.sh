@@ -76,7 +76,7 @@ measure() {
   case $1 in
     stores-*) "${production[@]}" "${half[@]}" --config plain,file,rocketmq,tuned --disk "${disks[${1#*-}]}" ;;
     ablation-ext4) "${ablation[@]}" --disk $ext4 ;;
-    ablation-xfs) "${ablation[@]}" --config tuned,no-prefaulting,no-huge-pages,no-direct-io --disk "${disks[xfs]}" ;;
+    ablation-xfs) "${ablation[@]}" --config tuned,no-prefaulting,no-direct-io --disk "${disks[xfs]}" ;;
     techniques) loadgen study techniques --config plain,mlock,warm-up,willneed,random,locked --disk $ext4 "${out[@]}" ;;
     mlock) "${production[@]}" --config plain,locked --blocks 6 --memory 8GiB --log-size 10GiB --duration 100s --disk $ext4 ;;
     mlock-16mib) loadgen study techniques --config plain,locked --file-size 16MiB --disk $ext4 "${out[@]}" ;;

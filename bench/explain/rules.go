@@ -81,7 +81,7 @@ var parkedRules = []rule{
 	{cause: Sync, in: "commitlog.*round).wait*"},
 	{cause: Read, in: "*aioContext).await blockcache.*Cache).await"},
 	{cause: StoreReads, in: "runtime.chansend*", and: "blockcache.*"},
-	{cause: StorePause, in: "time.Sleep service.nap"},
+	{cause: StorePause, in: "time.Sleep"},
 	{cause: StorePause, at: "service.*Loop).run"},
 }
 

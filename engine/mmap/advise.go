@@ -22,6 +22,9 @@ const (
 	// DontNeed removes the pages from this mapping's page tables, so the next access faults them in
 	// again. It affects only pages that lie entirely within the range.
 	DontNeed Advice = "dontneed"
+	// Cold makes the kernel evict the mapped pages of the range first when it needs memory. It needs
+	// Linux 5.4.
+	Cold Advice = "cold"
 	// HugePage asks the kernel to back the range with huge pages if the file system supports them.
 	HugePage Advice = "hugepage"
 	// SmallPage cancels HugePage. Huge pages that are already in use are not split.
@@ -40,7 +43,7 @@ const (
 )
 
 func (r *region) Advise(off, n int64, advice Advice) error {
-	return r.withRange("advise "+string(advice), off, n, func(mem []byte) error {
+	return r.withRange("advise", off, n, func(mem []byte) error {
 		adviceNumber, known := adviceNumbers[advice]
 		if !known {
 			return errors.ErrUnsupported

@@ -1,7 +1,6 @@
 package mmap
 
 import (
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -23,38 +22,6 @@ func Memory() (bytes int64, source string) {
 		return cgroupLimit, limitFile
 	}
 	return bytes, "machine"
-}
-
-// FreeMemory returns a function that reports how many more bytes this process and its page cache
-// can use before the kernel has to reclaim memory. The function returns 0 if that is unknown.
-func FreeMemory() func() int64 {
-	_, limitFile := cgroupMemory("/")
-	return func() int64 {
-		var info unix.Sysinfo_t
-		if err := unix.Sysinfo(&info); err != nil {
-			return 0
-		}
-		return min(int64(info.Freeram)*int64(info.Unit), cgroupFree(limitFile))
-	}
-}
-
-// cgroupFree returns how many more bytes a cgroup may use under the memory limit in limitFile. It
-// returns math.MaxInt64 if no limit can be read, and 0 if the usage cannot be read.
-func cgroupFree(limitFile string) int64 {
-	limit, err := readNumber(limitFile)
-	if err != nil {
-		return math.MaxInt64
-	}
-	dir, name := filepath.Split(limitFile)
-	usageName := "memory.current"
-	if name != "memory.max" { // cgroup v1
-		usageName = "memory.usage_in_bytes"
-	}
-	used, err := readNumber(dir + usageName)
-	if err != nil {
-		return 0
-	}
-	return max(limit-used, 0)
 }
 
 func readNumber(path string) (int64, error) {

@@ -1,7 +1,6 @@
 package mmap
 
 import (
-	"math"
 	"os"
 	"path/filepath"
 	"testing"
@@ -74,23 +73,5 @@ func TestMemory_UsesTheLowestCgroupLimit(t *testing.T) {
 	}
 	if bytes, limit := Memory(); bytes <= 0 || limit == "" {
 		t.Errorf("this process: %d by %q", bytes, limit)
-	}
-}
-
-func TestCgroupFree_IsTheLimitLessTheUsage(t *testing.T) {
-	usageFiles := map[string]string{"memory.max": "memory.current", "memory.limit_in_bytes": "memory.usage_in_bytes"}
-	for limit, usage := range usageFiles {
-		dir := t.TempDir()
-		for _, step := range []struct {
-			file, text string
-			want       int64
-		}{{limit, "max\n", math.MaxInt64}, {limit, "1000\n", 0}, {usage, "300\n", 700}, {usage, "1001\n", 0}} {
-			if err := os.WriteFile(filepath.Join(dir, step.file), []byte(step.text), 0o600); err != nil {
-				t.Fatal(err)
-			}
-			if got := cgroupFree(filepath.Join(dir, limit)); got != step.want {
-				t.Errorf("after writing %q to %s: got %d, want %d", step.text, step.file, got, step.want)
-			}
-		}
 	}
 }

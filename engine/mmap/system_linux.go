@@ -16,6 +16,7 @@ var adviceNumbers = map[Advice]int{
 	Random:    unix.MADV_RANDOM,
 	WillNeed:  unix.MADV_WILLNEED,
 	DontNeed:  unix.MADV_DONTNEED,
+	Cold:      unix.MADV_COLD,
 	HugePage:  unix.MADV_HUGEPAGE,
 	SmallPage: unix.MADV_NOHUGEPAGE,
 }

@@ -52,7 +52,7 @@ agrees "a unit with limits, which the store must not leave" "cgroup" start -p Us
 
 check "root: gp3" root "${run[@]}" --disk gp3
 says "on gp3, with 80 MiB of log"
-check "ext4 has no huge pages before Linux 6.16" root /opt/bin/loadgen doctor
+check "ext4 has no huge pages before Linux 6.16" root "${run[@]}" --set advise=hugepage --set warmUp=on
 says "no huge pages"
 check "without pressure stall information" start -p User=root -p InaccessiblePaths=/proc/pressure "${run[@]}"
 says "no stall times"

@@ -9,8 +9,8 @@ var optionDocs = map[string]string{
 	"populate":        "Which commit log pages are faulted in before the writer reaches them.",
 	"warmUp":          "Writes one byte to every page of a new commit log file.",
 	"memoryLock":      "Locks the current and the next commit log file in memory with mlock.",
-	"advise":          "The madvise hint for commit log files. Without warmUp or memoryLock, hugepage applies only at high write rates.",
-	"coldRead":        "How old records are read: with direct I/O, which keeps them out of the page cache (direct), or by page fault (fault).",
+	"advise":          "The madvise hint for commit log files.",
+	"coldRead":        "How uncached records are read: with direct I/O, which keeps them out of the page cache (direct), or by page fault (fault).",
 	"destroy":         "How a deleted file is unmapped and its space released. RocketMQ behaves like blocking.",
 	"maxMappedQueues": "Number of consume queues that keep their files mapped; the others are written in batches. 2147483647 keeps all queues mapped, as RocketMQ does.",
 
@@ -27,7 +27,7 @@ var optionDocs = map[string]string{
 	"commitInterval":   "Time between writes of the transient buffers to the file in an asynchronous workload.",
 
 	"populateWindowBytes": "Limit on how far ahead of the writer populate=window faults pages in. The distance follows the write rate.",
-	"coldAfterBytes":      "Distance from the end of the commit log beyond which records are assumed not to be in the page cache.",
+	"coldAfterBytes":      "Distance from the end of the commit log beyond which records may have left the page cache.",
 
 	"consumeQueueFileBytes":             "Size of each consume queue file, rounded up to a multiple of the 20-byte entry.",
 	"consumeQueueExt":                   "Stores each message's store time, tags code and filter bitmap in extension files alongside its queue.",

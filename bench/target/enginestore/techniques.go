@@ -38,21 +38,20 @@ func techniquesIn(settings map[string]string) (techniques []string) {
 	return techniques
 }
 
-// Probe tests whether the file system provides huge pages and can reserve disk blocks for a file.
+// Probe tests whether the file system can reserve disk blocks for a file.
 // It returns the missing features, each with a reason and a remedy. It writes a small store in the
 // empty directory dir, which the caller must remove.
 func Probe(dir string) (missing []result.Shortfall, err error) {
 	store, err := engine.Open(dir, configs.IgnoreDiskUsage(engine.Options{
 		CommitLogFileBytes: 8 << 20,
-		WarmUp:             true,
 		DisableIndex:       true,
 		Logger:             slog.New(slog.DiscardHandler),
 	}))
 	if err != nil {
 		return nil, err
 	}
-	// The store tries both features when it creates its first log file, and a put waits for that.
-	// The missing features are returned even if the put fails.
+	// The store tries that when it creates its first log file, and a put waits for that.
+	// The result is returned even if the put fails.
 	_, putErr := store.Put(&message.Message{Topic: "probe", Body: []byte{0}})
 	for _, t := range store.Techniques() {
 		if !t.InEffect {

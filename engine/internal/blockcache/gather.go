@@ -23,8 +23,8 @@ type Consumer interface {
 // Gather returns the extended buffer and a count n. The caller should consume only items[:n] now.
 // At most maxFromDisk of them need a new disk read. maxFromDisk must be between 1 and len(items).
 //
-// Gather is only an optimization. Bytes stays nil for an item that cannot be read, and for all
-// items if they seem to be in the page cache. The caller then reads such items one by one.
+// Gather is only an optimization. Bytes stays nil for an item that cannot be read. The caller
+// then reads such items one by one.
 func (c *Cache) Gather(queue any, consumer Consumer, items []Item, maxFromDisk int, copies []byte) (_ []byte, n int) {
 	if len(items) == 0 {
 		return copies, 0
@@ -36,10 +36,6 @@ func (c *Cache) Gather(queue any, consumer Consumer, items []Item, maxFromDisk i
 	const usualItems = 32 // this many extents need no allocation
 	extents := c.appendExtents(make([]extent, 0, usualItems), items)
 	cachedItems := c.countLeadingHits(extents)
-	// If the first miss is in the page cache, the other items are assumed to be there too.
-	if cachedItems < len(extents) && c.inPageCache(extents[cachedItems]) {
-		return copies, len(items)
-	}
 	n = itemsToServe(cachedItems, maxFromDisk, c.memory.reservedFrames, c.memory.maxFrames)
 	items, extents = items[:n], extents[:n]
 
@@ -120,15 +116,6 @@ func (c *Cache) copyItems(copies []byte, items []Item, extents []extent) []byte 
 		extents[i] = extent{} // so that Gather does not unmark it again
 	}
 	return copies
-}
-
-// inPageCache reports whether the first page of e is in the kernel's page cache. The caller holds
-// mu, which is released during the system call.
-func (c *Cache) inPageCache(e extent) bool {
-	c.mu.Unlock()
-	defer c.mu.Lock()
-	resident, _ := e.file.Resident(e.pos, 1) // a failed check counts as not resident
-	return resident
 }
 
 // refillUpcoming asks the consumer which records it will read next, and adds them to s. The

@@ -3,7 +3,6 @@ package commitlog
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -37,12 +36,12 @@ type appendCounts struct {
 // use, both are true only after the next commit. Use WaitDurable to wait until the record would
 // also survive a power failure.
 //
-// Append does not allocate, except while a slow writer bypasses the mapping.
+// Append does not allocate.
 func (l *Log) Append(m *message.Message, plan *message.Plan, d *putwait.Deadline) (pos Position, err error) {
 	if err := l.lockForAppend(d); err != nil {
 		return Position{}, err
 	}
-	defer l.lock.Unlock() // deferred because encoding panics if m no longer matches plan
+	defer l.unlockAndWake() // deferred because encoding panics if m no longer matches plan
 	pos, err = l.append(m, plan, d)
 	if err != nil {
 		return pos, l.explainFault(err, int64(plan.Size))
@@ -71,6 +70,16 @@ func (l *Log) lockForAppend(d *putwait.Deadline) error {
 	return nil
 }
 
+// unlockAndWake releases the append lock, and then wakes the dispatcher if that can read new records
+// at once. Waking a thread takes microseconds, for which other appends need not wait.
+func (l *Log) unlockAndWake() {
+	l.lock.Unlock()
+	readableNow := l.transientPool == nil && !l.opt.SyncFlush // no commit or flush has to come first
+	if readableNow {
+		l.opt.DispatchWaker.Wake()
+	}
+}
+
 // append gives a message its offsets and store time, and writes its record at the end of the log.
 // The caller holds the append lock.
 func (l *Log) append(m *message.Message, plan *message.Plan, d *putwait.Deadline) (pos Position, err error) {
@@ -80,7 +89,7 @@ func (l *Log) append(m *message.Message, plan *message.Plan, d *putwait.Deadline
 	if err != nil {
 		return Position{}, err
 	}
-	dst, bypassMapping, err := l.reserve(tail, size, d)
+	dst, err := l.reserve(tail, size, d)
 	if err != nil {
 		return Position{}, err
 	}
@@ -95,11 +104,6 @@ func (l *Log) append(m *message.Message, plan *message.Plan, d *putwait.Deadline
 		pos.QueueOffset = *nextQueueOffset
 	}
 	plan.Encode(dst, m, pos.QueueOffset, pos.PhysicalOffset, pos.StoreTimestamp)
-	if bypassMapping {
-		if err := writeRecords(tail, dst); err != nil {
-			return Position{}, err
-		}
-	}
 	tail.Publish(size)
 	if queued {
 		*nextQueueOffset++
@@ -109,30 +113,14 @@ func (l *Log) append(m *message.Message, plan *message.Plan, d *putwait.Deadline
 }
 
 // reserve allocates disk blocks for the next size bytes of tail, and returns the memory into which
-// to encode those bytes. Normally dst is part of the mapping or of a transient buffer.
-//
-// If the mapping has huge pages and the write rate is low, each flush would write a whole huge page
-// for little data. bypassMapping is then true, and dst is a scratch buffer that the caller must
-// pass to writeRecords.
-func (l *Log) reserve(tail *segment.File, size int64, d *putwait.Deadline) (dst []byte, bypassMapping bool, err error) {
+// to encode those bytes. That is part of the mapping or of a transient buffer.
+func (l *Log) reserve(tail *segment.File, size int64, d *putwait.Deadline) ([]byte, error) {
 	for !tail.HasBlocksFor(size) { // allocate may have just waited for an earlier allocation
 		if err := l.allocate(tail, size, d); err != nil {
-			return nil, false, err
+			return nil, err
 		}
 	}
-	dst, err = tail.ReserveUntil(size, d)
-	if err != nil {
-		return nil, false, err
-	}
-	if l.prefaulter == nil {
-		return dst, false, nil
-	}
-	bypassMapping = l.prefaulter.ShouldBypassMapping(tail.Base()+tail.WritePosition(), size)
-	if !bypassMapping || l.transientPool != nil { // transient buffers are written with pwrite anyway
-		return dst, false, nil
-	}
-	l.pwriteBuffer = slices.Grow(l.pwriteBuffer[:0], len(dst)+pageBytes) // writeRecords pads to a whole page
-	return l.pwriteBuffer[:size], true, nil
+	return tail.ReserveUntil(size, d)
 }
 
 // allocate allocates disk blocks for the next size bytes of tail. The caller holds the append lock.
@@ -161,29 +149,6 @@ func (l *Log) allocate(tail *segment.File, size int64, d *putwait.Deadline) erro
 	}
 }
 
-// writeRecords writes encoded records at the end of tail with pwrite. The first record's size and
-// magic number are written last, so that a killed process leaves no record that appears complete.
-//
-// The write is padded with zeros to the end of the page, because a partial write would make the
-// kernel read an evicted page first. records must have spare capacity for the padding.
-func writeRecords(tail *segment.File, records []byte) error {
-	const headerBytes = message.BlankBytes // the size and the magic number
-	pos := tail.WritePosition()
-	recordBytes := int64(len(records))
-	paddedEndPos := (pos + recordBytes + pageBytes - 1) &^ (pageBytes - 1) // rounded up to a page
-	paddedEndPos = min(paddedEndPos, tail.Size())
-	records = records[:paddedEndPos-pos]
-	clear(records[recordBytes:])
-	// pwrite would extend a truncated file and hide the loss.
-	if err := tail.CheckLength(); err != nil {
-		return err
-	}
-	if err := tail.Write(records[headerBytes:], pos+headerBytes); err != nil {
-		return err
-	}
-	return tail.Write(records[:headerBytes], pos)
-}
-
 // explainFault adds the underlying cause to the error if an append failed with a memory fault. The
 // cause is a full disk or a file that another process truncated. size is the length of the append
 // in bytes. Other errors are returned unchanged.
@@ -197,7 +162,6 @@ func (l *Log) explainFault(err error, size int64) error {
 }
 
 // finishAppend updates the counters and the last store time after an append of size bytes in total.
-// It wakes the dispatcher if that can read the records at once.
 func (l *Log) finishAppend(tail *segment.File, recordCount, size, storeMs int64) {
 	firstInFile := tail.WritePosition() == size
 	if firstInFile { // retention needs the first store time of each file
@@ -207,9 +171,5 @@ func (l *Log) finishAppend(tail *segment.File, recordCount, size, storeMs int64)
 	l.counts.bytes.Add(size)
 	if l.lastStoreMs.Load() != storeMs { // an atomic load is cheaper than a store
 		l.lastStoreMs.Store(storeMs)
-	}
-	readableNow := l.transientPool == nil && !l.opt.SyncFlush // no commit or flush has to come first
-	if readableNow {
-		l.opt.DispatchWaker.WakeIfIdle()
 	}
 }

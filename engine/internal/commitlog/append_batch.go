@@ -17,7 +17,7 @@ func (l *Log) AppendBatch(batch []message.Message, plans []message.Plan, out []P
 	if err := l.lockForAppend(d); err != nil {
 		return err
 	}
-	defer l.lock.Unlock()
+	defer l.unlockAndWake()
 	var totalBytes int64
 	for i := range plans {
 		totalBytes += int64(plans[i].Size)
@@ -42,7 +42,7 @@ func (l *Log) appendBatch(
 	if err != nil {
 		return err
 	}
-	dst, bypassMapping, err := l.reserve(tail, totalBytes, d)
+	dst, err := l.reserve(tail, totalBytes, d)
 	if err != nil {
 		return err
 	}
@@ -61,11 +61,6 @@ func (l *Log) appendBatch(
 		offset = out[i].End()
 	}
 	encodeBatch(dst, batch, plans, out)
-	if bypassMapping {
-		if err := writeRecords(tail, dst); err != nil {
-			return err
-		}
-	}
 	tail.PublishBatch(totalBytes)
 	l.unfinishedBatchBytes = 0
 	*nextQueueOffset += int64(len(batch))

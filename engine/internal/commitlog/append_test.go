@@ -206,48 +206,6 @@ func TestPulse_SleepsBetweenAppends(t *testing.T) {
 	}
 }
 
-// Records and batches that bypass the mapping are stored like any others, or not at all. The write
-// that makes them valid comes last.
-func TestAppend_BypassesHugePagesWhenSlow(t *testing.T) {
-	l, heap := newLog(t, func(o *Options) {
-		o.Files.WriteAdvice, o.Files.PopulateWindowBytes = segment.AdviseHugePage, segment.StrideBytes
-	})
-	end := mustAppend(t, l, 10).End()
-	if _, err := l.prefaulter.Step(start); err != nil { // as after a restart
-		t.Fatal(err)
-	}
-	heap.Fail(errInjected, 1, mmaptest.OpWrite)
-	if _, err := tryAppend(t, l, 100); !errors.Is(err, errInjected) || l.Appended() != end {
-		t.Fatalf("failed write: %v; the log ends at %d, want %d", err, l.Appended(), end)
-	}
-	positions := []Position{mustAppend(t, l, 100), {}, {}}
-	headWrite := mmaptest.Event{Op: mmaptest.OpWrite, Path: l.files.Last().Path(), Off: end, N: 8}
-	if trace := heap.Trace(); trace[len(trace)-1] != headWrite {
-		t.Errorf("the last call was %v", trace[len(trace)-1])
-	}
-	if trace := heap.Trace(); trace[len(trace)-2].Off+trace[len(trace)-2].N != pageBytes {
-		t.Errorf("%v does not end with its page, which the kernel would then have to read", trace[len(trace)-2])
-	}
-	batch, plans := []message.Message{*newMessage(20), *newMessage(30)}, make([]message.Plan, 2)
-	for i := range batch {
-		plans[i], _ = message.Prepare(&batch[i], message.Limits{})
-	}
-	if err := l.AppendBatch(batch, plans, positions[1:], nil); err != nil {
-		t.Fatal(err)
-	}
-	for i, p := range positions {
-		view, err := l.files.Last().View(p.PhysicalOffset, int64(p.Size))
-		if err != nil {
-			t.Fatal(err)
-		}
-		checks := message.CheckOptions{Position: true, PhysicalOffset: p.PhysicalOffset}
-		_, kind, err := message.Check(view.Bytes(), checks)
-		if view.Release(); kind == message.KindInvalid || p.QueueOffset != int64(i+1) {
-			t.Errorf("record %+v: %v", p, err)
-		}
-	}
-}
-
 // The pulse and the flusher also take the append lock, and may be descheduled while they hold it.
 func TestSnapshot_CountsEveryAppendWhileTheLockIsHeld(t *testing.T) {
 	l, _ := newLog(t, nil)

@@ -9,27 +9,43 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// firstReadBytes returns the length of the first read for an uncached record whose size is not yet
-// known. The read extends to the end of the page that holds the record's header. A longer record
-// needs a second read.
-func firstReadBytes(pos, readableBytes int64) int64 {
+// wholePages returns the number of bytes from pos to the end of the last page of a record of the
+// given size, but at most limit. It always covers the record's header.
+func wholePages(pos, size, limit int64) int64 {
 	const headerBytes = message.BlankBytes // size and magic, with which every record starts
-	n := pageBytes - pos%pageBytes
-	if n < headerBytes { // the header continues on the next page
-		n += pageBytes
-	}
-	return min(n, readableBytes)
+	end := pos + max(size, headerBytes)
+	pageEnd := (end + pageBytes - 1) &^ (pageBytes - 1)
+	return min(pageEnd-pos, limit)
 }
 
-// IsOld reports whether the record at a log offset has probably left the page cache.
-func (l *Log) IsOld(offset int64) bool {
-	return l.Committed()-offset > l.opt.ColdAfterBytes || offset < l.droppedOffset.Load()
+// IsOld reports whether the record at a log offset is more than ColdAfterBytes before the end.
+func (l *Log) IsOld(offset int64) bool { return l.Committed()-offset > l.opt.ColdAfterBytes }
+
+// MayBeUncached reports whether the record at a log offset is old, was written before Open, or is
+// among pages that the kernel was seen to evict. All other records are taken to be in the page cache.
+func (l *Log) MayBeUncached(offset int64) bool { return offset < l.recentFrom() }
+
+// recentFrom returns the log offset from which MayBeUncached is false.
+func (l *Log) recentFrom() int64 {
+	return max(l.Committed()-l.opt.ColdAfterBytes, l.assumeCachedFrom.Load())
 }
 
 // ShouldGather reports whether the record at a log offset and those after it should be read with
-// Gather.
+// Gather, unless they are Cached.
 func (l *Log) ShouldGather(offset int64) bool {
-	return l.readsDirectly.Load() && l.IsOld(offset)
+	return l.readsDirectly.Load() && l.MayBeUncached(offset)
+}
+
+// Cached asks the kernel whether the first page of the record at a log offset is in the page cache.
+func (l *Log) Cached(offset int64) bool {
+	f := l.files.Find(offset)
+	return f != nil && isResident(f, offset-f.Base(), 1)
+}
+
+// isResident reports whether [pos, pos+n) of f is known to be in the page cache.
+func isResident(f *segment.File, pos, n int64) bool {
+	resident, _ := f.Resident(pos, n)
+	return resident
 }
 
 // Gather reads old records of one queue with direct I/O, in few disk requests. It appends their
@@ -44,42 +60,43 @@ func (l *Log) Gather(
 	return l.blockCache.Gather(queue, consumer, records, maxFromDisk, copies)
 }
 
-// coldView returns a view of at most readableBytes that starts with the record at byte pos of f.
-// It is for records that may be missing from the page cache:
+// maxHintBytes limits how much of a size hint is believed before the record's header has been read.
+const maxHintBytes = 64 << 10
+
+// coldView returns a view of at most readableBytes that starts with the record at byte pos of f. It
+// is for records that may be missing from the page cache, and asks the kernel each time. A cached
+// record is used in place, and any other is read from the disk.
 //
-//   - An old record is read with direct I/O, if that is available.
-//   - A recent record that seems to be cached is used in place.
-//   - Any other record is first loaded into the page cache.
-//
-// The record is then in memory. So are the first residentBytes of the view, which may include
-// further records.
-func (l *Log) coldView(
-	f *segment.File, pos, sizeHint, readableBytes int64, isOld bool,
-) (view segment.View, residentBytes int64, err error) {
-	if isOld && l.readsDirectly.Load() {
-		view, err = l.directView(f, pos, sizeHint, readableBytes)
-		return view, 0, err
+// The record is then in memory, and so is the rest of its last page.
+func (l *Log) coldView(f *segment.File, pos, sizeHint, readableBytes int64) (segment.View, error) {
+	if l.readsDirectly.Load() {
+		f.DisableReadAhead() // a page fault must not bring the following pages into the page cache
 	}
-	if !isOld && f.ProbablyResident(pos) {
-		view, err = f.View(pos, readableBytes)
-		residentBytes = segment.ResidencyBytes - pos%segment.ResidencyBytes // the rest of the checked range
-		return view, residentBytes, err
+	askedBytes := wholePages(pos, min(sizeHint, maxHintBytes), readableBytes)
+	if !isResident(f, pos, askedBytes) {
+		return l.uncachedView(f, pos, sizeHint, readableBytes)
 	}
-	view, err = l.populatedView(f, pos, readableBytes)
-	return view, 0, err
+	view, err := f.View(pos, readableBytes)
+	if err != nil {
+		return segment.View{}, err
+	}
+	size := statedSize(&view, readableBytes)
+	if size > askedBytes && !isResident(f, pos+askedBytes, size-askedBytes) {
+		view.Release()
+		return l.uncachedView(f, pos, size, readableBytes)
+	}
+	return view, nil
 }
 
-// directView returns a view of the record at byte pos of f, and avoids adding it to the page cache.
-// It tries the block cache, then pages that are already in the page cache, and then a direct read.
-// If the direct read fails, it loads the record through the mapping.
-func (l *Log) directView(f *segment.File, pos, sizeHint, readableBytes int64) (segment.View, error) {
+// uncachedView returns a view of the record at byte pos of f, which is not in the page cache. It
+// tries the block cache, and then a direct read. If that fails, it loads the record through the
+// mapping.
+func (l *Log) uncachedView(f *segment.File, pos, sizeHint, readableBytes int64) (segment.View, error) {
+	if !l.readsDirectly.Load() {
+		return l.populatedView(f, pos, readableBytes)
+	}
 	if record := l.blockCache.ReadCached(f.Base()+pos, recordSize); record != nil {
 		return segment.HeapView(record), nil
-	}
-	f.DisableReadAhead() // a page fault must not bring the following pages into the page cache
-	// If Resident returns an error, the page counts as uncached.
-	if resident, _ := f.Resident(pos, min(pageBytes, readableBytes)); resident {
-		return f.View(pos, readableBytes)
 	}
 	record, err := l.blockCache.ReadUncached(f, pos, sizeHint, readableBytes, recordSize)
 	switch {
@@ -87,8 +104,8 @@ func (l *Log) directView(f *segment.File, pos, sizeHint, readableBytes int64) (s
 		return segment.HeapView(record), nil
 	case errors.Is(err, segment.ErrClosed):
 		return segment.View{}, err
-	case errors.Is(err, segment.ErrStillWritten): // such pages are in the page cache
-		return f.View(pos, readableBytes)
+	case errors.Is(err, segment.ErrStillWritten): // the record is at the very end of the log
+		return l.populatedView(f, pos, readableBytes)
 	case errors.Is(err, errors.ErrUnsupported):
 		l.readsDirectly.Store(false)
 	}
@@ -117,16 +134,13 @@ func (l *Log) populatedView(f *segment.File, pos, readableBytes int64) (segment.
 	if err != nil {
 		return segment.View{}, err
 	}
-	probeBytes := firstReadBytes(pos, readableBytes)
+	probeBytes := wholePages(pos, 0, readableBytes)
 	loaded := l.loadPages(f, pos, probeBytes)
 	if !loaded {
 		return view, nil
 	}
-	size, err := statedSize(&view, readableBytes)
-	if err != nil {
-		return view, nil // the caller meets the same memory fault when it decodes the record
-	}
-	if size > probeBytes {
+	if size := statedSize(&view, readableBytes); size > probeBytes {
+		f.StartLoading(pos+probeBytes, pos+size) // in large requests, even without read-ahead
 		l.loadPages(f, pos+probeBytes, size-probeBytes)
 	}
 	return view, nil
@@ -138,13 +152,14 @@ func (l *Log) loadPages(f *segment.File, pos, n int64) bool {
 	return l.opt.Files.OptionalCalls.Record("populate cold record", err, "readers take page faults")
 }
 
-// statedSize returns the size field of the record at the start of view, or 0 if it exceeds limit.
-// It does not validate the record, and fails only on a memory fault.
-func statedSize(view *segment.View, limit int64) (size int64, err error) {
-	defer mmap.Recover(&err, mmap.GuardFaults())
-	size, _ = message.PeekHeader(view.Bytes())
-	if size > limit {
-		return 0, nil
+// statedSize returns the size field of the record at the start of view, without validating the
+// record. It returns 0 if the size exceeds limit, or after a memory fault. The caller meets the same
+// fault when it decodes the record.
+func statedSize(view *segment.View, limit int64) int64 {
+	var fault error
+	defer mmap.Recover(&fault, mmap.GuardFaults())
+	if size, _ := message.PeekHeader(view.Bytes()); size <= limit {
+		return size
 	}
-	return size, nil
+	return 0
 }

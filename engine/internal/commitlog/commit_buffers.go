@@ -27,7 +27,7 @@ func (l *Log) commit() (int64, error) {
 		writtenBytes += n
 		l.committedOffset.Store(f.Base() + f.ReadPosition())
 		if !l.opt.SyncFlush { // the dispatcher need not wait for a flush
-			l.opt.DispatchWaker.WakeIfIdle()
+			l.opt.DispatchWaker.Wake()
 		}
 		if err != nil {
 			l.transientPool.FailWaiters(err)

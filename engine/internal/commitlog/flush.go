@@ -90,7 +90,7 @@ func (l *Log) syncFiles(limit int64) error {
 		l.flushedOffset.Store(f.Base() + f.FlushedPosition())
 		l.commitMu.Unlock()
 		if l.opt.SyncFlush {
-			l.opt.DispatchWaker.Wake() // the dispatcher sees only flushed records, and does not poll
+			l.opt.DispatchWaker.Wake() // the dispatcher sees only flushed records
 		}
 		if f.FlushedPosition() < f.Size() { // the data to sync ends in this file
 			break

@@ -7,8 +7,8 @@ import "time"
 // previous flush after that one began. A slow or busy disk thus gets fewer, larger flushes.
 const flushSpacing = 4
 
-// At the latest, the log is flushed when a quarter of what it keeps in the page cache is unflushed,
-// because only flushed data can be dropped. These limits apply to that amount.
+// At the latest, the log is flushed when a quarter of ColdAfterBytes is unflushed, because the kernel
+// can evict only clean pages. These limits apply to that amount.
 const (
 	minFlushBytes = 16 << 20 // less would waste syncs
 	MaxFlushBytes = 32 << 20 // recovery has to verify what was not flushed
@@ -22,8 +22,6 @@ type flushPolicy struct {
 	thoroughInterval time.Duration
 }
 
-// newFlushPolicy derives the policy from the options. Only flushed data can leave the page cache,
-// so the flush threshold is a quarter of the cached log (ColdAfterBytes), within fixed limits.
 func newFlushPolicy(o *Options) flushPolicy {
 	thresholdBytes := max(o.ColdAfterBytes/4, minFlushBytes)
 	p := flushPolicy{
@@ -63,13 +61,12 @@ func (p flushPolicy) due(s flushState) bool {
 }
 
 // MaxUnflushedBytes returns the number of unflushed bytes above which puts should wait. Unflushed
-// data cannot leave memory, so it should fit in the log's share of the page cache. The result is
-// half of that share, clamped to between two and four times the amount that triggers a flush.
+// data cannot leave memory, so the result is half of ColdAfterBytes, clamped to between two and four
+// times the amount that triggers a flush.
 func (l *Log) MaxUnflushedBytes() int64 {
-	cachedBytes := l.opt.ColdAfterBytes / 2 // what a PageCache keeps when memory is short
 	minBytes := 2 * l.policy.thresholdBytes // one flush in progress, and the next
 	maxBytes := 4 * l.policy.thresholdBytes
-	return min(max(cachedBytes, minBytes), maxBytes)
+	return min(max(l.opt.ColdAfterBytes/2, minBytes), maxBytes)
 }
 
 // FlushRoom returns how many bytes may be appended after the log offset end before puts should wait

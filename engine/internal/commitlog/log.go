@@ -53,9 +53,8 @@ type Log struct {
 	pulseAwake     atomic.Bool       // written under lock
 
 	lock appendLock
-	// The append lock guards the following four fields.
+	// The append lock guards the following three fields.
 	nextQueueOffsets     QueueMap[int64]
-	pwriteBuffer         []byte     // see reserve
 	allocationDone       chan error // see allocate; nil if no allocation is in progress
 	unfinishedBatchBytes int64      // see eraseUnfinishedBatch
 
@@ -63,10 +62,9 @@ type Log struct {
 	lastStoreMs atomic.Int64 // store time of the last published append; written under lock
 
 	failedReads atomic.Int64
-	// assumeCachedFrom is the offset from which the log was written since it was opened or evicted.
-	// Recent records after it are assumed to be in the page cache.
+	// assumeCachedFrom is the offset from which the log was written since it was opened, and has not
+	// been seen to leave the page cache. See MayBeUncached.
 	assumeCachedFrom atomic.Int64
-	droppedOffset    atomic.Int64 // offset before which the PageCache has dropped the log
 	// readsDirectly is true from Start, because recovery may change data that the block cache would
 	// keep, until the file system rejects a direct read.
 	readsDirectly atomic.Bool
@@ -135,7 +133,7 @@ func Open(dir string, o Options) (*Log, error) {
 	l.prealloc = segment.NewPrealloc(dir, &l.opt.Files, l.services.Prealloc.Waker.Wake)
 	l.services.Prealloc.Service = l.prealloc
 	if o.Files.Populate == segment.PopulateWindow || o.Files.WriteAdvice != "" {
-		l.prefaulter = segment.NewWindow(files, l.prealloc, o.FlushInterval)
+		l.prefaulter = segment.NewWindow(files, l.prealloc)
 		l.services.Window.Service = l.prefaulter
 	}
 	return l, nil

@@ -40,7 +40,7 @@ type Options struct {
 	// MaxUnflushedFiles returns the number of files that may be unflushed. It must be fast.
 	MaxUnflushedFiles func() int64
 	// DispatchWaker is woken when Flushed advances. Without SyncFlush, it is woken when Committed
-	// does, if it is idle.
+	// does.
 	DispatchWaker *service.Waker
 	// GrowthWakers lists the services that are woken, if they are idle, while the log is Growing.
 	GrowthWakers []*service.Waker

@@ -10,16 +10,10 @@ import (
 const PageCacheInterval = 10 * time.Millisecond
 
 const (
-	// strideBytes is the size and alignment of the ranges that are written back and dropped. It
-	// is one huge page, which the kernel can only write or drop as a whole.
+	// strideBytes is the size and alignment of the ranges that are written back and advised. It is
+	// the largest size of a page, which the kernel handles only as a whole.
 	strideBytes = segment.StrideBytes
-	// minFreeBytes is the smallest amount of free memory that a PageCache tries to maintain. It
-	// covers the pages that a new file takes at once.
-	minFreeBytes = 32 << 20
-	// dispatcherKeepBytes is how much stays cached from the dispatcher's position on, however old
-	// it is. It covers the read-ahead and what the dispatcher reads during one Step.
-	dispatcherKeepBytes = 16 << 20
-	// maxChunkBytes is the most that one system call writes back or drops.
+	// maxChunkBytes is the most that one system call covers.
 	maxChunkBytes = 8 * strideBytes
 )
 
@@ -32,49 +26,36 @@ type rangeCall struct {
 	do             func(f *segment.File, pos, n int64) error
 }
 
-// A PageCache is the background service that keeps the log's part of the page cache small and
-// clean. The kernel then rarely has to reclaim memory, which would stall the threads that need it.
+// A PageCache is the background service that makes it cheap for the kernel to reclaim the log's
+// pages. It keeps them clean, and says which are old. The kernel decides what stays cached.
 //
-//	    on disk only     │            in the page cache              │
-//	─────────────────────┼───────────────────┬───────────────┬───────┼──► log
-//	                  dropped             flushed       written back  appended
-//	                     │◄────────────── ColdAfterBytes ───────────►│
-//
-// While free memory is short, the cached part shrinks to as little as half of ColdAfterBytes, less
-// what the consume queues and the index take. Old data is then dropped even if it has not
-// been dispatched, because the kernel would otherwise make room by evicting those two as well.
+//	  old: evicted first  │           recent: evicted last            │
+//	──────────────────────┼───────────────────┬───────────────┬───────┼──► log
+//	                 advised cold          flushed       written back  appended
+//	                      │◄────────────── ColdAfterBytes ───────────►│
 type PageCache struct {
-	log *Log
-	// neededFrom returns the log offset from which a reader in the store still needs the mapping.
-	neededFrom         func() int64
-	freeMemoryBytes    func() int64 // see mmap.FreeMemory
-	queueAndIndexBytes func() int64 // page cache that the consume queues and the index take
+	log        *Log
+	neededFrom func() int64
 
-	writebackCursor, dropCursor int64 // log offsets
-	// undispatchedDropCursor is the log offset up to which data that is still needed has been
-	// dropped. Its reader loads it again, so dropCursor passes over it a second time.
-	undispatchedDropCursor int64
+	writebackCursor, coldCursor int64 // log offsets
 }
 
 // PageCache returns the service that manages the page cache of a recovered log. neededFrom returns
-// the offset from which the log has yet to be scanned. queueAndIndexBytes
-// returns the page cache that the consume queues and the index take.
-func (l *Log) PageCache(neededFrom, freeMemoryBytes, queueAndIndexBytes func() int64) *PageCache {
+// the offset from which the log has yet to be scanned.
+func (l *Log) PageCache(neededFrom func() int64) *PageCache {
 	return &PageCache{
-		log:                l,
-		neededFrom:         neededFrom,
-		freeMemoryBytes:    freeMemoryBytes,
-		queueAndIndexBytes: queueAndIndexBytes,
-		writebackCursor:    l.Committed(),
-		dropCursor:         l.Committed() - l.opt.ColdAfterBytes,
+		log:             l,
+		neededFrom:      neededFrom,
+		writebackCursor: l.Committed(),
+		coldCursor:      l.Committed() - l.opt.ColdAfterBytes,
 	}
 }
 
 // Name implements service.Service.
 func (c *PageCache) Name() string { return "page-cache" }
 
-// Step starts the writeback of new data, so that a flush finds little to do, and drops old data.
-// It returns the number of bytes that it has handled.
+// Step starts the writeback of new data, so that a flush finds little to do, and marks old data as
+// cold. It returns the number of bytes that it has handled.
 func (c *PageCache) Step(time.Time) (int, error) {
 	l := c.log
 	if l.rejectErr.Load() != nil { // the log is closing, or a sync has failed
@@ -82,88 +63,54 @@ func (c *PageCache) Step(time.Time) (int, error) {
 	}
 	c.writebackCursor = max(c.writebackCursor, l.Flushed()) // flushed data needs no writeback
 	writeBack := rangeCall{name: "start writeback", fallback: "the next flush writes the data", do: c.startWriteback}
+	markCold := rangeCall{name: "madvise cold", fallback: "the kernel finds old pages itself", do: (*segment.File).MarkCold}
 	handledBytes := c.processNextChunk(&c.writebackCursor, l.Committed(), writeBack)
-	if l.readsDirectly.Load() { // otherwise old data can only be read through the page cache
-		handledBytes += c.dropOld()
-	}
-	return handledBytes, nil
+	handledBytes += c.processNextChunk(&c.coldCursor, c.coldLimit(), markCold)
+	return handledBytes + c.noticeEviction(), nil
 }
 
 // startWriteback starts writing [pos, pos+n) of f to the disk.
 func (c *PageCache) startWriteback(f *segment.File, pos, n int64) error {
-	hugePages := c.log.prefaulter != nil && c.log.prefaulter.UsesHugePages()
+	hugePages := c.log.opt.Files.WriteAdvice == segment.AdviseHugePage
 	if writesToMapping := c.log.transientPool == nil; writesToMapping && !hugePages {
 		_ = f.WriteProtect(pos, n) // a failure only costs time
 	}
 	return f.StartWriteback(pos, n)
 }
 
-// dropOld drops some old, flushed data from the page cache, and returns its size in bytes. Each
-// call continues from two cursors:
-//
-//   - c.dropCursor moves over the data that the dispatcher has already read.
-//   - c.undispatchedDropCursor moves over data that a lagging dispatcher has yet to read, but only
-//     while memory is short. It skips the dispatcher's next dispatcherKeepBytes.
-func (c *PageCache) dropOld() int {
+// coldLimit returns the log offset before which the data is old, flushed and dispatched.
+func (c *PageCache) coldLimit() int64 {
 	l := c.log
-	dropLimit := min(c.keepFrom(), l.Flushed())
-	dispatcherOffset := c.neededFrom()
+	limit := min(l.Committed()-l.opt.ColdAfterBytes, l.Flushed(), c.neededFrom())
 	if tail := l.files.Last(); tail != nil && l.opt.Files.MemoryLock {
-		dropLimit = min(dropLimit, tail.Base()-tail.Size()) // the last two files may be locked
+		return min(limit, tail.Base()-tail.Size()) // the last two files may be locked
 	}
-	drop := rangeCall{name: "drop old pages", fallback: "the kernel reclaims them when memory is short", do: c.drop}
-	droppedBytes := c.processNextChunk(&c.dropCursor, min(dropLimit, dispatcherOffset), drop)
-	dispatcherLags := dispatcherOffset < dropLimit-dispatcherKeepBytes
-	if dispatcherLags && c.memoryShortfall() > 0 {
-		c.undispatchedDropCursor = max(c.undispatchedDropCursor, dispatcherOffset+dispatcherKeepBytes)
-		droppedBytes += c.processNextChunk(&c.undispatchedDropCursor, dropLimit, drop)
+	return limit
+}
+
+// noticeEviction checks whether the oldest recent records are still cached. Other programs can make
+// the kernel evict even those, which readers must then know. It returns the number of bytes that are
+// no longer assumed to be cached.
+func (c *PageCache) noticeEviction() (evictedBytes int) {
+	l := c.log
+	from := max(l.recentFrom(), l.MinOffset())
+	f := l.files.Find(from)
+	if f == nil {
+		return 0
 	}
-	return droppedBytes
-}
-
-// keepFrom returns the log offset from which data should stay in the page cache. Normally the last
-// ColdAfterBytes of the log stay, unless they are already dropped or deleted. If free memory is
-// short by n bytes, n fewer bytes stay, down to a minimum.
-func (c *PageCache) keepFrom() int64 {
-	logEnd := c.log.Committed()
-	maxKeptBytes := c.log.opt.ColdAfterBytes
-	normalStart := max(c.dropCursor, c.undispatchedDropCursor, c.log.MinOffset(), logEnd-maxKeptBytes)
-	latestStart := logEnd - c.minKeptBytes()
-	if normalStart+strideBytes > latestStart { // not even one more huge page can be dropped
-		return normalStart
+	cachedFrom := f.Base() + f.SkipEvicted(from-f.Base(), f.ReadPosition())
+	if cachedFrom > from {
+		l.assumeCachedFrom.Store(cachedFrom)
 	}
-	return min(normalStart+c.memoryShortfall(), latestStart)
+	return int(cachedFrom - from)
 }
 
-// minKeptBytes returns how much of the end of the log stays cached even when memory is short. That
-// is half of the normal amount, less the page cache of the consume queues and the index.
-func (c *PageCache) minKeptBytes() int64 {
-	halfBytes := c.log.opt.ColdAfterBytes / 2
-	floorBytes := min(halfBytes, dispatcherKeepBytes)
-	return max(halfBytes-c.queueAndIndexBytes(), floorBytes)
-}
-
-// memoryShortfall returns the number of bytes by which free memory is short, or 0. The target is
-// an eighth of the log's share of the page cache, and at least minFreeBytes.
-func (c *PageCache) memoryShortfall() int64 {
-	wantedFree := max(c.log.opt.ColdAfterBytes/8, minFreeBytes)
-	return max(wantedFree-c.freeMemoryBytes(), 0)
-}
-
-// drop removes [pos, pos+n) of f from the page cache.
-func (c *PageCache) drop(f *segment.File, pos, n int64) error {
-	// Mark the range as old first, so that readers do not fault the pages back in.
-	c.log.droppedOffset.Store(max(c.log.droppedOffset.Load(), f.Base()+pos+n))
-	f.DisableReadAhead()
-	return f.DropPages(pos, n)
-}
-
-// processNextChunk applies call (a writeback or a drop) to the next chunk of the log between
+// processNextChunk applies call to the next chunk of the log between
 // *cursorOffset and limitOffset. It moves the cursor past the chunk, even if the call fails, and
 // returns the chunk's size.
 //
-// A chunk lies in one file and has at most maxChunkBytes. The kernel writes or drops a huge page
-// only as a whole, so the call covers whole huge pages (strides), except at the end of a file.
+// A chunk lies in one file and has at most maxChunkBytes. The call covers whole strides, except
+// at the end of a file.
 func (c *PageCache) processNextChunk(cursorOffset *int64, limitOffset int64, call rangeCall) (chunkBytes int) {
 	*cursorOffset = max(*cursorOffset, c.log.MinOffset()) // skip deleted files
 	f := c.log.files.Find(*cursorOffset)

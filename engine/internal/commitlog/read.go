@@ -24,8 +24,8 @@ import (
 //   - ErrUnreadable: an I/O error occurred.
 //   - *CorruptionError: the bytes are not a record.
 //
-// Old records (see IsOld) are read as the ColdRead option specifies. A successful call does not
-// allocate, except for old records with ColdDirect.
+// The ColdRead option says how to read a record that MayBeUncached. A successful call does not
+// allocate, except for a direct read.
 func (l *Log) ReadRecord(rec *message.Record, offset, sizeHint int64) (segment.View, error) {
 	maxViewBytes := int64(math.MaxInt64) // no limit so far
 	if len(l.skippedRanges) > 0 {
@@ -54,12 +54,9 @@ func (l *Log) ReadRecord(rec *message.Record, offset, sizeHint int64) (segment.V
 
 	var view segment.View
 	var err error
-	isOld := l.IsOld(offset)
-	mayBeUncached := isOld || offset < l.assumeCachedFrom.Load()
-	if mayBeUncached && l.opt.ColdRead != segment.ColdFault {
-		var residentBytes int64
-		view, residentBytes, err = l.coldView(f, pos, sizeHint, readableBytes, isOld)
-		maxViewBytes = min(maxViewBytes, residentBytes)
+	asksKernel := l.opt.ColdRead == segment.ColdDirect && l.MayBeUncached(offset)
+	if asksKernel {
+		view, err = l.coldView(f, pos, sizeHint, readableBytes)
 	} else {
 		view, err = f.View(pos, readableBytes)
 	}
@@ -74,6 +71,9 @@ func (l *Log) ReadRecord(rec *message.Record, offset, sizeHint int64) (segment.V
 	if err := decodeGuarded(rec, view.Bytes(), offset, bytesToFileEnd, l.ChecksumAt(offset)); err != nil {
 		view.Release()
 		return segment.View{}, l.decodeFailure(offset, f, err)
+	}
+	if asksKernel { // later pages may be uncached
+		maxViewBytes = wholePages(pos, int64(rec.Size), maxViewBytes)
 	}
 	if maxViewBytes < int64(len(view.Bytes())) {
 		view.Clip(max(int(maxViewBytes), rec.Size)) // the view always covers the whole record
@@ -105,7 +105,7 @@ func (l *Log) outOfRangeError(offset int64) error {
 // is none for a recent record that was appended since the log was opened, because it is taken to be
 // still in the page cache. Every other record may come from the disk.
 func (l *Log) ChecksumAt(offset int64) message.Checksum {
-	if offset < l.assumeCachedFrom.Load() || l.IsOld(offset) {
+	if l.MayBeUncached(offset) {
 		return l.opt.checksum()
 	}
 	return message.ChecksumNone

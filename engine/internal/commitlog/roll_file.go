@@ -44,7 +44,7 @@ func (l *Log) roll(tail *segment.File, d *putwait.Deadline) (*segment.File, erro
 	}
 	needsSeal := tail != nil && !tail.Full()
 	if needsSeal { // reserve now, so that seal need not wait
-		if _, _, err := l.reserve(tail, message.BlankBytes, d); err != nil {
+		if _, err := l.reserve(tail, message.BlankBytes, d); err != nil {
 			return nil, err
 		}
 	}

@@ -8,9 +8,9 @@ import (
 )
 
 // flushLeastPages is the number of dirty pages at which a queue file is synced without waiting for
-// the sync of all queues. Such a sync does not shorten recovery. It only lets old entries leave the
-// page cache, so it is of no use for less than evictChunkBytes.
-const flushLeastPages = evictChunkBytes / pageBytes
+// the sync of all queues. Such a sync does not shorten recovery. It only lets the kernel evict old
+// entries, so it is not worth a disk request for less than 128 KiB.
+const flushLeastPages = 128 << 10 / pageBytes
 
 // FlusherOptions configures a Flusher. All fields must be set.
 type FlusherOptions struct {

@@ -98,8 +98,7 @@ const maxWriteBackTime = 500 * time.Millisecond
 // This step is optional, and must not delay the checkpoint for long. It gives up after
 // maxWriteBackTime, or when the log reaches the offset that pacingDeadline returns.
 func (t *Table) writeBack(queues []*NamedQueue) {
-	managesPageCache := t.opt.CachedLogBytes > 0
-	worthwhile := managesPageCache && len(queues) > minBatch
+	worthwhile := t.opt.WriteBack && len(queues) > minBatch
 	if !worthwhile || !t.pacingEnabled.Load() {
 		return
 	}

@@ -13,7 +13,7 @@ import (
 // entries in a real file. Its log does not grow.
 func newWrittenQueues(t *testing.T, count int32) (*Table, []*NamedQueue) {
 	o := onDisk(1000)
-	o.CachedLogBytes = 1 << 30
+	o.WriteBack = true
 	o.Files.DeferMetadataSync = true
 	table, err := OpenTable(t.TempDir(), o)
 	if err != nil {
@@ -119,7 +119,7 @@ func TestWriteBack_IsSkippedOrEndsEarly(t *testing.T) {
 	}{
 		"a single batch":         {minBatch, func(*Table) {}, 0},
 		"the store is closing":   {minBatch + 1, (*Table).StopPacing, 0},
-		"the cache is unmanaged": {minBatch + 1, func(table *Table) { table.opt.CachedLogBytes = 0 }, 0},
+		"the cache is unmanaged": {minBatch + 1, func(table *Table) { table.opt.WriteBack = false }, 0},
 		"the log grows too fast": {minBatch + 1, outgrowAfterOneBatch, minBatch},
 	} {
 		t.Run(name, func(t *testing.T) {

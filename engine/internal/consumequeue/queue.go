@@ -36,9 +36,8 @@ type Options struct {
 	// MaxMappedInProcess, if positive, is like MaxMapped for all tables of the process together.
 	MaxMappedInProcess int
 
-	// CachedLogBytes is how far before a queue's last record the records may lie whose entries stay
-	// in the page cache. If it is 0, that is left to the kernel.
-	CachedLogBytes int64
+	// WriteBack makes a sync of many queues write them all before it syncs any.
+	WriteBack bool
 
 	// ExtRoot is the root directory of the extension files, or empty to disable them. ExtFileBytes
 	// is the size of each extension file.
@@ -95,9 +94,8 @@ type Queue struct {
 
 	minCorrectedFor atomic.Int64 // minPhysical of the last successful CorrectMin
 
-	syncMu        sync.Mutex // acquired before putMu
-	syncErr       error      // first sync failure; guarded by syncMu
-	evictedToByte int64      // guarded by syncMu; see evictOldEntries
+	syncMu  sync.Mutex // acquired before putMu
+	syncErr error      // first sync failure; guarded by syncMu
 
 	ext extension
 

@@ -76,7 +76,6 @@ func (q *Queue) sync(leastPages int) (syncedBytes int64, err error) {
 			return syncedBytes, fmt.Errorf("consume queue: %w", err)
 		}
 	}
-	q.evictOldEntries(syncedBytes)
 	return syncedBytes, nil
 }
 

@@ -39,14 +39,9 @@ const notReplicated = math.MaxInt64
 // stepBytes limits how many bytes of the commit log one Step dispatches.
 const stepBytes = 1 << 20
 
-// Interval and Nap control how the dispatcher polls the end of the log during a stream of puts.
-// They do not wake it then, because waking a thread costs the caller tens of microseconds on a
-// virtual machine. After a Step that found work, the dispatcher sleeps for Nap, then for twice as
-// long, and so on up to Interval. It then sleeps until the next put wakes it.
-const (
-	Interval = time.Millisecond
-	Nap      = 50 * time.Microsecond
-)
+// RetryInterval is how soon the dispatcher returns to a record that had to wait, as for the deletion
+// of its queue. Otherwise it sleeps until it is woken.
+const RetryInterval = time.Millisecond
 
 // ErrBehind reports that the consume queues or the index are missing records of the commit log.
 var ErrBehind = errors.New("dispatch lags behind the commit log")
@@ -156,7 +151,7 @@ func (d *Dispatcher) Confirm(offset int64) {
 			break
 		}
 	}
-	d.waker.WakeIfIdle()
+	d.waker.Wake()
 }
 
 // Confirmed returns the log offset up to which replication allows records to be dispatched. It

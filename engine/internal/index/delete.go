@@ -13,7 +13,6 @@ import (
 func (s *Set) DeleteBefore(logStart int64, now time.Time, gracePeriod time.Duration) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.logStart.Store(logStart)
 	files := s.Files()
 	expiredCount := 0
 	for expiredCount < len(files)-1 && files[expiredCount].endPhysical.Load() < logStart {

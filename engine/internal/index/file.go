@@ -41,11 +41,9 @@ type File struct {
 	// slotsAreCold means that the slots are probably not in the page cache. It applies to a full
 	// file.
 	slotsAreCold atomic.Bool
-	onColdRead   func() // called after each read of a cold item or slot
 	// Only Step uses the following fields once the file is in the set.
-	writtenBackTo, droppedTo int64 // positions in the file
-	slotsEvicted             bool  // see evictSlots
-	residencyUnknown         bool  // the file existed before Load; see checkResidency
+	writtenBackTo    int64 // position in the file
+	residencyUnknown bool  // the file existed before Load; see noticeEviction
 
 	durable            atomic.Bool // the file is full and synced, or recovery found it durable
 	corruptionReported atomic.Bool
@@ -57,7 +55,7 @@ func (s *Set) newFile(seg *segment.File, h Header) (*File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("index: %w", err)
 	}
-	f := &File{layout: s.layout, onColdRead: s.countColdRead, seg: seg, view: view, mapped: view.Bytes()}
+	f := &File{layout: s.layout, seg: seg, view: view, mapped: view.Bytes()}
 	f.cacheHeader(h)
 	return f, nil
 }

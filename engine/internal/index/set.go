@@ -33,12 +33,8 @@ type Options struct {
 	// layout, and TransientPool must be nil. Index files are sparse, so populating or locking one
 	// costs its full size in memory.
 	Files segment.Options
-	// CachedBytes is how much of the index Step keeps in the page cache, apart from the slots of
-	// the file being filled. If it is 0, that is left to the kernel.
-	CachedBytes int64
-	// MaxBorrowedBytes is how much more Step may keep for the keys of records that have not been
-	// deleted. The caller must make room for that; see [Set.BorrowedBytes].
-	MaxBorrowedBytes int64
+	// WatchPageCache makes Step write new items back, and notice which parts the kernel has evicted.
+	WatchPageCache bool
 
 	// Unclean reports that the store was not shut down cleanly, so Recover must check and repair
 	// all files that are not known to be durable.
@@ -57,7 +53,7 @@ type Options struct {
 
 	// Now returns the time for file names. If it is nil, time.Now is used.
 	Now func() time.Time
-	// Wake, if not nil, is called when Step has work: a full file to sync, or pages to drop.
+	// Wake, if not nil, is called when Step has a full file to sync.
 	Wake   func()
 	Logger *slog.Logger
 }
@@ -77,8 +73,6 @@ type Set struct {
 	syncMu sync.Mutex // held during a sync, so that no other misses its error; taken before mu
 
 	durableMs    atomic.Int64
-	logStart     atomic.Int64 // the log offset last passed to DeleteBefore
-	reloaded     atomic.Int64 // bytes that searches have cached since the cold parts were last dropped
 	rolls        atomic.Int64
 	corruptFiles atomic.Int64
 	syncErr      atomic.Pointer[error]

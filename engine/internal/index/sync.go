@@ -10,13 +10,15 @@ import (
 // Name implements service.Service.
 func (s *Set) Name() string { return "index-sync" }
 
-// Step does the background work of the index. It drops old parts from the page cache, and syncs
+// Step does the background work of the index. It watches the page cache, and syncs
 // the oldest full file that is not durable. It returns the number of full files synced, 0 or 1.
 //
 // Once a sync system call has failed, Step always fails, because a later sync would not restore the
 // lost pages. The next recovery repairs the file.
 func (s *Set) Step(time.Time) (filesSynced int, err error) {
-	s.trimCache()
+	if s.opt.WatchPageCache {
+		s.watchPageCache()
+	}
 	filesSynced, err = s.syncOldestFull()
 	if err != nil {
 		return filesSynced, err

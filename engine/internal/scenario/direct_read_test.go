@@ -3,6 +3,7 @@ package scenario
 import (
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -194,32 +195,63 @@ func TestDirectRead_HeldMessagesOutliveTheirFileAndTheStore(t *testing.T) {
 	}
 }
 
-// With real files, old data leaves the page cache, and reading it does not bring it back.
-func TestDirectRead_KeepsOldDataOutOfThePageCache(t *testing.T) {
+// With real files, old records stay cached for as long as the kernel has room, and are read from
+// there. Once it has evicted them, reading them does not bring them back.
+func TestDirectRead_ReadsOnlyWhatIsNotCached(t *testing.T) {
 	skipIfShort(t)
-	const fileBytes = 4 << 20
 	skipWithoutDirectIO(t, t.TempDir())
-	o := small(Options{CommitLogFileBytes: fileBytes, ColdAfterBytes: 2 << 20, Populate: PopulateNone})
+	o := small(Options{CommitLogFileBytes: 4 << 20, ColdAfterBytes: 2 << 20, Populate: PopulateNone})
 	s := openStore(t, t.TempDir(), o)
 	all := putMiB(t, s, 13)
-	if err := s.Flush(); err != nil {
-		t.Fatal(err)
-	}
-	const most = 2*fileBytes + 2<<20 // the current file, the next one, and the end of the previous one
-	settled := func() bool { return s.Snapshot().CommitLog.Prepared && cachedLogBytes(t, s) <= most }
-	for deadline := time.Now().Add(time.Minute); !settled(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("%d bytes are still cached, want at most %d", cachedLogBytes(t, s), most)
+	dispatched(t, s)
+	noErrors(t, s.Flush())
+	readAll := func() (directBytes int64) {
+		var r GetResult
+		defer r.Release()
+		for i, want := range all {
+			noErrors(t, s.Get(&r, "t", 0, int64(i), 1, nil))
+			if got := read(t, s, want.offset); got != want || string(r.Messages[0].Body) != want.body {
+				t.Fatalf("the record at %d differs from what was put", want.offset)
+			}
 		}
+		log := s.Snapshot().CommitLog
+		return log.DirectBlockBytes + log.DirectSmallBytes
 	}
-	for _, want := range all {
-		if got := read(t, s, want.offset); got != want {
-			t.Fatalf("the record at %d differs from what was put", want.offset)
-		}
+	eventually(t, "old data is marked as cold", func() bool { return s.Snapshot().SystemCalls["madvise cold"] != "" })
+	if n := readAll(); n > 0 && cachedLogBytes(t, s) >= logOf(s).Appended()-1<<20 { // memory may really be short
+		t.Errorf("%d bytes of a cached log were read from the disk", n)
 	}
-	if logOf(s).Snapshot().DirectBlockBytes == 0 || cachedLogBytes(t, s) > most {
-		t.Errorf("after a scan, %d bytes are cached and the snapshot is %+v; want direct reads",
-			cachedLogBytes(t, s), s.Snapshot())
+	noErrors(t, logOf(s).Evict())
+	before := cachedLogBytes(t, s)
+	if n, after := readAll(), cachedLogBytes(t, s); n == 0 || after > before+1<<20 {
+		t.Errorf("after eviction, %d bytes were read directly, and the cached bytes grew from %d to %d", n, before, after)
+	}
+}
+
+// A kernel before Linux 5.4 rejects MADV_COLD.
+func TestPageCache_WorksWithoutAdvice(t *testing.T) {
+	skipIfShort(t)
+	var log warnings
+	faults := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+	faults.Fail(syscall.EINVAL, math.MaxInt, mmaptest.OpAdvise)
+	s := openStore(t, scratch(t), small(directOptions(withMapper(Options{Logger: log.logger()}, faults))))
+	all := putMiB(t, s, 3)
+	noErrors(t, s.Flush())
+	eventually(t, "the advice has failed", func() bool { return log.count("madvise cold") == 1 })
+	if got := read(t, s, all[0].offset); got != all[0] {
+		t.Error("the first record differs from what was put")
+	}
+}
+
+// The queue entry gives the size, so even a delayed message or a search by time needs one request.
+func TestDirectRead_OfAQueuedRecordIsOneRequest(t *testing.T) {
+	counted := new(reading)
+	s := openStore(t, scratch(t), small(directOptions(withMapper(Options{}, counted))))
+	p := put(t, s, newMessage("t", 0, text("long", 30_000)))
+	put(t, s, newMessage("other", 0, text("end", 9000)))
+	dispatched(t, s)
+	if _, err := s.OffsetByTime("t", 0, p.StoreTimestamp, Lower); err != nil || counted.direct.Load() != 1 {
+		t.Errorf("got %d direct reads and the error %v, want one read", counted.direct.Load(), err)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	. "commitlab/engine"
@@ -108,11 +109,16 @@ func TestGet_RespectsCountAndSizeLimits(t *testing.T) {
 		"count on disk":          {1, func(l *readLimits) { l.ColdMessages = 4 }, 4},
 		"bytes on disk":          {1, func(l *readLimits) { l.ColdBytes = 3*recordBytes + recordBytes/2 }, 3},
 		"the default, in memory": {0, func(*readLimits) {}, records},
+		"old, but in memory":     {1, func(*readLimits) {}, records},
 		"the default, on disk":   {1, func(*readLimits) {}, 8},
 		"half of it on disk":     {26 * recordBytes, func(l *readLimits) { l.ColdMessages = 2 }, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := open(Options{ColdAfterBytes: c.cold})
+			o := Options{ColdAfterBytes: c.cold}
+			if strings.Contains(name, "on disk") {
+				o = withMapper(o, new(reading)) // reports every page as uncached
+			}
+			s := open(o)
 			limits := rocketMQReads
 			c.change(&limits)
 			if limits != rocketMQReads { // otherwise test the store's own defaults

@@ -45,6 +45,30 @@ func TestIdleStore_DispatchesAtOnce(t *testing.T) {
 	}
 }
 
+// Each put races with the dispatcher, which is about to fall asleep after the previous one. If a
+// wake-up were lost, only a timer could end the wait, and the simulated clock would advance.
+func TestPut_AlwaysWakesTheDispatcher(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: 8 << 20, ConsumeQueueFileBytes: 1 << 20}))
+		const puts = 20_000
+		began := time.Now()
+		for i := range int64(puts) {
+			put(t, s, newMessage("t", 0, "x"))
+			for range 10_000 { // spin, to put again at the moment at which the dispatcher finishes
+				if _, next := s.QueueBounds("t", 0); next > i {
+					break
+				}
+			}
+			if i%2 == 1 {
+				noErrors(t, s.Wait(t.Context(), "t", 0, i))
+			}
+		}
+		if waited := time.Since(began); waited != 0 {
+			t.Errorf("the messages waited for %v", waited)
+		}
+	})
+}
+
 // No service polls in a store that has nothing to do, even if a delayed message is waiting. That
 // message is still delivered on time.
 func TestIdleStore_SleepsUntilADelayedMessageIsDue(t *testing.T) {

@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"testing"
 
+	"golang.org/x/sys/unix"
+
 	. "commitlab/engine"
 	"commitlab/engine/fsutil"
 )
@@ -101,6 +103,41 @@ func TestReadAhead_DispatcherThatIsBehind(t *testing.T) {
 			})
 			checkDerived(t, s)
 		})
+	}
+}
+
+// After a reboot, the current file was read one page at a time, because it has no read-ahead and its
+// records counted as recent (fluvio issue 1645). Recent records can also be evicted while the store
+// is open.
+func TestReadAhead_ConsumerOfRecentRecordsThatAreNotCached(t *testing.T) {
+	skipIfShort(t)
+	skipWithoutDirectIO(t, t.TempDir())
+	for _, reboot := range []bool{true, false} {
+		dir, o := t.TempDir(), scanned(Options{})
+		o.CommitLogFileBytes, o.Populate = 16<<20, PopulateWindow
+		s := openStore(t, dir, o)
+		all := putMiB(t, s, scannedBytes>>20)
+		dispatched(t, s)
+		noErrors(t, s.Flush())
+		if reboot {
+			noErrors(t, s.Close())
+			s = openStore(t, dir, o)
+		}
+		view, _, err := logOf(s).ViewRange(0, logOf(s).Appended())
+		noErrors(t, err, unix.Madvise(view.Bytes(), unix.MADV_DONTNEED))
+		view.Release()
+		evictFiles(t, filepath.Join(dir, "commitlog"))
+		eventually(t, "the store has noticed the eviction", func() bool { return logOf(s).MayBeUncached(0) })
+		inLargeRequests(t, scannedBytes, func() {
+			var r GetResult
+			defer r.Release()
+			for r.Next < int64(len(all)) {
+				noErrors(t, s.Get(&r, "t", 0, r.Next, 32, nil))
+			}
+		})
+		if n := s.Snapshot().CommitLog.DirectBlockBytes; n == 0 {
+			t.Errorf("reboot %v: the consumer did not use the block cache", reboot)
+		}
 	}
 }
 

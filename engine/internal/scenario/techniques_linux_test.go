@@ -23,7 +23,7 @@ func techniquesOf(s *Store) map[string]Technique {
 func TestTechniques_AgreeWithTheKernelAboutHugePages(t *testing.T) {
 	skipIfShort(t)
 	dir := t.TempDir()
-	s := openStore(t, dir, small(Options{CommitLogFileBytes: 16 << 20, WarmUp: true}))
+	s := openStore(t, dir, small(Options{CommitLogFileBytes: 16 << 20, WarmUp: true, Advise: AdviseHugePage}))
 	put(t, s, newMessage("t", 0, "body"))
 	settled(t, s)
 	got := techniquesOf(s)[TechniqueHugePages]

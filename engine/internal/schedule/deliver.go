@@ -29,7 +29,7 @@ func (d *delayQueues) Deliver(level int, offset int64, entry Entry) error {
 	}
 
 	var rec message.Record
-	view, err := d.Reader.ReadQueued(&rec, q, offset, entry.PhysicalOffset)
+	view, err := d.Reader.ReadQueued(&rec, q, offset, entry.PhysicalOffset, entry.Size)
 	if err != nil {
 		if errors.Is(err, commitlog.ErrNotFound) && entry.PhysicalOffset < d.Log.MinOffset() {
 			return nil // the deletion has already been logged

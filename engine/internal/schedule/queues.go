@@ -45,7 +45,7 @@ type Reader interface {
 	// ReadRecord reads the record at a log offset. likelyBytes is 0 if its size is unknown.
 	ReadRecord(rec *message.Record, offset, likelyBytes int64) (segment.View, error)
 	// ReadQueued reads the record at a log offset, and checks it against its queue entry.
-	ReadQueued(rec *message.Record, q consumequeue.NamedQueue, queueOffset, logOffset int64) (segment.View, error)
+	ReadQueued(rec *message.Record, q consumequeue.NamedQueue, queueOffset, logOffset int64, size int32) (segment.View, error)
 	// IsClosing reports whether reads may fail because the store is closing.
 	IsClosing() bool
 }
@@ -103,7 +103,7 @@ func (d *delayQueues) Entry(level int, offset int64) (Entry, bool) {
 		d.OnUnreadable(consumequeue.NamedQueue{Topic: message.ScheduleTopic, ID: queueID(level), Queue: q}, offset)
 		return lostEntry, false
 	}
-	return Entry{PhysicalOffset: entry.PhysicalOffset, DeliverAtMs: d.deliverAtMs(q, entry)}, true
+	return Entry{PhysicalOffset: entry.PhysicalOffset, Size: entry.Size, DeliverAtMs: d.deliverAtMs(q, entry)}, true
 }
 
 // deliverAtMs returns the delivery time of a delayed message. That is normally the TagsCode of its

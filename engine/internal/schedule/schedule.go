@@ -24,9 +24,10 @@ import (
 	"time"
 )
 
-// An Entry holds the commit log offset and the delivery time of a delayed message.
+// An Entry holds the commit log offset, the size and the delivery time of a delayed message.
 type Entry struct {
 	PhysicalOffset int64
+	Size           int32
 	DeliverAtMs    int64
 }
 

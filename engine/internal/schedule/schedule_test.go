@@ -54,7 +54,7 @@ func step(t *testing.T, s *Service, now time.Time, want int) {
 }
 
 func TestStep_DeliversDueMessagesOnceInOrder(t *testing.T) {
-	fakeStore := &fakeStore{entries: map[int][]Entry{1: {{10, 2000}, {11, 2000}, {12, 2500}}, 2: {{20, 6000}}}}
+	fakeStore := &fakeStore{entries: map[int][]Entry{1: {{10, 1, 2000}, {11, 1, 2000}, {12, 1, 2500}}, 2: {{20, 1, 6000}}}}
 	s := newService(fakeStore, levels, nil, nil)
 	step(t, s, at(1999), 0)
 	step(t, s, at(2000), 2)
@@ -68,7 +68,7 @@ func TestStep_DeliversDueMessagesOnceInOrder(t *testing.T) {
 }
 
 func TestService_ResumesFromSavedOffsets(t *testing.T) {
-	fakeStore := &fakeStore{entries: map[int][]Entry{1: {{10, 2000}, {11, 2000}}}}
+	fakeStore := &fakeStore{entries: map[int][]Entry{1: {{10, 1, 2000}, {11, 1, 2000}}}}
 	s := newService(fakeStore, levels, nil, nil)
 	step(t, s, at(2000), 2)
 	if err := s.Finish(); err != nil {
@@ -88,7 +88,7 @@ func TestService_ResumesFromSavedOffsets(t *testing.T) {
 
 func TestStep_RetriesAFailedDeliveryWithoutBlockingOtherLevels(t *testing.T) {
 	fakeStore := &fakeStore{
-		entries: map[int][]Entry{1: {{10, 2000}}, 2: {{20, 2000}}},
+		entries: map[int][]Entry{1: {{10, 1, 2000}}, 2: {{20, 1, 2000}}},
 		fail:    errors.New("disk is full"),
 	}
 	s := newService(fakeStore, levels, nil, nil)
@@ -100,7 +100,7 @@ func TestStep_RetriesAFailedDeliveryWithoutBlockingOtherLevels(t *testing.T) {
 }
 
 func TestStep_DeliversAfterTheClockIsSetBack(t *testing.T) {
-	fakeStore := &fakeStore{entries: map[int][]Entry{1: {{10, 1_000_000}}}, storedMs: 999_000}
+	fakeStore := &fakeStore{entries: map[int][]Entry{1: {{10, 1, 1_000_000}}}, storedMs: 999_000}
 	s := newService(fakeStore, levels, nil, nil)
 	step(t, s, at(998_000), 0) // a step of one second only delays delivery
 	step(t, s, at(900_000), 1)
@@ -109,7 +109,7 @@ func TestStep_DeliversAfterTheClockIsSetBack(t *testing.T) {
 func TestNew_ClampsOffsetsToTheQueue(t *testing.T) {
 	fakeStore := &fakeStore{
 		first:   map[int]int64{1: 1},
-		entries: map[int][]Entry{1: {{10, 2000}, {11, 2000}}, 2: {{20, 2000}}},
+		entries: map[int][]Entry{1: {{10, 1, 2000}, {11, 1, 2000}}, 2: {{20, 1, 2000}}},
 	}
 	// Retention deleted the saved entry of level 1, and truncation that of level 2.
 	s := newService(fakeStore, levels, map[int]int64{1: 0, 2: 77}, nil)
@@ -121,7 +121,7 @@ func TestNew_ClampsOffsetsToTheQueue(t *testing.T) {
 
 // Recovery trusts the saved offsets only for the part of the log that they cover.
 func TestCovered_AdvancesOnlyWithSavedOffsets(t *testing.T) {
-	fakeStore := &fakeStore{entries: map[int][]Entry{1: {{10, 2000}}}}
+	fakeStore := &fakeStore{entries: map[int][]Entry{1: {{10, 1, 2000}}}}
 	s := newService(fakeStore, levels, nil, nil)
 	if c := s.Covered(); c != nil {
 		t.Errorf("covers %+v before a step", *c)
@@ -140,7 +140,7 @@ func TestCovered_AdvancesOnlyWithSavedOffsets(t *testing.T) {
 			t.Errorf("at %d ms: covers %+v, want %+v", c.ms, got, c.want)
 		}
 	}
-	fakeStore.entries[1] = append(fakeStore.entries[1], Entry{11, 13_000})
+	fakeStore.entries[1] = append(fakeStore.entries[1], Entry{11, 1, 13_000})
 	step(t, s, at(13_000), 1)
 	if err := s.Finish(); err != nil || *s.Covered() != (Covered{102, 2}) {
 		t.Errorf("at the end: covers %+v, %v", *s.Covered(), err)
@@ -163,7 +163,7 @@ func (s *unrestoredStore) Bounds(level int) (first, next int64) {
 
 // Otherwise the next recovery would overlook the delivery, and the message would arrive twice.
 func TestCovered_WaitsForTheQueueEntriesOfEarlierDeliveries(t *testing.T) {
-	store := &unrestoredStore{fakeStore: fakeStore{entries: map[int][]Entry{1: {{10, 2000}}}}}
+	store := &unrestoredStore{fakeStore: fakeStore{entries: map[int][]Entry{1: {{10, 1, 2000}}}}}
 	s := newService(store, levels, nil, map[int][]int64{1: {10}})
 	step(t, s, at(3000), 0)
 	if c := s.Covered(); c != nil {
@@ -193,7 +193,7 @@ func TestStep_SyncsOnceForManyDeliveries(t *testing.T) {
 // restarted service skips the deliveries found in the log. The saved offsets cover the log only
 // while no message has been delivered out of order.
 func TestStep_DeliversByDueTimeAfterADelayIsReduced(t *testing.T) {
-	entries := []Entry{{10, 9000}, {11, 9100}, {12, 5000}, {13, 5100}, {14, 1000}, {15, 1100}, {16, 7000}}
+	entries := []Entry{{10, 1, 9000}, {11, 1, 9100}, {12, 1, 5000}, {13, 1, 5100}, {14, 1, 1000}, {15, 1, 1100}, {16, 1, 7000}}
 	fakeStore := &fakeStore{entries: map[int][]Entry{1: entries}}
 	s := newService(fakeStore, levels, nil, nil)
 	for _, c := range []struct {
@@ -239,9 +239,9 @@ func TestStep_DeliversByDueTimeAfterADelayIsReduced(t *testing.T) {
 func TestWaiting_SkipsLostMessages(t *testing.T) {
 	lost := Entry{PhysicalOffset: -1}
 	for name, entries := range map[string][]Entry{
-		"between":      {{10, 1}, lost, lost, lost, {40, 2}},
-		"at the start": {lost, lost, {10, 1}, {40, 2}},
-		"at the end":   {{10, 1}, {40, 2}, lost, lost, lost},
+		"between":      {{10, 1, 1}, lost, lost, lost, {40, 1, 2}},
+		"at the start": {lost, lost, {10, 1, 1}, {40, 1, 2}},
+		"at the end":   {{10, 1, 1}, {40, 1, 2}, lost, lost, lost},
 	} {
 		s := newService(&fakeStore{entries: map[int][]Entry{1: entries}}, levels, nil, nil)
 		for _, c := range []struct{ from, to, first int64 }{{0, 100, 10}, {10, 11, 10}, {11, 100, 40}, {40, 41, 40}} {
@@ -256,7 +256,7 @@ func TestWaiting_SkipsLostMessages(t *testing.T) {
 }
 
 func TestCovered_FollowsTheLogButNotPastAnUnsavedDelivery(t *testing.T) {
-	store := &fakeStore{entries: map[int][]Entry{1: {{10, 2000}}}}
+	store := &fakeStore{entries: map[int][]Entry{1: {{10, 1, 2000}}}}
 	s := newService(store, levels, nil, nil)
 	expect := func(when string, want int64) {
 		t.Helper()

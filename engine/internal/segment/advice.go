@@ -25,26 +25,8 @@ func (f *File) adviseWriting(o *Options) {
 		f.advise(o.Advise, o)
 		return
 	}
-	alreadyAdvised := f.hasWriteAdvice.Swap(true)
-	if alreadyAdvised {
-		return
-	}
-	if o.WriteAdvice == AdviseHugePage && !o.preparesWholeFile() {
-		// Start with small pages and no read-ahead. The prefaulting service (Window) turns on huge
-		// pages once the writer is fast enough.
-		f.advise(AdviseRandom, o)
-	} else {
+	if alreadyAdvised := f.hasWriteAdvice.Swap(true); !alreadyAdvised {
 		f.advise(o.WriteAdvice, o)
-	}
-}
-
-// advisePageSize selects the size of the pages that will be faulted into a file that is being
-// written.
-func (f *File) advisePageSize(huge bool) {
-	if huge {
-		f.advise(AdviseHugePage, f.opt)
-	} else {
-		_ = f.region.Advise(0, f.size, mmap.SmallPage) // fails only if there are no huge pages
 	}
 }
 

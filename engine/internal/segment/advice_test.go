@@ -3,7 +3,6 @@ package segment
 import (
 	"syscall"
 	"testing"
-	"time"
 
 	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
@@ -44,7 +43,7 @@ func TestWriteAdvice_EndsWhenTheFileIsFull(t *testing.T) {
 // appended to gets the advice for writing.
 func TestWriteAdvice_AppliesOnlyToTheLastFile(t *testing.T) {
 	o, heap := newOptions()
-	o.FileBytes, o.PopulateWindowBytes, o.WriteAdvice = 2*StrideBytes, StrideBytes, AdviseRandom
+	o.FileBytes, o.PopulateWindowBytes, o.WriteAdvice = 2*StrideBytes, StrideBytes, AdviseWillNeed
 	f := newFileAt(t, o, 0)
 	path := f.Path()
 	f.Shutdown()
@@ -59,7 +58,7 @@ func TestWriteAdvice_AppliesOnlyToTheLastFile(t *testing.T) {
 	f.setPositions(0)
 	q := newQueue(t, o, 0, 0)
 	q.Add(f)
-	w := NewWindow(q, new(Prealloc), time.Second)
+	w := NewWindow(q, new(Prealloc))
 	for range 3 {
 		if _, err := w.Step(start); err != nil {
 			t.Fatal(err)
@@ -80,7 +79,6 @@ func TestPopulate_KeepsUsingHugePages(t *testing.T) {
 	o, _ := newOptions()
 	o.FileBytes, o.WriteAdvice, o.Mapper, o.Disk = 12*part, AdviseHugePage, mmap.OS, OSDisk{}
 	f := newFileAt(t, o, 0)
-	f.advisePageSize(true)
 	var faults []int64
 	for at := int64(0); at < o.FileBytes; at += part {
 		var before, after syscall.Rusage

@@ -129,6 +129,9 @@ func (f *File) populate(off, n int64, o *Options) bool {
 		// seen on Linux 7.3, but not on 6.18.
 		_ = f.region.Populate(off, n, mmap.PopulateRead) // the next call reports any failure
 	}
+	if o.WriteAdvice == AdviseRandom {
+		_ = f.createFolios(off, n) // the next call creates single pages instead, or reports the failure
+	}
 	err := f.region.Populate(off, n, mmap.PopulateWrite)
 	o.OptionalCalls.recordCheck(Prefaulting, err)
 	return o.OptionalCalls.Record("populate", err, "appends take page faults")

@@ -54,13 +54,16 @@ type File struct {
 	metadata nameState
 	refs     lifetime
 
-	seenResident []atomic.Bool // see ProbablyResident
-
 	// allocatedPos is the file position up to which disk blocks are allocated. trimmedFrom is the
 	// position from which FreeUnusedBlocks last freed blocks. Only the appending goroutine uses
 	// these two fields, except that a Prealloc raises allocatedPos.
 	allocatedPos atomic.Int64
 	trimmedFrom  int64
+
+	// claimedPos is the position before which createFolios writes nothing. It only grows, under
+	// claimMu.
+	claimedPos atomic.Int64
+	claimMu    sync.Mutex
 
 	writePos     atomic.Int64 // written by the appender only
 	committedPos atomic.Int64 // written by Commit only; unused without transient buffers
@@ -76,7 +79,6 @@ func newFile(path string, base int64, o *Options) *File {
 	if o.Allocate == Sparse {
 		f.allocatedPos.Store(f.size) // so that appends never allocate blocks
 	}
-	f.seenResident = make([]atomic.Bool, f.size/ResidencyBytes+1)
 	f.refs.init()
 	f.prefetchesNext = o.Prefetch && o.TransientPool == nil
 	if o.TransientPool != nil {
@@ -149,6 +151,7 @@ func (f *File) ReserveUntil(n int64, d *putwait.Deadline) ([]byte, error) {
 	if err := f.Allocate(pos, pos+n); err != nil {
 		return nil, err
 	}
+	f.claim(pos + n)
 	if f.buffers != nil {
 		return f.buffers.reserve(pos, n, d)
 	}

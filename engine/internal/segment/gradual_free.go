@@ -68,6 +68,8 @@ func (f *File) shrink() (pauseTime time.Duration, err error) {
 		return 0, nil
 	}
 	t.shrinkFile = nil
+	// The pauses are for the disk. Freeing cached pages needs only a CPU, and must not lengthen them.
+	_ = fsutil.Evict(file, 0, f.size) // after a failure, the truncations free the pages
 	pauseTime = f.truncateGradually(file)
 	return pauseTime, file.Close()
 }

@@ -24,23 +24,26 @@ func (f *File) Resident(pos, n int64) (resident bool, err error) {
 	return resident, err
 }
 
-// ProbablyResident cheaply estimates whether byte pos is in the page cache. It divides the file
-// into ranges of ResidencyBytes, and asks the kernel about the range that contains pos. If the
-// check fails, the range counts as cached. A true result is remembered until Evict, so it may be
-// stale.
-func (f *File) ProbablyResident(pos int64) bool {
-	seenResident := &f.seenResident[pos/ResidencyBytes]
-	if !seenResident.Load() {
-		rangeStart := alignDown(pos, ResidencyBytes)
-		readableBytes := min(ResidencyBytes, f.ReadPosition()-rangeStart)
-		resident, err := f.Resident(rangeStart, readableBytes)
-		seenResident.Store(resident || err != nil)
+// SkipEvicted returns the position in [pos, end] from which the file seems to be in the page cache.
+// The kernel evicts old pages first, so it stops at the first StrideBytes that are all cached, or
+// about which the kernel cannot say.
+func (f *File) SkipEvicted(pos, end int64) int64 {
+	for pos < end {
+		n := min(StrideBytes, end-pos)
+		if resident, err := f.Resident(pos, n); resident || err != nil {
+			break
+		}
+		pos += n
 	}
-	return seenResident.Load()
+	return pos
 }
 
-// ResidencyBytes is the size of the ranges for which ProbablyResident remembers its answer.
-const ResidencyBytes = 2 << 20
+// MarkCold tells the kernel to evict the pages of [pos, pos+n) before others, once it needs memory.
+// It affects only pages that have been accessed through the mapping. The others are evicted first
+// anyway.
+func (f *File) MarkCold(pos, n int64) error {
+	return f.whileMapped(func() error { return f.region.Advise(pos, n, mmap.Cold) })
+}
 
 // StartWriteback starts writing [pos, pos+n) to the disk without waiting for it.
 func (f *File) StartWriteback(pos, n int64) error {
@@ -95,9 +98,6 @@ func (f *File) Evict() error {
 		}
 		if err := f.region.Unlock(0, f.size); err != nil {
 			return fmt.Errorf("unlock pages of %s: %w", f.Path(), err)
-		}
-		for i := range f.seenResident {
-			f.seenResident[i].Store(false)
 		}
 		return f.DropPages(0, f.size)
 	})

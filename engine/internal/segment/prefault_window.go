@@ -13,18 +13,16 @@ const StrideBytes = 2 << 20
 // windowTime is how long the writer takes to cross the window.
 const windowTime = 250 * time.Millisecond
 
-const (
-	// minWindowBytes covers the writer's stride and the next one.
-	minWindowBytes = 2 * StrideBytes
-	// smallWindowBytes limits the window while the writer is too slow for huge pages. Small pages
-	// that are prepared at the start of a burst take the place of huge ones.
-	smallWindowBytes = 3 * StrideBytes
-)
+// minWindowBytes covers the writer's stride and the next one.
+const minWindowBytes = 2 * StrideBytes
 
 // A Window is the background service that prepares the pages just ahead of the writer, as far as
 // the write rate justifies it. It populates (prefaults) them, so that appends do not take page
-// faults, and it chooses their size. Populated pages are dirty, so the kernel writes them to the
-// disk if the writer does not reach them soon. A slow writer therefore gets none.
+// faults. Populated pages are dirty, so the kernel writes them to the disk if the writer does not
+// reach them soon. A slow writer therefore gets only clean pages.
+//
+// If Options.WriteAdvice is AdviseRandom, the Window also takes the place of the kernel's read-ahead.
+// That would create folios of up to 2 MiB, each of which a flush writes as a whole.
 //
 //	        writer        populatedTo     writer+sizeBytes
 //	─────────┼─────────────────┼────────────────┼──────
@@ -33,9 +31,6 @@ type Window struct {
 	queue    *Queue
 	nextFile func() *File // returns the file after the last one of queue, or nil
 	writer   writeRate
-	pages    pageSize
-
-	bypassRate writeRate // belongs to the writer; see ShouldBypassMapping
 
 	sizeBytes int64 // how far ahead of the writer to populate
 	// These are log offsets.
@@ -44,17 +39,17 @@ type Window struct {
 	requestedTo int64 // end of the small pages that have been requested
 }
 
-// NewWindow returns a Window for a queue that is flushed at the given interval. Near the end of a
-// file, the window extends into the next file if prealloc has already created it.
-func NewWindow(queue *Queue, prealloc *Prealloc, flushEvery time.Duration) *Window {
-	return &Window{queue: queue, nextFile: prealloc.peekReady, pages: pageSize{flushEvery: flushEvery}}
+// NewWindow returns a Window for a queue. Near the end of a file, the window extends into the next
+// file if prealloc has already created it.
+func NewWindow(queue *Queue, prealloc *Prealloc) *Window {
+	return &Window{queue: queue, nextFile: prealloc.peekReady}
 }
 
 // Name implements service.Service.
 func (w *Window) Name() string { return "window" }
 
 // Step prepares the pages in the window, the part of the log just ahead of the writer. It first
-// adapts the window's size and the page size to the write rate. It then prefaults at most one
+// adapts the window's size to the write rate. It then prefaults at most one
 // stride, an aligned range of StrideBytes, and returns the number of bytes prefaulted. The next
 // call continues at w.populatedTo.
 func (w *Window) Step(now time.Time) (int, error) {
@@ -68,22 +63,18 @@ func (w *Window) Step(now time.Time) (int, error) {
 	w.resizeForWriter(tail.base+writerPos, now)
 	w.populatedTo = max(w.populatedTo, writerStrideOffset) // skip what the writer has passed
 
-	tooSlowForHugePages := w.updateAdvice(tail)
-	if tooSlowForHugePages {
-		w.sizeBytes = min(w.sizeBytes, smallWindowBytes)
-		// Cover all the strides that end within the window, because those will be prefaulted.
-		requestBytes := max(alignDown(w.endOffset()-writerStrideOffset, StrideBytes), minWindowBytes)
-		w.requestSmallPages(writerStrideOffset + requestBytes)
+	o := w.queue.opt
+	// The last file may date from before Open, and then has no advice for writing yet.
+	w.eachFile(max(w.advisedTo, tail.base), tail.End(), func(f *File, _, _ int64) {
+		f.adviseWriting(o)
+		w.advisedTo = f.End()
+	})
+	if o.WriteAdvice == AdviseRandom && w.sizeBytes == 0 {
+		w.requestSmallPages(writerStrideOffset + minWindowBytes)
 	}
-
-	// A stride gets no huge page if the writer or requestSmallPages has put small pages in it.
-	expectHugePage := w.pages.huge && w.populatedTo > writerStrideOffset && w.populatedTo >= w.requestedTo
-	populatedBytes := w.populateNextStride(expectHugePage)
-	if w.pages.huge { // record how far huge pages may reach, for ShouldBypassMapping
-		populatedToInWindow := min(w.populatedTo, w.endOffset())
-		w.pages.hugeEndOffset = max(w.pages.hugeEndOffset, populatedToInWindow, writerStrideOffset+StrideBytes)
-	}
-	return int(populatedBytes), nil
+	// A stride gets no huge page if the writer has put small pages in it.
+	expectHugePage := o.WriteAdvice == AdviseHugePage && w.populatedTo > writerStrideOffset
+	return int(w.populateNextStride(expectHugePage)), nil
 }
 
 func (w *Window) endOffset() int64 { return w.writer.offset + w.sizeBytes }
@@ -94,9 +85,6 @@ func (w *Window) resizeForWriter(writerOffset int64, now time.Time) {
 	o := w.queue.opt
 	if w.writer.seenAt.IsZero() { // the first call
 		w.writer = writeRate{offset: writerOffset, seenAt: now}
-		// An earlier process may have left huge pages in the page cache. Record how far they may
-		// reach, for ShouldBypassMapping.
-		w.pages.hugeEndOffset = min(writerOffset+o.PopulateWindowBytes, w.queue.Last().End())
 	}
 	w.writer.observe(writerOffset, now)
 	if o.Populate != PopulateWindow || w.writer.slow() {
@@ -139,6 +127,16 @@ func (w *Window) populateNextStride(expectHugePage bool) (populatedBytes int64) 
 	return strideLen
 }
 
+// requestSmallPages asks the kernel to cache clean, single pages ahead of a slow writer, up to the
+// log offset endOffset. That is cheaper than a major fault for each page.
+func (w *Window) requestSmallPages(endOffset int64) {
+	startOffset := max(w.requestedTo, w.populatedTo) // skip pages already requested or prefaulted
+	w.eachFile(startOffset, endOffset, func(f *File, pos, n int64) {
+		f.StartLoading(pos, pos+n)
+		w.requestedTo = f.base + pos + n
+	})
+}
+
 // pacedPieces paces the work on the pages in [pos, pos+n) of f, which could otherwise occupy a CPU
 // for milliseconds. It yields the position and length of one short piece at a time, and sleeps in
 // between so that other threads can run. Once shouldPauseAt is false, it yields all the rest.
@@ -163,8 +161,7 @@ func (w *Window) pacedPieces(f *File, pos, n int64) iter.Seq2[int64, int64] {
 // shouldPauseAt reports whether the pages at a log offset should be prefaulted in short pieces with
 // pauses. There is time for pauses only if the offset is well ahead of the writer.
 func (w *Window) shouldPauseAt(offset int64) bool {
-	// A huge page cannot be split, and a slow writer causes too little work to need pauses.
-	if w.pages.huge || w.writer.slow() {
+	if w.queue.opt.WriteAdvice == AdviseHugePage { // a huge page cannot be split
 		return false
 	}
 	tail := w.queue.Last()

@@ -17,14 +17,14 @@ func newWindow(t *testing.T) (*Window, *File, *mmaptest.Heap) {
 	t.Helper()
 	o, heap := newOptions()
 	o.FileBytes, o.Populate, o.PopulateWindowBytes = 8*StrideBytes, PopulateWindow, 2*StrideBytes
-	w := windowOf(t, o, time.Second)
+	w := windowOf(t, o)
 	return w, w.queue.Last(), heap
 }
 
-func windowOf(t *testing.T, o *Options, flushEvery time.Duration) *Window {
+func windowOf(t *testing.T, o *Options) *Window {
 	t.Helper()
 	q := newQueue(t, o, 0, 1)
-	w := NewWindow(q, NewPrealloc(q.Dir(), o, func() {}), flushEvery)
+	w := NewWindow(q, NewPrealloc(q.Dir(), o, func() {}))
 	if n := w.drain(t, start); n != 0 {
 		t.Errorf("%d bytes populated before the first append", n)
 	}
@@ -105,100 +105,39 @@ func TestWindow_WorksInPiecesUntilTheWriterIsNear(t *testing.T) {
 	}
 }
 
-// The window and the page size follow a steady write rate, in bytes per second.
+// The window follows a steady write rate, in bytes per second.
 // The clock is simulated, because the window pauses between its pieces.
 func TestWindow_FollowsTheWriteRate(t *testing.T) { synctest.Test(t, followsTheWriteRate) }
 
 func followsTheWriteRate(t *testing.T) {
-	for _, c := range []struct {
-		rate        int64
-		flushEvery  time.Duration
-		ahead       int64 // strides, including the writer's
-		huge        bool
-		noHugePages bool // the kernel provides none
-	}{
-		{rate: 100 << 10, flushEvery: time.Second},
-		{rate: 2 << 20, flushEvery: time.Second},
-		{rate: 10 << 20, flushEvery: time.Second / 2, ahead: 3},
-		{rate: 28 << 20, flushEvery: time.Second / 2, ahead: 5, huge: true},
-		{rate: 28 << 20, flushEvery: time.Second / 2, ahead: 3, noHugePages: true},
-		{rate: 28 << 20, flushEvery: time.Second / 10, ahead: 3},
-		{rate: 1 << 30, flushEvery: time.Second / 2, ahead: 6, huge: true},
-	} {
+	// The number of prefaulted strides includes the writer's.
+	for rate, want := range map[int64]int64{100 << 10: 0, 2 << 20: 0, 10 << 20: 3, 28 << 20: 5, 1 << 30: 6} {
 		o, _ := newOptions()
 		o.FileBytes, o.Populate, o.PopulateWindowBytes = 32*StrideBytes, PopulateWindow, 6*StrideBytes
 		o.Mapper, o.Disk = lazyMapper{}, OSDisk{}
-		o.WriteAdvice = AdviseHugePage
-		for range 20 {
-			o.OptionalCalls.recordEffect(HugePages, !c.noHugePages)
-		}
-		w, now := windowOf(t, o, c.flushEvery), start
+		w, now := windowOf(t, o), start
 		for range 20 {
 			w.queue.Last().Publish(StrideBytes)
-			now = now.Add(time.Second * StrideBytes / time.Duration(c.rate))
+			now = now.Add(time.Second * StrideBytes / time.Duration(rate))
 			w.drain(t, now)
 		}
-		if ahead := (w.populatedTo - w.writer.offset) / StrideBytes; ahead != c.ahead || w.pages.huge != c.huge {
-			t.Errorf("%+v: %d strides are populated, huge pages %v", c, ahead, w.pages.huge)
+		if got := (w.populatedTo - w.writer.offset) / StrideBytes; got != want {
+			t.Errorf("%d bytes per second: %d strides are populated, want %d", rate, got, want)
 		}
 	}
 }
 
-// Prefaulting a small page that is not cached takes a major fault of its own.
-func TestWindow_RequestsSmallPagesBeforeItPrefaultsThem(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		o, _ := newOptions()
-		o.FileBytes, o.Populate, o.PopulateWindowBytes = 16*StrideBytes, PopulateWindow, 6*StrideBytes
-		o.Mapper, o.Disk, o.WriteAdvice = lazyMapper{}, OSDisk{}, AdviseHugePage
-		w, now := windowOf(t, o, time.Second/2), start
-		for range 20 { // 5 MiB/s, seen at every quarter of a stride
-			w.queue.Last().Publish(StrideBytes / 4)
-			now = now.Add(time.Second / 10)
-			if w.drain(t, now); w.populatedTo > w.requestedTo {
-				t.Fatalf("prefaulted up to %d, but requested only up to %d", w.populatedTo, w.requestedTo)
-			}
-		}
-		if w.populatedTo <= w.writer.offset+StrideBytes {
-			t.Errorf("prefaulted up to %d, with the writer at %d", w.populatedTo, w.writer.offset)
-		}
-	})
-}
-
-// A writer bypasses the mapping only while it is slow and within the huge pages that a burst has
-// left.
-func TestWindow_IsBypassedByASlowWriterInHugePages(t *testing.T) {
-	o, _ := newOptions()
-	o.FileBytes, o.Populate, o.PopulateWindowBytes = 16*StrideBytes, PopulateWindow, 4*StrideBytes
-	o.WriteAdvice = AdviseHugePage
-	w := windowOf(t, o, time.Second)
-	w.queue.Last().Publish(4 * StrideBytes)
-	if w.drain(t, start); w.ShouldBypassMapping(4*StrideBytes, 1) {
-		t.Error("bypassed during a burst")
+// A writer that is too slow for prefaulting gets clean pages. Otherwise each would cost it a major fault.
+func TestWindow_OnlyRequestsPagesForASlowWriter(t *testing.T) {
+	o, heap := newOptions()
+	o.FileBytes, o.Populate, o.PopulateWindowBytes = 8*StrideBytes, PopulateWindow, 4*StrideBytes
+	o.WriteAdvice = AdviseRandom
+	w := windowOf(t, o)
+	w.queue.Last().Publish(StrideBytes)
+	w.drain(t, start.Add(time.Minute))
+	if dirtying := count(heap, mmaptest.OpPopulate) + count(heap, mmaptest.OpWrite); dirtying > 0 || w.requestedTo < 2*StrideBytes {
+		t.Errorf("%d calls dirtied pages, and pages are requested up to %d", dirtying, w.requestedTo)
 	}
-	w.drain(t, start.Add(time.Second))
-	if !w.ShouldBypassMapping(8*StrideBytes-1, 1) || w.ShouldBypassMapping(8*StrideBytes, 1) {
-		t.Errorf("after the burst: bypassed up to offset %d, want the end of the window",
-			w.pages.bypassEndOffset.Load())
-	}
-}
-
-func TestWindow_EndsTheBypassBeforeAStepNoticesABurst(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var w Window
-		w.pages.bypassEndOffset.Store(1)
-		bypassed := func(bytesPerSecond time.Duration) (n int) {
-			for ; n < StrideBytes && w.ShouldBypassMapping(0, 1024); n += 1024 {
-				time.Sleep(1024 * time.Second / bytesPerSecond)
-			}
-			time.Sleep(time.Second)
-			return n
-		}
-		fast, slow := bypassed(10*minPrefaultRate), bypassed(minPrefaultRate/2)
-		if fast > StrideBytes/3 || slow < StrideBytes {
-			t.Errorf("of a stride, a burst bypassed %d bytes and a slow writer %d; want at most a third, and all",
-				fast, slow)
-		}
-	})
 }
 
 // If populating fails, the window records that and does not retry within the same file.
@@ -219,7 +158,7 @@ func TestWindow_GivesUpIfPopulateFails(t *testing.T) {
 
 func TestWindow_IsIdleOnAnEmptyQueue(t *testing.T) {
 	o, _ := newOptions()
-	w := NewWindow(newQueue(t, o, 0, 0), new(Prealloc), time.Second)
+	w := NewWindow(newQueue(t, o, 0, 0), new(Prealloc))
 	if n := w.drain(t, start); n != 0 {
 		t.Errorf("%d bytes of nothing", n)
 	}

@@ -56,14 +56,6 @@ func (o *OptionalCalls) Effects() map[string]Effect {
 	return maps.Clone(o.effects)
 }
 
-// neverWorks reports whether a technique has been checked several times, and has always failed.
-func (o *OptionalCalls) neverWorks(technique string) bool {
-	const minChecks = 8
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.effects[technique].Worked == 0 && o.effects[technique].Failed >= minChecks
-}
-
 // recordEffect records whether the successful system calls of a technique had an effect.
 func (o *OptionalCalls) recordEffect(technique string, worked bool) {
 	if worked {

@@ -5,7 +5,7 @@
 //	            ┌────────────── Wake ──────────────┐
 //	            ▼                                  │
 //	Start ─► wait (interval, or until woken) ─► Step(now) ┬─ worked > 0 ─► Step again
-//	            │                                         └─ worked = 0 ─► nap, Step, … ─► wait
+//	            │                                         └─ worked = 0 ─► wait
 //	          Stop ─► Step until worked = 0 (drain) ─► goroutine ends
 //
 // Tests call Step directly with a time of their choice. Services do not refer to each other; they
@@ -47,12 +47,6 @@ type Options struct {
 	// Interval, the loop sleeps that long, but at most a second. Whoever creates work earlier must
 	// then call [Waker.WakeIfIdle]. Idle is called between steps.
 	Idle func() time.Duration
-	// Nap, if positive, makes the loop poll while work keeps arriving, so that producers need not
-	// wake it. When the service runs out of work, the loop sleeps for Nap, and doubles the sleep
-	// after each empty Step until it reaches Interval. The sleep blocks the OS thread, because a
-	// runtime timer can fire up to a millisecond late. The loop does not poll after a wait that was
-	// longer than all these naps together, because the next work is probably as far away.
-	Nap time.Duration
 	// Waker wakes the loop. Set it if the Waker must exist before the Loop does. If it is nil, the
 	// loop creates its own.
 	Waker *Waker
@@ -126,9 +120,9 @@ func (l *Loop) run() {
 		runtime.LockOSThread()
 		lowerPriority(l.opt.Nice)
 	}
-	workEnded := time.Now()
-	sinceTick := time.Duration(workEnded.UnixNano()) % tick
-	startTick := workEnded.Add(-sinceTick) // the last whole second
+	began := time.Now()
+	sinceTick := time.Duration(began.UnixNano()) % tick
+	startTick := began.Add(-sinceTick) // the last whole second
 	periodic := l.opt.Idle == nil
 	timerAligned := false
 	timer := time.NewTimer(l.nextWait(0)) // the first wait is a whole interval or tick
@@ -145,25 +139,23 @@ func (l *Loop) run() {
 		}
 		l.waker.idle.Store(false) // WakeIfIdle need not wake a working loop
 		now := time.Now()
-		waited := now.Sub(workEnded)
 		if timerAligned && !woken {
 			// Give the service the time at which the timer was due, so that it sees whole
 			// intervals pass.
 			late := now.Sub(startTick) % l.opt.Interval
 			now = now.Add(-late)
 		}
-		worked := l.work(now, waited)
+		worked := l.work(now)
 		if worked == stepFailed {
 			l.pauseAfterError()
 		}
-		workEnded = time.Now()
 		wokenEarly := woken && periodic
 		if worked == stepFailed || wokenEarly {
 			timerAligned = false
 			timer.Reset(l.opt.Interval)
 		} else {
 			timerAligned = periodic
-			timer.Reset(l.nextWait(workEnded.Sub(startTick)))
+			timer.Reset(l.nextWait(time.Since(startTick)))
 		}
 	}
 }
@@ -196,28 +188,10 @@ func NextMultiple(now time.Time, interval time.Duration) time.Time {
 }
 
 // work calls Step until the service has nothing to do, a step fails, or the loop is stopped. It
-// returns the result of the last step. waited is how long the loop waited before this call.
-//
-// If Options.Nap is set, the loop polls for more work before it gives up. It sleeps between polls,
-// first for Nap and then twice as long each time, while that is less than Interval.
-func (l *Loop) work(now time.Time, waited time.Duration) (worked int) {
-	maxPollTime := 2 * l.opt.Interval // an upper bound on the sum of the doubling naps
-	// After a longer wait than that, the next work is probably too far away for polling too.
-	shouldPoll := waited < maxPollTime
-	var nextNap time.Duration // 0 until a step has found work
+// returns the result of the last step.
+func (l *Loop) work(now time.Time) (worked int) {
 	worked = l.step(now)
-	for worked != stepFailed && !l.stopping() {
-		switch {
-		case worked > 0:
-			if shouldPoll {
-				nextNap = l.opt.Nap
-			}
-		case 0 < nextNap && nextNap < l.opt.Interval: // no work, but more may arrive soon
-			nap(nextNap)
-			nextNap *= 2
-		default: // no work, and polling is off or has ended
-			return worked
-		}
+	for worked > 0 && !l.stopping() {
 		worked = l.step(time.Now())
 	}
 	return worked

@@ -99,43 +99,6 @@ func TestLoop_ReportsErrorsAndContinues(t *testing.T) {
 	}
 }
 
-// follower is a service that finds work in steps 1, 2 and 5.
-type follower struct{ steps int }
-
-func (f *follower) Name() string { return "follower" }
-
-func (f *follower) Step(time.Time) (int, error) {
-	f.steps++
-	switch f.steps {
-	case 1, 2, 5:
-		return 1, nil
-	}
-	return 0, nil
-}
-
-// After finding work, the loop polls with growing naps until they reach the interval. More work
-// resets the nap to its initial length.
-func TestLoop_PollsAfterWork(t *testing.T) {
-	f := &follower{}
-	New(f, Options{Interval: 8 * time.Microsecond, Nap: time.Microsecond}).work(time.Now(), 0)
-	// Steps 4 and 5 follow naps of 1 and 2 µs; steps 7, 8 and 9 follow naps of 1, 2 and 4 µs.
-	if f.steps != 9 {
-		t.Errorf("%d steps, want 9", f.steps)
-	}
-	if New(f, Options{Interval: 8 * time.Microsecond, Nap: time.Microsecond}).work(time.Now(), 0); f.steps != 10 {
-		t.Errorf("%d steps, want 10: no nap without work before", f.steps)
-	}
-	f.steps = 0
-	if New(f, Options{Interval: time.Hour}).work(time.Now(), 0); f.steps != 3 {
-		t.Errorf("%d steps without naps, want 3", f.steps)
-	}
-	f.steps = 0
-	New(f, Options{Interval: 8 * time.Microsecond, Nap: time.Microsecond}).work(time.Now(), time.Second)
-	if f.steps != 3 {
-		t.Errorf("%d steps after a long wait, want 3: no nap", f.steps)
-	}
-}
-
 // An idle loop runs once per tick, and at once when it is woken. A loop that is not idle runs once
 // per interval and ignores WakeIfIdle.
 func TestLoop_SleepsWhileIdle(t *testing.T) {

@@ -72,7 +72,7 @@
 //
 // The log files of ordinary rounds have at most 256 KiB, and everything is flushed many times per
 // second. Some of the store's work begins only at larger sizes and rates: it extends the allocation
-// of the first log file, switches to huge pages and back, syncs the queues by the growth of the log,
+// of the first log file, starts and stops prefaulting, syncs the queues by the growth of the log,
 // and replaces pages in the block cache. With Options.Large, each round therefore writes large
 // messages to a new store with 72 MiB log files and the default flush intervals. These rounds also
 // check that no record is put where the file has no disk blocks, because on a full disk that would be

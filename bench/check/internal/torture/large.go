@@ -56,7 +56,7 @@ func planLargeRound(seed uint64, number int) Round {
 	}
 
 	// With asynchronous flush, the writers sometimes take a long pause a few puts before
-	// the crash. The store then crashes at a low write rate, while still writing to huge pages.
+	// the crash. The store then crashes at a low write rate, within pages that it has prefaulted.
 	first := &r.Sessions[0]
 	mayPause := !first.CrashInOpen && strings.HasPrefix(r.OptionSet, "async")
 	if mayPause && first.Seed%3 == 0 { // one such session in three
