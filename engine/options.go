@@ -330,7 +330,7 @@ const (
 	// cheaper to fault in, but each flush writes whole 2 MiB pages, which multiplies the bytes
 	// written at a low rate. The file system must support them, as XFS does and ext4 since Linux 6.16.
 	AdviseHugePage Advice = "hugepage"
-	// AdviseNormal keeps the kernel's default read-ahead.
+	// AdviseNormal keeps the kernel's default read-ahead, except where PopulateWindow replaces it.
 	AdviseNormal Advice = "normal"
 	// AdviseRandom turns the kernel's read-ahead off (MADV_RANDOM). Dispatch and recovery still
 	// read ahead.

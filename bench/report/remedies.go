@@ -31,8 +31,8 @@ var remedies = map[explain.Cause]string{
 	explain.Quota:      "Raise or remove the CPU limit of the container or service.",
 	explain.Hypervisor: "Use an instance with dedicated CPUs.",
 	explain.Signal:     "Find the tool or script that sends it.",
-	explain.FaultWork:  "Prefault the log, or use huge pages.",
-	explain.Freeing:    "Use smaller files or huge pages.",
+	explain.FaultWork:  "Prefault the log, or use huge pages if it grows fast.",
+	explain.Freeing:    "Use smaller files.",
 	explain.Running:    "Take a CPU profile.",
 	explain.GC: "In a JVM, check the heap size and the GC log (`-Xlog:gc`). " +
 		"In Go, raise `GOGC`. " +

@@ -93,6 +93,7 @@ func (c *PageCache) coldLimit() int64 {
 // no longer assumed to be cached.
 func (c *PageCache) noticeEviction() (evictedBytes int) {
 	l := c.log
+	assumed := l.assumeCachedFrom.Load()
 	from := max(l.recentFrom(), l.MinOffset())
 	f := l.files.Find(from)
 	if f == nil {
@@ -100,7 +101,7 @@ func (c *PageCache) noticeEviction() (evictedBytes int) {
 	}
 	cachedFrom := f.Base() + f.SkipEvicted(from-f.Base(), f.ReadPosition())
 	if cachedFrom > from {
-		l.assumeCachedFrom.Store(cachedFrom)
+		l.assumeCachedFrom.CompareAndSwap(assumed, cachedFrom) // unless Evict has just raised it
 	}
 	return int(cachedFrom - from)
 }

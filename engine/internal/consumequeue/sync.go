@@ -41,9 +41,8 @@ func (q *Queue) Sync(leastPages int) (synced int64, err error) {
 	return synced, failure
 }
 
-// sync syncs each file that is full or has leastPages dirty pages, and then drops old entries from
-// the page cache. If leastPages is Everything, it first erases stale entries. The caller must hold
-// syncMu.
+// sync syncs each file that is full or has leastPages dirty pages. If leastPages is Everything, it
+// first erases stale entries. The caller must hold syncMu.
 func (q *Queue) sync(leastPages int) (syncedBytes int64, err error) {
 	if q.buffered.Load() {
 		defer func() { // syncing opens files, which a buffered queue must not keep open

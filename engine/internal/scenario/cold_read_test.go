@@ -163,7 +163,9 @@ func TestColdRead_AppliesOnlyToOldRecords(t *testing.T) {
 			o := small(withMapper(Options{ColdRead: how, ColdAfterBytes: 10_000}, &counted))
 			o.Populate = PopulateNone // otherwise populating ahead of the writer would be counted too
 			s := openStore(t, scratch(t), o)
-			stopService(s, "page-cache") // it would find that even the recent records are not cached
+			if how == ColdDirect {
+				stopService(s, "page-cache") // it would find that even the recent records are not cached
+			}
 			short := put(t, s, newMessage("t", 0, "short"))
 			long := put(t, s, newMessage("t", 0, text("long", 9000)))
 			recent := short

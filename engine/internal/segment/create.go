@@ -121,7 +121,7 @@ func (f *File) lockPages() error {
 	return f.region.Lock(0, f.size)
 }
 
-// populate prefaults the pages of [off, off+n) for writing and reports whether it succeeded.
+// populate prefaults the pages of [off, off+n) for writing, and reports whether it is worth continuing.
 func (f *File) populate(off, n int64, o *Options) bool {
 	if o.WriteAdvice == AdviseHugePage {
 		// Prefault for reading first, so that the kernel keeps using huge pages. It falls back to
@@ -129,12 +129,12 @@ func (f *File) populate(off, n int64, o *Options) bool {
 		// seen on Linux 7.3, but not on 6.18.
 		_ = f.region.Populate(off, n, mmap.PopulateRead) // the next call reports any failure
 	}
-	if o.WriteAdvice == AdviseRandom {
-		_ = f.createFolios(off, n) // the next call creates single pages instead, or reports the failure
-	}
+	// If no folios are created, the next call creates single pages, or reports the failure.
+	hasFolios := o.WriteAdvice == AdviseRandom && f.createFolios(off, n) == nil
 	err := f.region.Populate(off, n, mmap.PopulateWrite)
 	o.OptionalCalls.recordCheck(Prefaulting, err)
-	return o.OptionalCalls.Record("populate", err, "appends take page faults")
+	populated := o.OptionalCalls.Record("populate", err, "appends take page faults")
+	return populated || hasFolios && errors.Is(err, errors.ErrUnsupported) // the faults are then minor
 }
 
 // touchPages writes a zero byte to every page of a new file, to fault the pages in.

@@ -9,7 +9,6 @@ import (
 )
 
 // ErrStillWritten means that a direct read would include a page that the appender may be changing.
-// Such a page is in the page cache.
 var ErrStillWritten = errors.New("segment: the range is still being written")
 
 // StablePosition returns the position before which the file's pages will no longer change.

@@ -47,7 +47,7 @@
 // # Concurrency
 //
 // Only one goroutine at a time, the appender, may append to a queue. One Commit and one Sync may
-// run concurrently with it. Reading and releasing views is safe from any goroutine. Changes to the
-// file list of a Queue take its mutex, and readers load an immutable list through an atomic
-// pointer.
+// run concurrently with it, and so may one Window, which writes zeros ahead of it (folio.go). Reading
+// and releasing views is safe from any goroutine. Changes to the file list of a Queue take its mutex,
+// and readers load an immutable list through an atomic pointer.
 package segment

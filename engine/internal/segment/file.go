@@ -61,9 +61,9 @@ type File struct {
 	trimmedFrom  int64
 
 	// claimedPos is the position before which createFolios writes nothing. It only grows, under
-	// claimMu.
+	// claimMu. createFolios takes that lock for reading, so that a waiting appender goes first.
 	claimedPos atomic.Int64
-	claimMu    sync.Mutex
+	claimMu    sync.RWMutex
 
 	writePos     atomic.Int64 // written by the appender only
 	committedPos atomic.Int64 // written by Commit only; unused without transient buffers

@@ -7,29 +7,31 @@ const folioBytes = 16 << 10
 
 // createFolios caches the unused part of [pos, pos+n) in folios of folioBytes, by writing zeros. The
 // size of a write is the only way to choose that size. A file system without large folios creates
-// single pages. It may run concurrently with an append.
+// single pages. It may run concurrently with an append, but not with itself.
 func (f *File) createFolios(pos, n int64) error {
-	// pwrite would extend a truncated file and hide the loss.
+	// pwrite would extend a truncated file and hide the loss. Another process can also truncate it
+	// after this check, so the last folio of the file is never written.
 	if err := f.CheckLength(); err != nil {
 		return err
 	}
-	for at := pos; at < pos+n; at += folioBytes {
-		if err := f.zeroIfUnclaimed(at, min(folioBytes, pos+n-at)); err != nil {
+	end := min(pos+n, f.size-1)
+	for at := pos; at+folioBytes <= end; at += folioBytes {
+		if err := f.zeroIfUnclaimed(at); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// zeroIfUnclaimed writes zeros to [pos, pos+n), unless the appender may have written there.
-func (f *File) zeroIfUnclaimed(pos, n int64) error {
-	f.claimMu.Lock()
-	defer f.claimMu.Unlock()
+// zeroIfUnclaimed writes zeros to the folio at pos, unless the appender may have written there.
+func (f *File) zeroIfUnclaimed(pos int64) error {
+	f.claimMu.RLock()
+	defer f.claimMu.RUnlock()
 	if pos < max(f.claimedPos.Load(), f.WritePosition()) {
 		return nil
 	}
-	defer f.claimedPos.Store(pos + n)
-	return f.Write(zeros[:n], pos)
+	defer f.claimedPos.Store(pos + folioBytes)
+	return f.Write(zeros[:folioBytes], pos)
 }
 
 // claim keeps createFolios away from the bytes before end, so that the appender can write them. It

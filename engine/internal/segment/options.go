@@ -95,7 +95,8 @@ type Options struct {
 	// Prefetch makes each append prefetch the CPU cache lines of the next record.
 	Prefetch bool
 	// WriteAdvice is the madvise hint for a file that is being written. If set, it overrides the
-	// Advise field. Once the file is full and durable, the kernel's default applies.
+	// Advise field. Once the file is full and durable, the kernel's default applies. With
+	// AdviseRandom, a Window creates the file's pages in place of the kernel's read-ahead.
 	WriteAdvice Advice
 	// DeferMetadataSync defers syncing the metadata of a new file or directory until the file's
 	// first Sync, so that the writer does not wait for the disk. Use it for files that can be

@@ -69,7 +69,7 @@ func (w *Window) Step(now time.Time) (int, error) {
 		f.adviseWriting(o)
 		w.advisedTo = f.End()
 	})
-	if o.WriteAdvice == AdviseRandom && w.sizeBytes == 0 {
+	if o.WriteAdvice == AdviseRandom && w.sizeBytes < minWindowBytes {
 		w.requestSmallPages(writerStrideOffset + minWindowBytes)
 	}
 	// A stride gets no huge page if the writer has put small pages in it.
