@@ -149,8 +149,8 @@ type Options struct {
 	// Page cache
 
 	// PopulateWindowBytes limits how far ahead of the writer pages are faulted in with
-	// PopulateWindow. The default is 1/16 of the smaller of the file size and MemoryBytes, but at
-	// least 16 MiB and at most 64 MiB.
+	// PopulateWindow. The default is 1/16 of the file size, between 16 and 64 MiB. It is lowered to
+	// 1/32 of MemoryBytes if that is less, but not below 4 MiB.
 	PopulateWindowBytes int64
 	// ColdAfterBytes is the distance from the end of the commit log beyond which a record is cold,
 	// that is, may have left the page cache. It does not limit how much stays cached. Default: 40%

@@ -109,13 +109,13 @@ func (o *Options) resolveFiles(r *resolver) {
 }
 
 // defaultPopulateWindow returns the default of PopulateWindowBytes, which limits how far ahead of
-// the writer pages are faulted in. A wide window absorbs bursts of puts. But it takes memory and
-// cannot reach past the next file, so it shrinks with both sizes.
+// the writer pages are faulted in. A wide window absorbs bursts of puts, but cannot reach past the
+// next file. In little memory it must be narrow. Reclaim then often meets dirty pages, and each time
+// makes the kernel write all of them, including the empty ones of the window.
 func defaultPopulateWindow(fileBytes, memoryBytes int64) int64 {
-	const narrowest, widest = 16 << 20, 64 << 20
-	window := min(fileBytes, memoryBytes) / 16
-	window -= window % segment.StrideBytes // round down to a multiple
-	return min(max(window, narrowest), widest)
+	forFiles := min(max(fileBytes/16, 16<<20), 64<<20)
+	window := max(min(forFiles, memoryBytes/32), 2*segment.StrideBytes)
+	return window - window%segment.StrideBytes // round down to a multiple
 }
 
 // resolveQueues fills in and validates the options of the consume queues and the delay levels.

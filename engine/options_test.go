@@ -34,7 +34,7 @@ func TestResolve_FillsInTheDocumentedDefaults(t *testing.T) {
 		CommitInterval:                    200 * time.Millisecond,
 		Allocate:                          AllocateFallocate,
 		Populate:                          PopulateWindow,
-		PopulateWindowBytes:               64 << 20,
+		PopulateWindowBytes:               defaultPopulateWindow(1<<30, got.MemoryBytes),
 		Advise:                            AdviseNormal,
 		ColdRead:                          ColdDirect,
 		ConsumeQueueFileBytes:             6_000_000,
@@ -80,11 +80,18 @@ func TestResolve_SyncFlushChangesFileDefaults(t *testing.T) {
 	}
 }
 
-func TestResolve_GivesSmallFilesANarrowWindow(t *testing.T) {
-	for fileBytes, want := range map[int64]int64{4096: 16 << 20, 256 << 20: 16 << 20, 400 << 20: 24 << 20} {
-		if o, err := (Options{CommitLogFileBytes: fileBytes}).Resolve(); err != nil || o.PopulateWindowBytes != want {
-			t.Errorf("files of %d bytes: a window of %d, want %d; error %v",
-				fileBytes, o.PopulateWindowBytes, want, err)
+func TestResolve_GivesSmallFilesAndLittleMemoryANarrowWindow(t *testing.T) {
+	const mib = 1 << 20
+	for _, c := range []struct{ file, memory, want int64 }{
+		{1024 * mib, 4096 * mib, 64 * mib},
+		{400 * mib, 4096 * mib, 24 * mib},
+		{4096, 4096 * mib, 16 * mib},
+		{1024 * mib, 320 * mib, 10 * mib},
+		{1024 * mib, 64 * mib, 4 * mib},
+	} {
+		o, err := Options{CommitLogFileBytes: c.file, MemoryBytes: c.memory}.Resolve()
+		if err != nil || o.PopulateWindowBytes != c.want {
+			t.Errorf("%+v: got a window of %d; error %v", c, o.PopulateWindowBytes, err)
 		}
 	}
 }
