@@ -218,7 +218,16 @@ func TestDirectRead_ReadsOnlyWhatIsNotCached(t *testing.T) {
 		return log.DirectBlockBytes + log.DirectSmallBytes
 	}
 	eventually(t, "old data is marked as cold", func() bool { return s.Snapshot().SystemCalls["madvise cold"] != "" })
-	if n := readAll(); n > 0 && cachedLogBytes(t, s) >= logOf(s).Appended()-1<<20 { // memory may really be short
+	evicted := func(r stored) bool { // if memory is really short
+		end := r.offset + int64(r.size)
+		for page := r.offset &^ 4095; page < end; page += 4096 {
+			if !logOf(s).Cached(page) {
+				return true
+			}
+		}
+		return false
+	}
+	if n := readAll(); n > 0 && !slices.ContainsFunc(all, evicted) {
 		t.Errorf("%d bytes of a cached log were read from the disk", n)
 	}
 	noErrors(t, logOf(s).Evict())
