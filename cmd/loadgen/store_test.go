@@ -163,6 +163,33 @@ func TestStoreStatAndQuery_AreReadOnly(t *testing.T) {
 	}
 }
 
+// In OpenHFT/Chronicle-Queue#527, a message could not be read without write access.
+func TestStoreQuery_PrintsBodiesSafelyOnRequest(t *testing.T) {
+	const body = "secret\x1b[2J\n\u202e\xff"
+	dir := t.TempDir()
+	s := openStore(t, dir, engine.Options{})
+	put(t, s, message.Message{Topic: "orders", Body: []byte(body)}, message.PropertyKeys, "k")
+	must(t, s.Close())
+	s = openStore(t, dir, engine.Options{}) // holds the lock, as a running broker does
+	defer s.Close()
+	for _, by := range []string{"--key=k", "--offset=0", "--time=1"} {
+		query := func(flags ...string) string {
+			return runStore(t, exitOK, append([]string{"query", dir, "--topic", "orders", by}, flags...)...)
+		}
+		if out := query(); strings.Contains(out, "secret") {
+			t.Errorf("%s: the body was printed without a request: %q", by, out)
+		}
+		if out := query("--body"); !strings.HasSuffix(out, fmt.Sprintf("%+q\n", body)) {
+			t.Errorf("%s: got %q, want the escaped body", by, out)
+		}
+		var line audit.RecordLine
+		must(t, json.Unmarshal([]byte(query("--body", "--format=json")), &line))
+		if string(line.Body) != body {
+			t.Errorf("%s: got the body %q from JSON", by, line.Body)
+		}
+	}
+}
+
 // Records that have not been dispatched are reported as lag, even if their queue does not exist
 // yet.
 func TestStoreStat_ReportsDispatchLag(t *testing.T) {

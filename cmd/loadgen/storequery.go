@@ -20,6 +20,7 @@ type storeQueryCommand struct {
 	Time   string  `xor:"by" required:"" help:"List the messages of a queue stored at or after this time, given as epoch milliseconds or as 2026-01-31T12:00:00Z."`
 	Queue  int32   `placeholder:"ID" help:"Queue ID for --offset and --time."`
 	Limit  int     `default:"32" help:"Maximum number of messages; 0 for no limit."`
+	Body   bool    `help:"Also print each body: quoted and escaped as text, and in base64 as JSON."`
 	Format string  `default:"text" enum:"text,json" help:"Output format: text, or json with one object per line."`
 }
 
@@ -51,7 +52,7 @@ func (c *storeQueryCommand) Run(ctx context.Context, con console) error {
 // find queries by key, queue offset or time, as the flags select, and calls onResult for each
 // result.
 func (c *storeQueryCommand) find(ctx context.Context, onResult func(fmt.Stringer) error) error {
-	q := audit.Query{Topic: c.Topic, Limit: c.Limit}
+	q := audit.Query{Topic: c.Topic, Limit: c.Limit, Body: c.Body}
 	switch {
 	case c.Key != nil:
 		return q.ByKey(ctx, c.Dir, *c.Key, onResult)

@@ -29,8 +29,7 @@ type Dump struct {
 // errLimitReached stops a listing when its line limit is reached.
 var errLimitReached = errors.New("enough")
 
-// A RecordLine describes one commit log record, without its body. Times are Unix times in
-// milliseconds.
+// A RecordLine describes one commit log record. Times are Unix times in milliseconds.
 type RecordLine struct {
 	Kind           string            `json:"kind"` // always "record"
 	Offset         int64             `json:"offset"`
@@ -51,13 +50,21 @@ type RecordLine struct {
 	BodyBytes      int               `json:"bodyBytes"`
 	BodyCRC        uint32            `json:"bodyCrc"`
 	Properties     map[string]string `json:"properties"`
+	// Body is nil unless Query.Body is set. It is a copy of the stored bytes, which the producer may
+	// have compressed; see [message.FlagCompressed].
+	Body []byte `json:"body,omitzero"`
 }
 
+// String quotes the body as a Go string, so it is safe to print on a terminal.
 func (l RecordLine) String() string {
-	return fmt.Sprintf(
+	text := fmt.Sprintf(
 		"record logOffset=%d size=%d topic=%s queue=%d queueOffset=%d stored=%s bodyBytes=%d keys=%q tags=%q",
 		l.Offset, l.Size, l.Topic, l.QueueID, l.QueueOffset, timeText(l.StoreMs), l.BodyBytes,
 		l.Properties[message.PropertyKeys], l.Properties[message.PropertyTags])
+	if l.Body != nil {
+		text += fmt.Sprintf(" body=%q", l.Body)
+	}
+	return text
 }
 
 func timeText(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z") }

@@ -3,8 +3,8 @@ package audit
 import "commitlab/engine/message"
 
 // A Query finds the messages of one topic through the consume queues or the key index. It may be
-// used on a store that another process has open. Each method calls a function once for each
-// message. If that function returns an error, the method stops and returns the error.
+// used on a store that is read-only, or that another process has open. Each method calls a function
+// once for each message. If that function returns an error, the method stops and returns the error.
 //
 // Messages that were deleted or lie in a skipped range are omitted. In place of any other message
 // that is corrupt or lost, the function gets a [FaultLine].
@@ -13,7 +13,17 @@ import "commitlab/engine/message"
 // has crashed, those of the newest messages can be missing.
 type Query struct {
 	Topic string
-	Limit int // maximum number of messages; zero or less means no limit
+	Limit int  // maximum number of messages; zero or less means no limit
+	Body  bool // fill in RecordLine.Body
+}
+
+// recordLine describes a record that q has found.
+func (q Query) recordLine(rec *message.Record) RecordLine {
+	line := recordLine(rec)
+	if q.Body {
+		line.Body = append([]byte{}, rec.Body...) // not nil, even if it is empty
+	}
+	return line
 }
 
 // intactRecordAt is like recordAt, but also verifies the checksum of the body. If it finds no

@@ -35,7 +35,7 @@ func (q Query) ByKey(ctx context.Context, path, key string, line func(fmt.String
 		return err
 	}
 	search := keySearch{
-		topic:         q.Topic,
+		query:         q,
 		key:           key,
 		hash:          message.KeyHash(q.Topic, key),
 		log:           log,
@@ -57,7 +57,8 @@ func (q Query) ByKey(ctx context.Context, path, key string, line func(fmt.String
 
 // A keySearch is the state of one call of ByKey.
 type keySearch struct {
-	topic, key    string
+	query         Query
+	key           string
 	hash          int32
 	log           *logWalk
 	openOrCrashed bool           // the store has an abort marker
@@ -148,8 +149,8 @@ func (s *keySearch) showMatch(item index.Item) (fault string, err error) {
 		return fmt.Sprintf("points to log offset %d, which holds %s", item.Physical, foundInstead), nil
 	case !index.HasHash(&rec, item.Hash):
 		return fmt.Sprintf("points to log offset %d, whose record has no such key", item.Physical), nil
-	case rec.Topic.Is(s.topic) && rec.Properties.HasKey(s.key):
-		return "", s.showRecord(recordLine(&rec))
+	case rec.Topic.Is(s.query.Topic) && rec.Properties.HasKey(s.key):
+		return "", s.showRecord(s.query.recordLine(&rec))
 	}
 	return "", nil // another key has the same hash
 }

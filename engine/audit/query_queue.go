@@ -85,7 +85,7 @@ func (q Query) list(ctx context.Context, dir string, id int32, reached queueStar
 			return nil
 		}
 		shownAny = true
-		return show(recordLine(&rec))
+		return show(q.recordLine(&rec))
 	})
 	return ignoreLimit(err)
 }
