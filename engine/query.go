@@ -21,6 +21,13 @@ type Query struct {
 	// BeginMs and EndMs restrict the store time, in Unix milliseconds. Both are inclusive, and zero
 	// means no bound.
 	BeginMs, EndMs int64
+	// Before, if not nil, selects only the messages with a lower PhysicalOffset. To read a key in
+	// pages, repeat the query with the offset of its last result until it finds nothing:
+	//
+	//	q.Before = new(r.Messages[len(r.Messages)-1].PhysicalOffset)
+	//
+	// Each page passes over the index items of the earlier pages, so prefer large pages.
+	Before *int64
 }
 
 // A QueryResult receives the result of [Store.Query]. The zero value is ready for use. The embedded
@@ -40,7 +47,7 @@ const queryGroupSize = 16
 // Query finds messages by key and stores them in r. It first releases the previous contents of r.
 // The caller must release r after the last use; see [Result] for how long the messages' bytes are
 // valid. Finding nothing is not an error. A message can be found only after it has been dispatched;
-// see [Store.Wait].
+// see [Store.Wait]. A delayed message is not found before it is due.
 //
 // Passing several queries to one call is faster than making one call for each, because their CPU
 // cache misses overlap. [StoredMessage.QueryIndex] identifies the query that found a message. A
@@ -169,6 +176,9 @@ func (s *Store) addMatches(r *Result, cursor *index.Cursor, q *Query, queryIndex
 	firstMatch := len(r.Messages)
 	lowestOffset := int64(math.MaxInt64) // lowest log offset among the matches
 	for len(r.Messages)-firstMatch < q.Limit && cursor.Next() {
+		if q.Before != nil && cursor.Physical() >= *q.Before {
+			continue
+		}
 		m := r.nextSlot()
 		view, err := s.reader.ReadRecord(&m.Record, cursor.Physical(), cursor.SizeHint())
 		if err != nil {

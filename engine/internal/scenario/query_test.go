@@ -531,3 +531,30 @@ func TestQuery_ReturnsNoDuplicatesFromACorruptIndex(t *testing.T) {
 		})
 	}
 }
+
+// In apache/rocketmq#6108, pages by time lost the messages that share a millisecond.
+func TestQuery_ReadsEachMessageOfAKeyOnceInPages(t *testing.T) {
+	t.Parallel()
+	s := openStore(t, scratch(t), small(Options{}))
+	var want, got []int64
+	for i := range 1000 { // several index files, and a full last page that ends at log offset 0
+		want = append(want, put(t, s, keyedMessage("t", "", "hot", body(i))).PhysicalOffset)
+	}
+	dispatched(t, s)
+	var r QueryResult
+	defer r.Release()
+	for q := (Query{Topic: "t", Key: "hot", Limit: 50}); len(got) <= len(want); {
+		noErrors(t, s.Query(&r, q))
+		if len(r.Messages) == 0 {
+			break
+		}
+		for _, m := range r.Messages {
+			got = append(got, m.PhysicalOffset)
+		}
+		q.Before = new(got[len(got)-1])
+		put(t, s, keyedMessage("t", "", "hot", "newer than the first page"))
+	}
+	if slices.Reverse(got); !slices.Equal(got, want) {
+		t.Errorf("got %d messages, want each of %d once", len(got), len(want))
+	}
+}
