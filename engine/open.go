@@ -31,7 +31,8 @@ import (
 // with fs.ErrPermission and without a change. A user other than root is accepted if one group can
 // write both the existing files and new ones. DESIGN.md has the details.
 //
-// A directory that Open creates has the mode 0750, before the umask. An existing one keeps its mode.
+// A directory that Open creates has the mode 0770, before the umask. An existing one keeps its mode.
+// To read messages from a directory that you cannot write, use [commitlab/engine/audit.Query].
 //
 // Until Close, the store keeps to the directory that it has locked, even if the program changes its
 // working directory, or the directory is renamed, or a symbolic link to the directory or to one of

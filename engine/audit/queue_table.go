@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 
-	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/message"
 )
@@ -121,7 +120,7 @@ func (t *queueTable) checkAligned(files chain) bool {
 // subdirectories lists the subdirectories of dir under root, or none if dir does not exist. It
 // reports other directory entries as notes.
 func subdirectories(r *Report, root, dir string) (names []string, err error) {
-	entries, err := fsutil.ReadDir(filepath.Join(root, dir))
+	entries, err := consumequeue.ReadTopics(filepath.Join(root, dir))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("audit: list %s: %w", dir, err)
 	}

@@ -118,7 +118,7 @@ func (t *Table) MakeWritable() error {
 // listQueues returns the names of the queues under root, sorted by topic and queue id, without
 // loading them. A missing root has no queues. After an error, the list is incomplete.
 func listQueues(root string, logger *slog.Logger) (queues []NamedQueue, err error) {
-	topicDirs, err := fsutil.ReadDir(root)
+	topicDirs, err := ReadTopics(root)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
 	}
@@ -132,6 +132,19 @@ func listQueues(root string, logger *slog.Logger) (queues []NamedQueue, err erro
 	})
 	slices.SortFunc(queues, byName)
 	return queues, err
+}
+
+// ReadTopics is like fsutil.ReadDir for the directory that holds the topics. That may be a volume of
+// its own, so it omits a lost+found that only root can read.
+func ReadTopics(root string) ([]os.DirEntry, error) {
+	entries, err := fsutil.ReadDir(root)
+	return slices.DeleteFunc(entries, func(e os.DirEntry) bool {
+		if e.Name() != "lost+found" {
+			return false
+		}
+		_, err := fsutil.List(filepath.Join(root, e.Name()))
+		return errors.Is(err, os.ErrPermission)
+	}), err
 }
 
 // listTopic returns the names of the queues in one topic directory, and warns about anything else

@@ -22,6 +22,7 @@ import (
 
 	. "commitlab/engine"
 	"commitlab/engine/audit"
+	"commitlab/engine/fsutil"
 	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
@@ -35,8 +36,9 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("rapid.checks", "10"); err != nil { // the command line may ask for more
 		panic(err)
 	}
-	// Many tests wait for timers, so two can share a CPU.
-	if err := flag.Set("test.parallel", "4"); err != nil {
+	// Many tests wait for timers, so two can share a CPU. One test can need hundreds of descriptors.
+	parallel := min(max(fsutil.DescriptorLimit()/1024, 1), 4)
+	if err := flag.Set("test.parallel", fmt.Sprint(parallel)); err != nil {
 		panic(err)
 	}
 	// The tests open thousands of small stores, and would collect garbage after every few.

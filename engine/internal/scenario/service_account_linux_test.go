@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	. "commitlab/engine"
+	"commitlab/engine/audit"
 	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/storedir"
 )
@@ -141,6 +142,34 @@ func TestRepair_DoesNotMistakeAnInaccessibleStoreForAMissingOne(t *testing.T) {
 	asUser(t, nextServiceUser, func() {
 		if err := repairHere(t); !errors.Is(err, fs.ErrPermission) {
 			t.Errorf("got %v, want a permission error", err)
+		}
+	})
+}
+
+func TestOpen_CreatesADirectoryThatOnlyItsGroupCanShare(t *testing.T) {
+	enterServiceStore(t, 0o002)
+	for _, user := range []int{serviceUser, nextServiceUser} {
+		asUser(t, user, func() {
+			s, err := Open(".created", small(Options{}))
+			noErrors(t, err)
+			put(t, s, newMessage("t", 0, "body"))
+			noErrors(t, s.Close())
+		})
+	}
+	if info, err := os.Stat(".created"); err != nil || info.Mode()&0o007 != 0 {
+		t.Errorf("got %v and %v, want no access for others", info, err)
+	}
+}
+
+func TestOpenAndAudit_AcceptVolumesAsSubdirectories(t *testing.T) {
+	enterServiceStore(t, 0o022)
+	for _, dir := range []string{"commitlog", "consumequeue", "index", "config"} {
+		noErrors(t, os.MkdirAll(filepath.Join(dir, "lost+found"), 0o700))
+	}
+	asUser(t, serviceUser, func() {
+		noErrors(t, putHere("new"), repairHere(t))
+		if report, err := audit.Verify(t.Context(), ".", audit.Options{}); err != nil || !report.Clean() {
+			t.Errorf("got %+v and %v", report, err)
 		}
 	})
 }

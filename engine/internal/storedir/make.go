@@ -31,7 +31,7 @@ func (l Layout) Make() error {
 	if err := os.MkdirAll(filepath.Dir(root), 0o755); err != nil {
 		return fmt.Errorf("create store directory %s: %w", l, err)
 	}
-	if err := os.MkdirAll(root, 0o750); err != nil {
+	if err := os.MkdirAll(root, 0o770); err != nil {
 		return fmt.Errorf("create store directory %s: %w", l, err)
 	}
 	for _, dir := range parents {

@@ -164,8 +164,8 @@ func listNumbered(dir string) (files []numberedFile, err error) {
 // each.
 func filesByQueue(root string) iter.Seq2[[]numberedFile, error] {
 	return func(yield func([]numberedFile, error) bool) {
-		topics, err := readDir(root)
-		if err != nil {
+		topics, err := consumequeue.ReadTopics(root)
+		if ignoreMissing(err) != nil {
 			yield(nil, err)
 			return
 		}
