@@ -73,6 +73,7 @@
 // The store does not track the offsets of consumers. After it has processed a message m, a consumer
 // saves m.QueueOffset+1, and passes that offset to Follow after a restart. Call [Store.Flush]
 // before saving an offset, so that a power cut cannot leave the offset beyond the end of the queue.
+// That is slow, so save about once a second. README.md has two complete consumers.
 //
 // # Retention and disk space
 //
@@ -87,6 +88,8 @@
 //   - If the disk is more than 90% full (DiskWarningPercent), Put waits for a deletion. It fails
 //     with [ErrDiskFull] if no file may be deleted.
 //   - The size of the log is not limited unless MaxLogBytes is set.
+//   - The file that is being written does not expire, so a quiet store keeps its last messages for
+//     longer than FileReserved.
 //
 // A new store reserves 64 MiB of disk, and more as it fills, until the current and the next log
 // file each have 1 GiB (CommitLogFileBytes). With a small disk or a small MaxLogBytes, all files
@@ -94,6 +97,11 @@
 // file of up to 400 MiB; lower IndexSlots and IndexItems to make it smaller, or set DisableIndex.
 // Most other [Options] can be left at zero. The store logs warnings and errors to slog.Default(),
 // or everything to Options.Logger if that is set.
+//
+// # Memory
+//
+// The cached pages of mapped files count in the RSS of the process, which can therefore grow to
+// most of the memory. That is no leak. The kernel takes the pages back when it needs them.
 //
 // # A frozen disk
 //
@@ -119,7 +127,7 @@
 // This package and two others are meant for programs that embed the store:
 //
 //   - [commitlab/engine/message] defines a message and its encoding.
-//   - [commitlab/engine/audit] inspects and verifies a store directory without changing it.
+//   - [commitlab/engine/audit] inspects, reads and verifies a store directory without changing it.
 //
 // The other subpackages serve this module's store, lab and tests, and may change in any release.
 //

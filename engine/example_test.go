@@ -71,67 +71,6 @@ func Example_synchronousFlush() {
 	// durable: true
 }
 
-// A consumer saves its position and resumes there after the store is opened again.
-func ExampleStore_Follow() {
-	dir, err := os.MkdirTemp("", "store")
-	check(err)
-	defer os.RemoveAll(dir)
-	options := engine.Options{
-		CommitLogFileBytes: 1 << 20,
-		DisableIndex:       true,
-		DiskWarningPercent: 100, // accept puts even if the disk is more than 90 % full
-		Logger:             slog.New(slog.DiscardHandler),
-	}
-
-	var saved int64 // a real consumer keeps this in a file or a database
-	for _, order := range []string{"two books", "a lamp"} {
-		store, err := engine.Open(dir, options)
-		check(err)
-		_, err = store.Put(&message.Message{Topic: "orders", Body: []byte(order)})
-		check(err)
-
-		for m, err := range store.Follow(context.Background(), "orders", 0, saved) {
-			check(err)
-			fmt.Printf("%d: %s\n", m.QueueOffset, m.Body)
-			check(store.Flush()) // the message must be durable before the position is
-			saved = m.QueueOffset + 1
-			break
-		}
-		check(store.Close())
-	}
-	// Output:
-	// 0: two books
-	// 1: a lamp
-}
-
-// Get reads the messages that are in a queue now, without copying them or waiting for more.
-func ExampleStore_Get() {
-	store, cleanUp := openTemp(engine.Options{})
-	defer cleanUp()
-
-	for i, tag := range []string{"paid", "canceled", "paid"} {
-		m := message.Message{Topic: "orders", Body: fmt.Appendf(nil, "order %d", i)}
-		var err error
-		m.Properties, err = m.Properties.Set(message.PropertyTags, tag)
-		check(err)
-		_, err = store.Put(&m)
-		check(err)
-	}
-	check(store.Wait(context.Background(), "orders", 0, 2)) // until the last one is in its queue
-
-	var batch engine.GetResult
-	defer batch.Release()
-	for offset, end := store.QueueBounds("orders", 0); offset < end; offset = batch.Next {
-		check(store.Get(&batch, "orders", 0, offset, 32, engine.Tags("paid")))
-		for _, m := range batch.Messages { // valid until the next Get
-			fmt.Printf("%s\n", m.Body)
-		}
-	}
-	// Output:
-	// order 0
-	// order 2
-}
-
 func ExampleStore_Query() {
 	store, cleanUp := openTemp(engine.Options{})
 	defer cleanUp()

@@ -18,16 +18,20 @@ import (
 // The offset then belongs to another store or to messages that were lost, and waiting for it would
 // skip new messages. [Store.QueueBounds] returns the offsets at which the consumer can start again.
 //
-// With FlushAsync, a crash can lose messages that a consumer has already read, and new messages
+// With FlushAsync, a power cut can lose messages that a consumer has already read, and new messages
 // then reuse their offsets. Call [Store.Flush] before saving an offset, so that it never lies past
-// the end of the recovered queue.
+// the end of the recovered queue. A flush is slow, so save about once a second, and not after each
+// message. README.md has a complete consumer.
 //
 // In place of a corrupt message, Follow yields a [*CorruptionError] and a message in which only
 // QueueOffset is set. Continue the loop to skip that message.
 //
-// The iteration ends when the caller leaves the loop, or after it has yielded any other error: the
-// cause of ctx being done, ErrClosing when the store is closed, or an error of Wait or Get. The
-// first two are checked before each message. Any number of goroutines may follow the same queue.
+// The iteration ends when the caller leaves the loop, or after it has yielded any other error of
+// Wait or Get. It checks before each message whether ctx is done or the store is closed. After the
+// error of ctx or [ErrUnreadable], a new call can resume with the next message. [ErrDispatchStopped]
+// lasts until its cause is removed, and the other errors are final.
+//
+// Any number of goroutines may follow the same queue.
 func (s *Store) Follow(ctx context.Context, topic string, queueID int32, from int64) iter.Seq2[StoredMessage, error] {
 	return func(yield func(StoredMessage, error) bool) {
 		if err := s.checkStartOffset(ctx, topic, queueID, from); err != nil {
@@ -91,10 +95,6 @@ func (s *Store) checkStartOffset(ctx context.Context, topic string, queueID int3
 func (s *Store) awaitBatch(
 	ctx context.Context, r *GetResult, topic string, queueID int32, offset int64,
 ) (messages []StoredMessage, next int64, err error) {
-	if ctx.Err() != nil { // Wait ignores the context if the message has already arrived
-		return nil, 0, context.Cause(ctx)
-	}
-	offset = max(offset, s.waiters.DeletedBefore(topic, queueID)) // skip what DeleteTopic removed
 	if err := s.Wait(ctx, topic, queueID, offset); err != nil {
 		return nil, 0, err
 	}
@@ -106,7 +106,7 @@ func (s *Store) awaitBatch(
 	if errors.Is(err, ErrRevoked) {
 		return nil, offset, nil // the file was deleted, and the next Get skips it
 	}
-	// If the topic was just deleted, Get has set r.Next to 0. Never move backward.
+	// While the topic is being deleted, Get can set r.Next to 0. Never move backward.
 	next = max(offset, r.Next)
 	return messages, next, err
 }

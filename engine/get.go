@@ -14,7 +14,8 @@ type GetStatus string
 // The values of GetStatus, in the order in which Get checks for them. Only Found comes with
 // messages. In every case GetResult.Next is the offset at which to continue.
 const (
-	// NoMessageInQueue means that the queue does not exist or has never had a message.
+	// NoMessageInQueue means that the queue does not exist or has never had a message. Next is 0, or
+	// the offset at which the queue continues if its topic was deleted.
 	NoMessageInQueue GetStatus = "NO_MESSAGE_IN_QUEUE"
 	// OffsetTooSmall means that the message at the offset has been deleted.
 	OffsetTooSmall GetStatus = "OFFSET_TOO_SMALL"
@@ -74,7 +75,7 @@ var defaultReadLimits = readLimits{
 // Get reads up to limit messages from a queue, starting at a queue offset, and stores them in r. It
 // does not wait for new messages; use [Store.Wait] for that, or [Store.Follow] for both. A nil
 // filter accepts every message. An unknown queue or an offset outside the queue is not an error: r
-// has no messages, and r.Status gives the reason.
+// has no messages, and r.Status gives the reason. README.md has a complete consumer.
 //
 // Get first releases the previous contents of r. The caller must release r after the last use; see
 // [Result] for how long the messages' bytes are valid.
@@ -113,7 +114,7 @@ func (s *Store) Get(r *GetResult, topic string, queueID int32, offset int64, lim
 	}
 	switch {
 	case r.Max == 0: // the queue does not exist, or has never had a message
-		r.Status, r.Next = NoMessageInQueue, 0
+		r.Status, r.Next = NoMessageInQueue, s.waiters.DeletedBefore(topic, queueID)
 	case offset < r.Min:
 		s.skipDeleted(r, q)
 	case offset == r.Max:

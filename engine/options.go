@@ -292,7 +292,8 @@ const (
 	// SyncMsync writes records to the memory mapping and syncs them with msync(2).
 	SyncMsync SyncPath = "msync"
 	// SyncPwrite collects records in transient buffers, writes them with pwrite(2) and syncs them
-	// with fdatasync(2). With FlushAsync, a process crash loses the records still in the buffers.
+	// with fdatasync(2). With FlushAsync, a process crash loses the records still in the buffers,
+	// and consumers see a message up to CommitInterval later.
 	SyncPwrite SyncPath = "pwrite"
 )
 

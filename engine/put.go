@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/putwait"
 	"commitlab/engine/internal/schedule"
 	"commitlab/engine/message"
 )
@@ -63,12 +64,12 @@ func (r PutResult) End() int64 { return r.PhysicalOffset + int64(r.Size) }
 func (s *Store) Put(m *message.Message) (PutResult, error) { return s.put(noContext, m) }
 
 // PutContext is like [Store.Put], but waits until ctx ends instead of the timeouts in the options.
-// The error then wraps the cause of ctx, and the result's Size says whether the message was stored.
+// The error then wraps ctx.Err(), and the result's Size says whether the message was stored.
 // The only wait that ctx cannot interrupt is in the kernel, while this put writes to the log. An
 // example is a page fault.
 func (s *Store) PutContext(ctx context.Context, m *message.Message) (PutResult, error) {
 	if ctx.Err() != nil {
-		return PutResult{}, fmt.Errorf("put: %w", context.Cause(ctx))
+		return PutResult{}, fmt.Errorf("put: %w", putwait.ContextErr(ctx))
 	}
 	return s.put(ctx, m)
 }
@@ -123,7 +124,7 @@ func (s *Store) PutBatch(batch []message.Message) ([]PutResult, error) {
 // nothing was stored.
 func (s *Store) PutBatchContext(ctx context.Context, batch []message.Message) ([]PutResult, error) {
 	if ctx.Err() != nil {
-		return nil, fmt.Errorf("put batch: %w", context.Cause(ctx))
+		return nil, fmt.Errorf("put batch: %w", putwait.ContextErr(ctx))
 	}
 	return s.putBatch(ctx, batch)
 }

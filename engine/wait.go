@@ -5,6 +5,8 @@ import (
 	"fmt"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/putwait"
+	"commitlab/engine/message"
 )
 
 // Wait blocks until the message at the given queue offset has been dispatched, so that Get and
@@ -15,10 +17,17 @@ import (
 // The queue need not exist yet, and the offset may be any distance past its end. Wait therefore
 // does not validate a consumer's saved offset; Get and [Store.Follow] do.
 //
-// The error wraps the cause of ctx being done, [ErrClosing] if the store is closed, or
-// [ErrDispatchStopped] if the message cannot arrive. If ctx ends while a shortage, such as a full
-// disk, holds up dispatch, the error also wraps [ErrDispatchBehind] and that cause.
+// The error wraps one of these:
+//
+//   - [ErrInvalidArgument] if Put would reject the topic or the queue ID.
+//   - ctx.Err() once ctx is done, even if the message has arrived. If a shortage, such as a full
+//     disk, holds up dispatch, the error also wraps [ErrDispatchBehind] and that shortage.
+//   - [ErrClosing] if the store is closed.
+//   - [ErrDispatchStopped] if the message cannot arrive.
 func (s *Store) Wait(ctx context.Context, topic string, queueID int32, offset int64) error {
+	if err := s.checkQueueName(topic, queueID); err != nil {
+		return fmt.Errorf("wait for queue %s/%d: %w", topic, queueID, err)
+	}
 	var failure error // set if dispatch stops before the message arrives
 	arrivedOrFailed := func() bool {
 		// Read the failure before checking the queue. Otherwise the message could arrive and
@@ -30,17 +39,30 @@ func (s *Store) Wait(ctx context.Context, topic string, queueID int32, offset in
 		failure = dispatchErr
 		return failure != nil
 	}
-	conditionMet := s.waiters.Wait(ctx, s.closing, commitlog.QueueKey{Topic: topic, ID: queueID}, arrivedOrFailed)
+	s.waiters.Wait(ctx, s.closing, commitlog.QueueKey{Topic: topic, ID: queueID}, arrivedOrFailed)
 	// If several errors apply, the context's comes first, then ErrClosing, then that of dispatch.
 	err := s.reader.OrClosing(failure)
-	if !conditionMet && ctx.Err() != nil {
-		err = context.Cause(ctx)
+	if ctx.Err() != nil {
+		err = putwait.ContextErr(ctx)
 		if dispatchErr := s.dispatch.Err(); dispatchErr != nil {
 			err = fmt.Errorf("%w: %w", err, dispatchErr)
 		}
 	}
 	if err != nil {
 		return fmt.Errorf("wait for queue %s/%d to reach offset %d: %w", topic, queueID, offset, err)
+	}
+	return nil
+}
+
+// checkQueueName returns ErrInvalidArgument for a queue that does not exist, and that no put can
+// create.
+func (s *Store) checkQueueName(topic string, queueID int32) error {
+	if s.queues.Get(topic, queueID) != nil {
+		return nil
+	}
+	var plan message.Plan
+	if err := plan.Prepare(&message.Message{Topic: topic, QueueID: queueID}, &s.writer.Limits); err != nil {
+		return fmt.Errorf("%w: no put can create this queue: %v", ErrInvalidArgument, err)
 	}
 	return nil
 }

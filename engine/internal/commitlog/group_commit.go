@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"commitlab/engine/internal/putwait"
 )
 
 // A group implements group commit by collecting the appends that wait for the next sync. An append
@@ -105,7 +107,7 @@ func (r *round) waitContext(ctx context.Context) error {
 	case <-r.done:
 		return r.err
 	case <-ctx.Done():
-		return fmt.Errorf("%w: %w", ErrFlushTimeout, context.Cause(ctx))
+		return fmt.Errorf("%w: %w", ErrFlushTimeout, putwait.ContextErr(ctx))
 	}
 }
 

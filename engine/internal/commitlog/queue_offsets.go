@@ -30,10 +30,10 @@ func (l *Log) NextQueueOffset(topic string, id int32) int64 {
 }
 
 // NextQueueOffsetContext is like NextQueueOffset, but waits for a stalled append only until ctx
-// ends. The error is then the cause of ctx.
+// ends. The error then wraps ctx.Err().
 func (l *Log) NextQueueOffsetContext(ctx context.Context, topic string, id int32) (int64, error) {
 	if !l.lock.lockBefore(&putwait.Deadline{Context: ctx}) {
-		return 0, context.Cause(ctx)
+		return 0, putwait.ContextErr(ctx)
 	}
 	defer l.lock.Unlock()
 	return l.nextQueueOffsets.Get(topic, id), nil

@@ -207,7 +207,7 @@ func (f *fixture) startReader(topic string, condition func() bool) (wantWoken fu
 	first := true
 	go func() {
 		defer cancel()
-		result <- f.waiters.Wait(ctx, nil, commitlog.QueueKey{Topic: topic}, func() bool {
+		f.waiters.Wait(ctx, nil, commitlog.QueueKey{Topic: topic}, func() bool {
 			if first {
 				first = false
 				close(waiting)
@@ -215,6 +215,7 @@ func (f *fixture) startReader(topic string, condition func() bool) (wantWoken fu
 			}
 			return condition()
 		})
+		result <- ctx.Err() == nil
 	}()
 	<-waiting
 	return func() {

@@ -97,15 +97,15 @@ func (w *Waiters) leave(key commitlog.QueueKey, group *waiterGroup) {
 
 // Wait blocks until the arrived function returns true. It calls that function once at the start,
 // and again whenever a message is dispatched to the queue, its topic is deleted or dispatch stops.
-// It returns false if ctx is done or the stop channel is closed first.
-func (w *Waiters) Wait(ctx context.Context, stop <-chan struct{}, key commitlog.QueueKey, arrived func() bool) bool {
+// It also returns if ctx is done or the stop channel is closed.
+func (w *Waiters) Wait(ctx context.Context, stop <-chan struct{}, key commitlog.QueueKey, arrived func() bool) {
 	w.count.Add(1)
 	defer w.count.Add(-1)
 	for {
 		group := w.join(key) // before the check, so that no notification is missed
 		if arrived() {
 			w.leave(key, group)
-			return true
+			return
 		}
 		woken := false
 		select {
@@ -116,7 +116,7 @@ func (w *Waiters) Wait(ctx context.Context, stop <-chan struct{}, key commitlog.
 		}
 		w.leave(key, group)
 		if !woken {
-			return false
+			return
 		}
 	}
 }

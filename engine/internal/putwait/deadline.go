@@ -40,9 +40,22 @@ func (d *Deadline) Done() <-chan struct{} {
 // Err returns the error of an append that was waiting for something when Done was closed.
 func (d *Deadline) Err(waitedFor Cause) error {
 	if d.Context != nil {
-		return fmt.Errorf("%w: wait for %s: %w", ErrOverloaded, waitedFor, context.Cause(d.Context))
+		return fmt.Errorf("%w: wait for %s: %w", ErrOverloaded, waitedFor, ContextErr(d.Context))
 	}
 	return fmt.Errorf("%w: still waiting for %s after %v", ErrOverloaded, waitedFor, d.Timeout)
+}
+
+// ContextErr returns an error that wraps ctx.Err(), or nil if ctx is not done. A cause of ctx appears
+// only in the text. It can be any error, and would otherwise be mistaken for the store's own.
+func ContextErr(ctx context.Context) error {
+	err := ctx.Err()
+	if err == nil {
+		return nil
+	}
+	if cause := context.Cause(ctx); cause != err {
+		return fmt.Errorf("%w (%v)", err, cause)
+	}
+	return err
 }
 
 // RecordWait counts a wait that began at the given time and ends now.

@@ -72,18 +72,17 @@ func TestWait_EndsOnCancelOrClose(t *testing.T) {
 	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{}))
 	put(t, s, newMessage("t", 0, "body"))
-	reason := errors.New("cancelled by the test")
-	ctx, cancel := context.WithCancelCause(t.Context())
+	ctx, cancel := context.WithCancel(t.Context())
 	for i := range 100 { // cancelled waits must not leak
 		cancelled := waitFor(t, s, ctx, fmt.Sprint("unknown", i), 0, 0)
 		defer func() {
-			if err := within(t, cancelled); !errors.Is(err, reason) {
-				t.Errorf("got %v, want the cause of the context", err)
+			if err := within(t, cancelled); !errors.Is(err, context.Canceled) {
+				t.Errorf("got %v, want the error of the context", err)
 			}
 		}()
 	}
 	closing := waitFor(t, s, t.Context(), "t", 0, 1)
-	cancel(reason)
+	cancel()
 	eventually(t, "readers gone", func() bool { readers, _ := partsOf(s).Waiters.Len(); return readers == 1 })
 	if _, n := partsOf(s).Waiters.Len(); n != 1 {
 		t.Errorf("%d queues have wait lists, want 1", n)
@@ -175,6 +174,68 @@ func TestWait_LosesNoWakeUp(t *testing.T) {
 		group.Wait()
 		if err := s.Close(); err != nil {
 			t.Error(err)
+		}
+	}
+}
+
+// In emqx/emqx#16961, a consumer of deleted messages spun on a CPU.
+func TestWait_SleepsAtTheNextOfADeletedTopic(t *testing.T) {
+	s := openUnaudited(t, scratch(t), small(Options{}), "the log has records of a deleted topic")
+	put(t, s, newMessage("t", 0, "deleted"))
+	noErrors(t, s.DeleteTopic("t"))
+	r, err := tryGet(s, "t", 0, 0, 1, nil)
+	if err != nil || r.Next != 1 {
+		t.Fatalf("got the next offset %d and %v, want 1", r.Next, err)
+	}
+	done := waitFor(t, s, t.Context(), "t", 0, r.Next)
+	put(t, s, newMessage("t", 0, "new"))
+	noErrors(t, within(t, done))
+}
+
+// A loop of Wait and Get must end even if it never catches up.
+func TestWait_EndsWithItsContextDuringABacklog(t *testing.T) {
+	s := openStore(t, scratch(t), small(Options{}))
+	put(t, s, newMessage("t", 0, "body"))
+	dispatched(t, s)
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := s.Wait(ctx, "t", 0, 0); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v, want the error of the context", err)
+	}
+}
+
+// An errgroup cancels its context with the error of another goroutine, which may be of any store.
+func TestContext_CauseIsNotTakenForAnErrorOfTheStore(t *testing.T) {
+	s := openStore(t, scratch(t), small(Options{}))
+	for _, cause := range []error{&CorruptionError{Reason: errors.New("elsewhere")}, ErrClosing} {
+		ctx, cancel := context.WithCancelCause(t.Context())
+		cancel(cause)
+		_, putErr := s.PutContext(ctx, newMessage("t", 0, "body"))
+		errs := []error{putErr, s.Wait(ctx, "t", 0, 0)}
+		for _, err := range s.Follow(ctx, "t", 0, 0) {
+			if errs = append(errs, err); len(errs) > 3 {
+				t.Fatalf("Follow continues after %v", err)
+			}
+		}
+		for _, err := range errs {
+			if !errors.Is(err, context.Canceled) || errors.Is(err, cause) {
+				t.Errorf("got %v, want only the error of the context", err)
+			}
+		}
+	}
+}
+
+func TestWaitAndFollow_RejectAQueueThatCannotExist(t *testing.T) {
+	s := openStore(t, scratch(t), small(Options{}))
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	defer cancel()
+	for _, q := range []QueueName{{Topic: ""}, {Topic: "sensors/#"}, {Topic: text("long", 300)}, {Topic: "t", ID: -1}} {
+		errs := []error{s.Wait(ctx, q.Topic, q.ID, 0)}
+		for _, err := range s.Follow(ctx, q.Topic, q.ID, 0) {
+			errs = append(errs, err)
+		}
+		if len(errs) != 2 || !errors.Is(errs[0], ErrInvalidArgument) || !errors.Is(errs[1], ErrInvalidArgument) {
+			t.Errorf("%+v: got %v, want ErrInvalidArgument twice", q, errs)
 		}
 	}
 }
