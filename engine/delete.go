@@ -71,8 +71,8 @@ func (s *Store) DeleteOldest(limit int64) (start int64, err error) {
 //
 // Putting a message to the topic later creates its queue again. Queue offsets continue where they
 // left off, so that no offset is used twice. This holds as long as the store stays open or the
-// commit log still reaches back to the deletion. Otherwise they restart at 0, so a consumer should
-// check its saved offset as README.md shows.
+// commit log still reaches back to the deletion. Otherwise they may restart at 0, so a consumer
+// should check its saved offset as README.md shows.
 //
 // The error is [ErrIllegalMessage] for a system topic, or [ErrClosing]. If files
 // cannot be removed, DeleteTopic returns that error and may be called again; the store also retries

@@ -18,7 +18,7 @@ type position struct {
 	savedAt time.Time
 }
 
-// resume checks the saved offset, which is 0 at first. Call it before the producers start.
+// resume checks the saved offset, which is 0 at first. Call it after every Open, before any put.
 func resume(store *engine.Store, saved int64, write func(int64) error) (*position, error) {
 	if _, end := store.QueueBounds("orders", 0); saved > end {
 		saved = 0 // the topic was deleted, so all of its messages will be new

@@ -54,7 +54,8 @@ const queryGroupSize = 16
 // single query never returns a message twice.
 //
 // Every match in the index is checked against the message itself, so a hash collision never returns
-// a wrong message. Deleted messages are skipped.
+// a wrong message. Messages that retention has deleted are skipped. Those of a deleted topic are
+// found until then.
 //
 // If a possible match or a part of the index is corrupt, the error is a [*CorruptionError] for the
 // first such place, and r holds all intact matches that were found. Use them to skip the
