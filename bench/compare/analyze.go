@@ -151,6 +151,11 @@ func (t *Table) compareConfigs() {
 		}
 	}
 	t.Comparison = newComparison(t.Study, t.Disk, sides)
+	if len(sides) > 1 && t.HasSeveralSteps() && !t.HasRateSearch() {
+		for _, load := range t.Disk.Steps {
+			t.ByStep = append(t.ByStep, compareAt(load, t.Study, t.Disk, sides))
+		}
+	}
 }
 
 // newComparison compares the latencies of sides from one study, under a load that they all reached.
@@ -160,11 +165,25 @@ func newComparison(study result.Study, d result.Disk, sides []Side) *Comparison 
 	if !ok {
 		return nil
 	}
+	return compareAt(load, study, d, sides)
+}
+
+// compareAt compares the latencies of sides from one study under a load. Each side must have runs.
+func compareAt(load result.Load, study result.Study, d result.Disk, sides []Side) *Comparison {
 	var runs []*result.Run
 	for _, s := range sides {
 		runs = append(runs, s.runs...)
 	}
 	c := &Comparison{Load: load, Workload: study.Workload, Disk: d, MemoryLimitBytes: lowestMemoryLimit(runs), Paired: true}
+	for _, config := range study.Configs {
+		if w := config.Workload; w != nil { // keep only the sizes that are sure to hold for all sides
+			c.MemoryLimitBytes = 0
+			c.Workload.RecordBytes = 0
+			if w.FileBytes != study.Workload.FileBytes {
+				c.Workload.FileBytes = 0
+			}
+		}
+	}
 	c.evaluate(sides, statisticsWith(study.ExtraMetrics...))
 	return c
 }

@@ -55,11 +55,11 @@ type Cell struct {
 	Count       int64
 	Unmeasured  bool          // the metric cannot be observed from outside this store
 	Unsupported bool          // the store does not have the operation
-	Value       time.Duration // median of the runs
+	Value       time.Duration // median of the runs, or the largest value for a maximum
 	// Lateness is that of the side, if it is more than half of a response time, and otherwise 0.
 	Lateness time.Duration
 	// Ratio divides the value by that of the baseline, so below 1 is faster. Ratio and Verdict are
-	// nil and empty for the baseline, and if no runs can be compared.
+	// nil and empty for the baseline, for a maximum, and if no runs can be compared.
 	Ratio   *Ratio
 	Verdict Verdict
 }
@@ -113,7 +113,7 @@ func (c *Comparison) newRow(statistic Statistic) LatencyRow {
 	row := LatencyRow{Statistic: statistic}
 	for i, side := range c.Sides {
 		cell := side.newCell(c.Load, statistic)
-		if i > 0 {
+		if i > 0 && !statistic.IsMax() {
 			cell.Ratio, cell.Verdict = c.compareLatency(side, statistic)
 		}
 		row.Cells = append(row.Cells, cell)
@@ -129,6 +129,9 @@ func (s Side) newCell(load result.Load, statistic Statistic) Cell {
 		return Cell{Unmeasured: s.unmeasured(statistic.Metric), Unsupported: !s.Supports(statistic.Metric)}
 	}
 	cell := Cell{Count: count, Value: median(samples)}
+	if statistic.IsMax() {
+		cell.Value = s.longestAt(load, statistic.Metric).Length
+	}
 	// A response time includes the generator's delay in sending the request. Report that delay if
 	// it is more than half of the value.
 	if statistic.IsResponseTime() && 2*s.Lateness > cell.Value {
@@ -143,7 +146,7 @@ func (s Side) newCell(load result.Load, statistic Statistic) Cell {
 func Extremes(rows []LatencyRow, side int, estimates bool) (gain, loss *LatencyRow) {
 	for _, row := range rows {
 		cell := row.Cells[side]
-		if cell.Ratio == nil || cell.Ratio.Bound == Unknown || !row.getsVerdict() {
+		if cell.Ratio == nil || cell.Ratio.Bound == Unknown {
 			continue
 		}
 		ratio := cell.Ratio.Value

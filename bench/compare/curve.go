@@ -6,6 +6,7 @@ import (
 
 	"commitlab/bench/compare/internal/stat"
 	"commitlab/bench/result"
+	"commitlab/bench/result/hist"
 )
 
 // A CurvePoint is one percentile of a metric in the runs of a side.
@@ -64,6 +65,16 @@ func (c *Comparison) Curve(side int, m result.Metric) (curve []CurvePoint) {
 	last := &curve[len(curve)-1]
 	last.Value = last.Highest
 	return curve
+}
+
+// Distribution returns the values of a metric in all runs of a side together. It is empty if the
+// runs have no latency logs.
+func (c *Comparison) Distribution(side int, m result.Metric) *hist.Dist {
+	sum := new(hist.Dist)
+	for _, run := range c.Sides[side].runs {
+		sum.Add(run.MergedDist(stepIndex(run, c.Load), m))
+	}
+	return sum
 }
 
 // Values returns every value of a metric in the runs of a side, in nanoseconds. ok is false if there

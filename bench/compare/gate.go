@@ -17,8 +17,8 @@ var (
 )
 
 // A Gate fails a comparison whose runs are clearly worse, by a factor above 1 + Percent/100. It uses
-// the ratios of the single runs, not the quotient of the medians that a report shows. A missing
-// verdict is never a pass.
+// the ratios of the single runs, not the quotient of the medians that a report shows. It needs at
+// least one verdict, and only a percentile with too few values may have none.
 type Gate struct{ Percent float64 }
 
 // CheckPlan returns an error that wraps ErrUndecided if a study could not give verdicts.
@@ -145,7 +145,7 @@ func (f *Findings) checkLatencies(c *Comparison) {
 			f.addUndecided(c.label(side), "appends failed, so it did less work")
 		}
 		for _, row := range c.Rows {
-			if row.getsVerdict() {
+			if !row.IsMax() {
 				// The metric is empty if logs are compared by tag, which leaves a leading space.
 				statistic := strings.TrimSpace(fmt.Sprintf("%s p%v", row.Metric, row.Percentile))
 				f.checkCell(c.label(side)+", "+statistic, row.Cells[0], row.Cells[i])
@@ -186,11 +186,13 @@ func (s Side) highestSustained() (rate float64) {
 }
 
 // checkCell records the outcome for one latency of one side. A latency that a store cannot provide,
-// or that neither side measured, is only a caveat.
+// that neither side measured, or that has too few values, is only a caveat.
 func (f *Findings) checkCell(name string, baseline, cell Cell) {
 	switch {
 	case baseline.unavailable() || cell.unavailable() || baseline.Count+cell.Count == 0:
 		f.Caveats = append(f.Caveats, name+": not compared")
+	case cell.Verdict == TooFewValues:
+		f.Caveats = append(f.Caveats, name+": too few values")
 	case cell.Verdict == UnequalSpeed:
 		f.addUndecided("the machine's speed differed", "measure both sides in one study")
 	case cell.Ratio == nil:

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,13 +19,17 @@ import (
 // Untagged is the name given to log lines that have no tag.
 const Untagged = "untagged"
 
-// A log is the selected part of an interval log. It is one run, whose intervals are merged because
-// they are not independent samples.
+// readableFormats ends the error for an input that is not a log.
+const readableFormats = "any tool can be compared through a text file with one latency per line"
+
+// A log is the selected part of an interval log, or a list of latencies. It is one run, because its
+// intervals are not independent samples.
 type log struct {
 	result.LogHeader
 	path             string
-	tagPrefix        string                // such as "tuned/" in the directory of that configuration
-	valuesByTag      map[string]*hist.Dist // none is empty
+	tagPrefix        string                       // such as "tuned/" in the directory of that configuration
+	intervalsByTag   map[string][]result.Interval // none is empty; times count from the first
+	count            int64                        // of all values
 	resolution       hist.Resolution
 	missingTechnique bool // see Table.missedRequiredFeature; set in the first log of a source
 }
@@ -65,7 +70,7 @@ func (s *Sources) readLogs(source Source) (logs []log, err error) {
 		case l.Partial:
 			s.addNote("%s is left out, because its run has not finished.", path)
 			s.missingData = append(s.missingData, path+": partial")
-		case len(l.valuesByTag) == 0:
+		case l.count == 0:
 			s.addNote("%s has no values to compare.", path)
 			s.missingData = append(s.missingData, path+": no values")
 		default:
@@ -86,17 +91,18 @@ func noLogsError(source Source, files []string) error {
 			source.Path, filepath.Join(source.Path, "runs"))
 	}
 	if wrongKind := textfile.WrongKindError(source.Path, textfile.IntervalLog); wrongKind != nil {
-		return wrongKind // says what the path is instead
+		return fmt.Errorf("%w; %s", wrongKind, readableFormats)
 	}
 	timeSuffix := ""
 	if source.From > 0 || source.To > 0 {
 		timeSuffix = " in the selected time"
 	}
-	return fmt.Errorf("%w: %s has no HdrHistogram log with values%s", ErrNothing, source.Path, timeSuffix)
+	return fmt.Errorf("%w: %s has no HdrHistogram log with values%s; %s",
+		ErrNothing, source.Path, timeSuffix, readableFormats)
 }
 
 // logFiles returns path itself if it is a file. For a directory, it returns the logs directly in
-// it, and the latency.hlog of each subdirectory.
+// it, and the latency.hlog of each subdirectory. If there are none, it returns the lists of latencies.
 func logFiles(path string) (files []string, err error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -109,13 +115,37 @@ func logFiles(path string) (files []string, err error) {
 	if err != nil {
 		return nil, err
 	}
+	var others []string
 	for _, e := range entries {
 		entryPath := filepath.Join(path, e.Name())
 		runLog := filepath.Join(entryPath, result.LogFile)
-		if isLogName(entryPath) {
+		if isLog(entryPath) {
 			files = append(files, entryPath)
 		} else if _, err := os.Stat(runLog); err == nil {
 			files = append(files, runLog)
+		} else if !e.IsDir() && !strings.HasPrefix(e.Name(), ".") {
+			others = append(others, entryPath)
+		}
+	}
+	if len(files) == 0 {
+		return listFiles(others)
+	}
+	return files, nil
+}
+
+// listFiles returns the files of a directory if they are lists of latencies, and nothing if none is.
+// A mixture is an error, because a list has no header that distinguishes it from other numbers, such
+// as a process ID.
+func listFiles(files []string) ([]string, error) {
+	isList := func(path string) bool { return textfile.KindOf(path) == textfile.LatencyList }
+	first := slices.IndexFunc(files, isList)
+	if first < 0 {
+		return nil, nil
+	}
+	for _, path := range files {
+		if !isList(path) || filepath.Ext(path) != filepath.Ext(files[first]) {
+			return nil, fmt.Errorf("%s is not a list of latencies like %s; all files of such a directory "+
+				"must have one latency per line, and the same extension", path, files[first])
 		}
 	}
 	return files, nil
@@ -129,33 +159,44 @@ func benchmarkLogs(dir string) (files []string, err error) {
 		return nil, err
 	}
 	for _, name := range names {
-		if isLogName(name) {
-			files = append(files, filepath.Join(dir, name))
+		if path := filepath.Join(dir, name); isLog(path) {
+			files = append(files, path)
 		}
 	}
 	return files, nil
 }
 
-func isLogName(name string) bool { return strings.HasSuffix(strings.TrimSuffix(name, ".gz"), ".hlog") }
+// isLog reports whether a file is an interval log. The name counts too, so that an empty or corrupt
+// log is reported.
+func isLog(path string) bool {
+	return strings.HasSuffix(strings.TrimSuffix(path, ".gz"), ".hlog") || textfile.KindOf(path) == textfile.IntervalLog
+}
 
-// readLog reads one log and merges the intervals of each tag, within the time that the source
-// selects. An incomplete last line is skipped with a note, unless it is the only interval.
+// readLog reads one log or list, within the time that the source selects. An incomplete last line
+// of a log is skipped with a note, unless it is the only interval.
 func (s *Sources) readLog(path string, source Source) (log, error) {
 	text, err := textfile.ReadFile(path)
 	if err != nil {
 		return log{}, err
 	}
-	l := log{LogHeader: result.ReadLogHeader(text), path: path, valuesByTag: map[string]*hist.Dist{}}
+	l := log{LogHeader: result.ReadLogHeader(text), path: path, intervalsByTag: map[string][]result.Interval{}}
 	if l.InNanoseconds { // the unit that the log declares overrides the user's
 		source.Unit = time.Nanosecond
 	}
+	source.Unit = cmp.Or(source.Unit, time.Nanosecond)
+	kind := textfile.KindOfText(text)
+	if kind == textfile.LatencyList {
+		err := l.addList(text, source)
+		return l, err
+	}
 	var firstStart *time.Duration // nil until an interval has been read
-	err = result.ScanLog(text, cmp.Or(source.Unit, time.Nanosecond), func(line result.LogLine) error {
+	err = result.ScanLog(text, source.Unit, func(line result.LogLine) error {
 		if firstStart == nil {
-			firstStart = &line.Start
+			firstStart = new(line.Start)
 		}
-		elapsed := max(line.Start-*firstStart, 0) // a later line may start before the first
-		if !source.selects(elapsed) || line.Values.Count() == 0 {
+		line.Start = max(line.Start-*firstStart, 0) // a later line may start before the first
+		line.End = max(line.End-*firstStart, line.Start)
+		if !source.selects(line.Start) || line.Values.Count() == 0 {
 			return nil
 		}
 		return l.add(line)
@@ -164,28 +205,43 @@ func (s *Sources) readLog(path string, source Source) (log, error) {
 		s.addNote("The last line of %s is incomplete, so that interval is missing.", path)
 		s.missingData = append(s.missingData, path+": incomplete")
 	} else if err != nil {
-		if wrongKind := textfile.WrongKindError(path, textfile.IntervalLog); wrongKind != nil {
-			return l, wrongKind // says what the file is instead
+		err = fmt.Errorf("read %s as an HdrHistogram interval log: %w", path, err)
+		if kind != textfile.IntervalLog {
+			err = fmt.Errorf("%w; %s", cmp.Or(textfile.WrongKindError(path, textfile.IntervalLog), err), readableFormats)
 		}
-		return l, fmt.Errorf("read %s as an HdrHistogram interval log: %w", path, err)
-	}
-	for tag, sum := range l.valuesByTag {
-		l.valuesByTag[tag] = sum.Clone() // a clone uses less memory
+		return l, err
 	}
 	return l, nil
 }
 
-// add merges the values of a line into those of its tag. It fails if the tag then has too many
-// values. The log keeps the coarsest resolution of its lines.
-func (l *log) add(line result.LogLine) error {
-	tag := cmp.Or(line.Tag, Untagged)
-	if l.valuesByTag[tag] == nil {
-		l.valuesByTag[tag] = new(hist.Dist)
+// addList adds the values of a list of latencies.
+func (l *log) addList(text []byte, source Source) error {
+	if source.From != 0 || source.To != 0 {
+		return fmt.Errorf("%s is a list of latencies, which has no times; omit --from and --to", l.path)
 	}
-	l.valuesByTag[tag].Add(line.Values)
-	if l.valuesByTag[tag].Count() > hist.MaxCount {
+	line, err := result.ParseList(text, source.Unit)
+	if err != nil {
+		return fmt.Errorf("read %s as a list of latencies, whose unit --unit sets: %w", l.path, err)
+	}
+	line.Values = line.Values.Clone() // a clone uses less memory
+	return l.add(line)
+}
+
+// keptIntervals is the number of intervals to which a long log is reduced. A plot shows fewer.
+const keptIntervals = 500
+
+// add adds a line to the intervals of its tag. It fails if the log then has too many values. The
+// log keeps the coarsest resolution of its lines.
+func (l *log) add(line result.LogLine) error {
+	if l.count += line.Values.Count(); l.count > hist.MaxCount {
 		return fmt.Errorf("got more than %d values", hist.MaxCount)
 	}
+	tag := cmp.Or(line.Tag, Untagged)
+	intervals := append(l.intervalsByTag[tag], result.Interval{Start: line.Start, End: line.End, Values: line.Values})
+	if len(intervals)%(4*keptIntervals) == 0 {
+		intervals = result.Coarsen(intervals, line.Start/keptIntervals+1)
+	}
+	l.intervalsByTag[tag] = intervals
 	l.resolution = l.resolution.Coarser(line.Resolution)
 	return nil
 }

@@ -2,6 +2,7 @@ package compare
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -61,19 +62,11 @@ func (s *Sources) compareTags(sources []Source, logsBySource [][]log) error {
 	return s.compareMatching(groups, byTag, s.addTagComparison)
 }
 
-// addTagComparison adds the comparison of one tag, given its group in each source. Only the p99
-// keeps its verdict. The error is always nil; compareMatching requires this signature.
+// addTagComparison adds the comparison of one tag, given its group in each source. The error is
+// always nil; compareMatching requires this signature.
 func (s *Sources) addTagComparison(subject string, matched []group) error {
 	c := &Comparison{Subject: subject}
 	c.evaluate(sidesOf(matched), tagStatistics)
-	for _, row := range c.Rows {
-		if row.getsVerdict() {
-			continue
-		}
-		for i := range row.Cells {
-			row.Cells[i].Verdict = ""
-		}
-	}
 	s.Comparisons = append(s.Comparisons, c)
 	return nil
 }
@@ -104,28 +97,30 @@ func (l log) asRun() (*result.Run, error) {
 		return nil, fmt.Errorf("%w: %s is from an earlier version and does not record its loads, "+
 			"which may differ from those of the other logs; "+
 			"compare the result directories, or choose a step with --tag, such as %s",
-			ErrNothing, l.path, sortedKeys(l.valuesByTag)[0])
+			ErrNothing, l.path, sortedKeys(l.intervalsByTag)[0])
 	}
-	run := &result.Run{Steps: l.Steps}
-	for tag, values := range l.valuesByTag {
+	run := &result.Run{Config: filepath.Base(l.path), Steps: l.Steps}
+	for tag, intervals := range l.intervalsByTag {
 		step, metric, err := result.ParseTag(tag)
 		if err != nil || step >= len(run.Steps) {
 			return nil, fmt.Errorf("read %s: got the tag %q, "+
 				"want one of its %d steps and a metric, such as step1.append", l.path, tag, len(run.Steps))
 		}
-		addValues(run, step, metric, values)
+		addIntervals(run, step, metric, intervals)
 	}
 	return run, nil
 }
 
-// addValues stores the values of a metric in a step of run, both as the step's summary and as a
-// single interval that holds them all.
-func addValues(run *result.Run, step int, m result.Metric, values *hist.Dist) {
+// addIntervals stores the intervals of a metric in a step of run, together with their summary.
+func addIntervals(run *result.Run, step int, m result.Metric, intervals []result.Interval) {
+	for _, in := range intervals {
+		in.Step, in.Metric = step, m
+		run.Intervals = append(run.Intervals, in)
+	}
 	if run.Steps[step].Latency == nil {
 		run.Steps[step].Latency = map[result.Metric]result.Summary{}
 	}
-	run.Steps[step].Latency[m] = result.Summarize(values)
-	run.Intervals = append(run.Intervals, result.Interval{Step: step, Metric: m, Values: values})
+	run.Steps[step].Latency[m] = result.Summarize(run.MergedDist(step, m))
 }
 
 // groupByTag converts the logs of a source to one group of runs for each tag, or only for
@@ -142,9 +137,9 @@ func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error
 	for _, l := range logs {
 		logsPerPrefix[l.tagPrefix]++
 		s.noteAssumptions(source, l)
-		for tag, values := range l.valuesByTag {
-			run := &result.Run{Steps: []result.Step{{MetObjective: true}}}
-			addValues(run, 0, tagMetric, values)
+		for tag, intervals := range l.intervalsByTag {
+			run := &result.Run{Config: filepath.Base(l.path), Steps: []result.Step{{MetObjective: true}}}
+			addIntervals(run, 0, tagMetric, intervals)
 			tag = l.tagPrefix + tag
 			prefixByTag[tag] = l.tagPrefix
 			g := groups[tag]

@@ -42,6 +42,21 @@ func (s Side) longestAt(load result.Load, m result.Metric) (longest Stall) {
 	return longest
 }
 
+// WorstRun returns the run of a side that has the longest operation of a metric, in any step. It
+// returns nil if no run has values over time. A run from a log has no Block, and its Config is the
+// name of its file.
+func (c *Comparison) WorstRun(side int, m result.Metric) (worst *result.Run) {
+	longestNs := int64(-1)
+	for _, run := range c.Sides[side].runs {
+		for _, in := range run.Intervals {
+			if in.Metric == m && in.End > 0 && in.Values.Count() > 0 && in.Values.Max() > longestNs {
+				worst, longestNs = run, in.Values.Max()
+			}
+		}
+	}
+	return worst
+}
+
 // TimeOfMax returns the middle of the interval that holds a step's longest operation. It returns 0
 // if the run has no intervals of that step and metric.
 func TimeOfMax(run *result.Run, step int, m result.Metric) (at time.Duration) {

@@ -74,7 +74,8 @@ func (t *Table) noteReadAhead() {
 	}
 	var names []string
 	for _, row := range t.Rows {
-		wasteful := filter(row.Runs, func(r RunRate) bool { return readFarTooMuch(t.Study.Workload, &r.Run.Steps[0]) })
+		w := t.Study.WorkloadOf(row.Config)
+		wasteful := filter(row.Runs, func(r RunRate) bool { return readFarTooMuch(w, &r.Run.Steps[0]) })
 		if 2*len(wasteful) > len(row.Runs) {
 			names = append(names, row.Config)
 		}

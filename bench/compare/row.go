@@ -24,6 +24,8 @@ type Row struct {
 	Ratio      *Ratio     `json:"ratio,omitempty"`
 	Verdict    Verdict    `json:"verdict,omitempty"`
 	Bottleneck Bottleneck `json:"limit,omitzero"`
+	// DiskRateLimit is like that of the Table, for the workload of this configuration.
+	DiskRateLimit float64 `json:"-"`
 	// DiskRatio and DiskVerdict compare the highest rate with that of the same configuration on the
 	// study's first disk.
 	DiskRatio   *Ratio  `json:"disk_ratio,omitempty"`
@@ -108,6 +110,7 @@ func (l Latency) TooFewValuesFor(percent float64) bool {
 // newRow evaluates the valid runs of one configuration, without comparing them with others.
 func (t *Table) newRow(config string, allRuns []*result.Run) Row {
 	row := Row{Config: config, objective: t.Study.Objective, missingTechnique: t.missedRequiredFeature(config)}
+	row.DiskRateLimit = diskRateLimit(t.Disk, t.Study.WorkloadOf(config))
 	var rates []Rate
 	var knees []knee
 	for _, run := range allRuns {

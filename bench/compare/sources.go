@@ -1,13 +1,10 @@
 package compare
 
 import (
-	"bytes"
-	"cmp"
-	"encoding/json"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -18,7 +15,7 @@ import (
 // A Source is one side of a comparison of things that were measured separately.
 type Source struct {
 	// Path is a result, the directory of a configuration or run within one, an HdrHistogram
-	// interval log, or a directory in which each log is one run.
+	// interval log, a list of latencies, or a directory in which each of those is one run.
 	Path string
 
 	// Unit is that of the values in the logs of other tools. Without it, nanoseconds are assumed.
@@ -40,7 +37,8 @@ func (s Source) selects(start time.Duration) bool {
 type Sources struct {
 	Names, Paths []string // of each source; the names are those of the sides
 	// Differences lists the conditions in which a source differs from the first, one sentence each.
-	Differences []string
+	// MinorDifferences does the same for the facts of a machine that rarely change a latency.
+	Differences, MinorDifferences []string
 	// SpeedChanges lists the sources that ran on an evidently faster or slower machine than the first.
 	// They get no verdicts.
 	SpeedChanges []SpeedChange
@@ -91,18 +89,43 @@ func Compare(sources ...Source) (*Sources, error) {
 	return s, s.compareResults()
 }
 
-// distinctNames returns the base names of paths, or letters if those are equal or too long for a
-// table. The names omit the extension of a log.
-func distinctNames(paths []string) (names []string) {
+// distinctNames returns a name for each path. It prefers the name of a whole result's study, and the
+// base name of anything else. It falls back on letters if the names are equal or too long for a table.
+func distinctNames(paths []string) []string {
 	const maxNameLength = 24
-	for _, path := range paths {
-		name, _, _ := strings.Cut(filepath.Base(path), ".hlog") // also removes ".hlog.gz"
-		if len(name) > maxNameLength || slices.Contains(names, name) {
-			return letterNames(len(paths))
+	studyOrBase := func(path string) string {
+		if result.IsWhole(path) {
+			return studyName(path)
 		}
-		names = append(names, name)
+		return baseName(path)
 	}
-	return names
+	for _, nameOf := range []func(path string) string{studyOrBase, baseName, studyName} {
+		var names []string
+		for _, path := range paths {
+			if name := nameOf(path); name != "" && len(name) <= maxNameLength {
+				names = result.AppendNew(names, name)
+			}
+		}
+		if len(names) == len(paths) {
+			return names
+		}
+	}
+	return letterNames(len(paths))
+}
+
+// baseName returns the last element of a path, without the extension of a log or a list.
+func baseName(path string) string { return logExtension.ReplaceAllString(filepath.Base(path), "") }
+
+var logExtension = regexp.MustCompile(`\.(hlog|hdr|log|txt)(\.gz)?$`)
+
+// studyName returns the name of the study to which a path belongs, or "" if there is none.
+func studyName(path string) string {
+	root, _, ok := result.Locate(path)
+	if !ok {
+		return ""
+	}
+	study, _ := result.ReadStudy(root) // reading the runs reports an error
+	return study.Name
 }
 
 // letterNames returns n names: A to Z, then AA, BB and so on.
@@ -256,64 +279,4 @@ func (s Side) describeLoads() string {
 	}
 	return fmt.Sprintf("%s appends/s with a catch-up of %s MB/s",
 		strings.Join(distinctByFrequency(appendRates), ", "), strings.Join(distinctByFrequency(catchUpRates), ", "))
-}
-
-// addDifferences adds the conditions in which a group of the i-th source differs from the baseline.
-func (s *Sources) addDifferences(i int, baseline, other group) {
-	add := func(what, inBaseline, inOther string) {
-		sentence := fmt.Sprintf("%s: %s in %s, %s in %s",
-			what, cmp.Or(inBaseline, "none"), s.Names[0], cmp.Or(inOther, "none"), s.Names[i])
-		s.Differences = result.AppendNew(s.Differences, sentence)
-	}
-	baselineConditions, otherConditions := baseline.conditions(), other.conditions()
-	allConditions := maps.Clone(baselineConditions)
-	maps.Copy(allConditions, otherConditions)
-	for _, name := range sortedKeys(allConditions) {
-		if baselineConditions[name] != otherConditions[name] {
-			add(name, baselineConditions[name], otherConditions[name])
-		}
-	}
-	for _, d := range baseline.table.Study.Machine.Diff(other.table.Study.Machine) {
-		add(d.Fact, d.A, d.B)
-	}
-}
-
-// conditions returns the settings of g's study that can affect a latency, by name. It leaves out
-// the store, the machine and the rates.
-func (g group) conditions() map[string]string {
-	t := g.table
-	settings := map[string]string{
-		"pressure":      t.Study.Pressure,
-		"disk":          t.Disk.String(),
-		"step duration": t.Disk.Steps[0].Duration.String(),
-	}
-	settings["timing of requests"] = "a fixed grid (before version 0.6)"
-	if t.Study.Schedule == result.RandomSchedule {
-		settings["timing of requests"] = "random instants"
-	}
-	if lowestMemoryLimit(g.runs) != 0 {
-		settings["memory limit"] = "by a cgroup"
-		if g.runs[0].LimitedByEviction {
-			settings["memory limit"] = "by eviction"
-		}
-	}
-	maps.Copy(settings, workloadSettings(t.Study.Workload))
-	return settings
-}
-
-// workloadSettings returns the fields of a workload's definition as text, under keys such as
-// "workload queues". It leaves out the fields that only describe the workload or set its steps.
-func workloadSettings(w result.Workload) map[string]string {
-	var fields map[string]json.RawMessage
-	_ = json.Unmarshal(w.Definition, &fields) // a missing definition gives no settings
-	for _, ignored := range []string{"name", "notes", "rate", "peak", "steps", "duration"} {
-		delete(fields, ignored)
-	}
-	settings := map[string]string{}
-	for name, value := range fields {
-		var text bytes.Buffer
-		_ = json.Compact(&text, value) // cannot fail, because Unmarshal has validated the value
-		settings["workload "+name] = strings.ReplaceAll(text.String(), `"`, "")
-	}
-	return settings
 }

@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"errors"
 	"os"
 	"path/filepath"
@@ -14,7 +15,7 @@ import (
 // saved writes a result and returns its directory.
 func saved(t *testing.T, r *result.Result) string {
 	t.Helper()
-	r.Study.Name = "test"
+	r.Study.Name = cmp.Or(r.Study.Name, "test")
 	dir, err := result.Create(t.TempDir(), r.Study)
 	if err != nil {
 		t.Fatal(err)

@@ -1,7 +1,6 @@
 package compare
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -21,9 +20,9 @@ const maxSpeedRatio = 1.2
 
 // sameGeneratorWork reports whether the generator had the same work per message in both groups.
 func (g group) sameGeneratorWork(other group) bool {
-	a, b := g.table.Study, other.table.Study
-	return g.runs[0].Store.Name == other.runs[0].Store.Name && a.Pressure == b.Pressure && a.Schedule == b.Schedule &&
-		g.table.Disk.Name == other.table.Disk.Name && maps.Equal(workloadSettings(a.Workload), workloadSettings(b.Workload))
+	return g.runs[0].Store.Name == other.runs[0].Store.Name && g.table.Study.Schedule == other.table.Study.Schedule &&
+		g.table.Disk.Name == other.table.Disk.Name && g.pressure() == other.pressure() &&
+		len(g.workload().Diff(other.workload())) == 0
 }
 
 // checkSpeed adds a source to s.SpeedChanges if the runs of c show such a change.

@@ -69,9 +69,5 @@ func statisticsWith(metrics ...result.Metric) []Statistic {
 // MinValues returns how many values an estimate needs.
 func (s Statistic) MinValues() int64 { return hist.MinValues(s.Percentile) }
 
-// getsVerdict reports whether a comparison of s has a verdict. All of the lab's own metrics do.
-// When logs are compared by tag, only the p99 does, which keeps false verdicts rare.
-func (s Statistic) getsVerdict() bool {
-	isLabMetric := s.Metric != tagMetric
-	return isLabMetric || s.Percentile == 99
-}
+// IsMax reports whether s is the largest value of all runs. A single value gets no verdict.
+func (s Statistic) IsMax() bool { return s.Percentile == 100 }

@@ -75,11 +75,11 @@ var PressureKinds = []Kind{
 	},
 }
 
-// ParsePressure parses a list such as "held-readers=8,page-writer=200MB/s", which may be empty. The
-// error lists all invalid items.
+// ParsePressure parses a list such as "held-readers=8,page-writer=200MB/s", which may be empty or
+// "none". The error lists all invalid items.
 func ParsePressure(text string) (Pressure, error) {
 	var p Pressure
-	if strings.TrimSpace(text) == "" {
+	if text = strings.TrimSpace(text); text == "" || text == "none" {
 		return p, nil
 	}
 	var seen []string

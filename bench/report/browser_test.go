@@ -16,6 +16,7 @@ import (
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 
+	"commitlab/bench/compare"
 	"commitlab/bench/result"
 )
 
@@ -36,11 +37,17 @@ func TestHTML_RendersInBrowser(t *testing.T) {
 	for name, r := range map[string]*result.Result{
 		"quick": oneLoad(9, threeStores...), "study": synthetic(6, threeStores...), "troubled": troubled(),
 		"disks": withDisk(synthetic(2, threeStores...)), "eight": oneLoad(6, eightStores()...), "long": long,
-		"production": production,
+		"production": production, "two": oneLoad(6, threeStores[:2]...),
 	} {
 		pages[name] = filepath.Join(t.TempDir(), PageFile)
 		must(t, WriteHTML(pages[name], analyze(t, r)))
 	}
+	logs, err := compare.Compare(
+		compare.Source{Path: "../../cmd/report/testdata/hlog/untagged.hlog"},
+		compare.Source{Path: "../../cmd/report/testdata/hlog/tagged.hlog", Tag: "READ-st"})
+	must(t, err)
+	pages["logs"] = filepath.Join(t.TempDir(), PageFile)
+	must(t, WriteSourcesHTML(pages["logs"], logs))
 	for name, traced := range map[string][]Traced{"traced": tracedRuns(), "watched": {watchedBroker()}} {
 		dir := t.TempDir()
 		must(t, SaveStalls(dir, name, traced))

@@ -21,7 +21,7 @@ func studyConclusion(tables []*compare.Table) (paragraphs []string) {
 			}
 		}
 	}
-	return append(paragraphs, latencyConclusion(compare.Comparisons(tables))...)
+	return append(paragraphs, latencyConclusion(compare.Comparisons(tables), tables[0].HasSeveralSteps())...)
 }
 
 // rateConclusion gives the highest rates on a disk. Without those, a configuration that ran alone can
@@ -51,8 +51,11 @@ func rateConclusion(t *compare.Table) []string {
 	return []string{withDiskName(strings.Join(parts, ", "), t) + "."}
 }
 
+// withoutRate is a value for the last argument of latencyConclusion.
+const withoutRate = false
+
 // latencyConclusion returns a paragraph for each side that is compared with a baseline.
-func latencyConclusion(comparisons []*compare.Comparison) (paragraphs []string) {
+func latencyConclusion(comparisons []*compare.Comparison, withRate bool) (paragraphs []string) {
 	for _, c := range comparisons {
 		for side := 1; side < len(c.Sides); side++ {
 			name := versus(c, side) + c.Disk.LabelSuffix()
@@ -60,6 +63,9 @@ func latencyConclusion(comparisons []*compare.Comparison) (paragraphs []string) 
 				name = subjectOf(c) + " on " + name
 			} else if len(comparisons) > 1 {
 				name = joinNonEmpty(subjectOf(c), name)
+			}
+			if withRate {
+				name += " at " + formatRate(c.Load.Offered)
 			}
 			paragraphs = append(paragraphs, name+": "+sideConclusion(c, side))
 		}
@@ -99,7 +105,7 @@ func sideConclusion(c *compare.Comparison, side int) string {
 	forClient := gainAndLoss(client, side, estimates, clientPhrase)
 	switch {
 	case c.ByTag():
-		return text + cmp.Or(inStore, nothing+" in the p99") + "."
+		return text + cmp.Or(inStore, nothing) + "." + unprovenLoss(store, side, estimates)
 	case inStore == "" && forClient == "":
 		return text + nothing + "."
 	case inStore == "" || forClient != "" && len(c.Sides) > maxDetailedSides:
@@ -116,6 +122,17 @@ func sideConclusion(c *compare.Comparison, side int) string {
 		text += " Nothing is clearly slower."
 	}
 	return text
+}
+
+// unprovenLoss returns a sentence if a percentile has too few values for a verdict, but looks at least
+// twice as slow. It returns "" if the conclusion already gives the estimates.
+func unprovenLoss(rows []compare.LatencyRow, side int, estimates bool) string {
+	for _, row := range rows {
+		if v := row.Cells[side]; !estimates && v.Verdict == compare.TooFewValues && v.Ratio.Value >= 2 {
+			return " With too few values for a verdict, " + storePhrase(row.Statistic, latencyScale.formatEstimate(v.Ratio)) + "."
+		}
+	}
+	return ""
 }
 
 // gainAndLoss describes the largest gain and the largest loss among the rows. It returns "" if there

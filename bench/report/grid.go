@@ -194,6 +194,26 @@ func (g *grid) split(width int) (parts []*grid) {
 	return append(parts, g.selectColumns(partColumns))
 }
 
+// stacked returns a grid in which each verdict is a second line of its value, which saves half of the
+// columns.
+func (g *grid) stacked() *grid {
+	var valueColumns []int
+	groups := g.columnGroups()
+	for _, group := range groups {
+		valueColumns = append(valueColumns, group[0])
+	}
+	stacked := g.selectColumns(valueColumns)
+	for i, row := range g.Rows {
+		for j, group := range groups {
+			if verdict := row[group[len(group)-1]]; len(group) > 1 && verdict.Text != "" {
+				stacked.Rows[i][j].Text += "\n" + verdict.Text
+				stacked.Rows[i][j].Class = verdict.Class
+			}
+		}
+	}
+	return stacked
+}
+
 // selectColumns returns a grid with the columns that have the given indexes.
 func (g *grid) selectColumns(indexes []int) *grid {
 	part := &grid{Rows: make([][]cell, len(g.Rows)), gap: g.gap}

@@ -26,18 +26,21 @@ var (
 
 	pageTemplate = template.Must(template.New("page").Funcs(template.FuncMap{
 		// SVG escapes its text.
-		"svg":      func(c interface{ SVG() string }) template.HTML { return template.HTML(c.SVG()) },
+		"svg":      func(c panel) template.HTML { return template.HTML(c.SVG()) },
 		"cellText": cellHTML,
 		"css":      func() template.CSS { return template.CSS(chart.CSS + pageCSS) },
 	}).Parse(pageHTML))
 )
 
-// cellHTML escapes the text of a cell. A confidence interval at its end gets its own element, so
-// that it wraps as a whole.
+// cellHTML escapes the text of a cell. A second line, and a confidence interval at its end, get their
+// own elements.
 func cellHTML(text string) template.HTML {
 	text = template.HTMLEscapeString(text)
 	if verdict, interval, ok := strings.Cut(text, " ["); ok && strings.HasSuffix(interval, "]") {
 		text = verdict + ` <span class="interval">[` + interval + "</span>"
+	}
+	if value, verdict, ok := strings.Cut(text, "\n"); ok {
+		text = `<span class="value">` + value + `</span> <span class="verdict">` + verdict + "</span>"
 	}
 	return template.HTML(text)
 }
@@ -45,10 +48,11 @@ func cellHTML(text string) template.HTML {
 // A page holds what page.html shows.
 type page struct {
 	Name       string
-	Conclusion []string // follows the title
-	Before     []string // the conditions, which follow the conclusion
+	Caveats    []string // follow the title
+	Conclusion []string
+	Configs    []fact   // follow the conclusion
+	Before     []string // the conditions, which follow the configurations
 	Warnings   []string // follow the first table
-	Configs    []fact   // follow the first table
 	Latencies  []latencySection
 	Disks      []diskSection
 	Partial    []partialSection
@@ -60,51 +64,92 @@ type page struct {
 type latencySection struct {
 	Title, Method string
 	Factors       []chart.Factors
-	Grids         []*grid // the parts of one table
+	Grid          *grid
 	Legend        []fact
 	Notes         []string
 	Plots         []figure
 }
 
-// A figure is a chart with its caption.
+// A figure is a set of charts with their legend and caption. One without panels is not shown.
 type figure struct {
-	chart.Figure
-	Caption string
+	Title, Caption string
+	Legend         []chart.Key
+	Panels         []panel
+}
+
+// A panel is any chart.
+type panel interface{ SVG() string }
+
+func asPanels[T panel](charts []T) (panels []panel) {
+	for _, c := range charts {
+		panels = append(panels, c)
+	}
+	return panels
 }
 
 // A diskSection holds the part of a page that is repeated for each disk.
 type diskSection struct {
 	On       string // names the disk after a heading
 	Rates    *ratesSection
-	Time     []*chart.Timeline
 	Details  []detail
 	RunNotes []string
 }
 
 // A ratesSection shows the steps and any highest rates on one disk.
 type ratesSection struct {
-	Question, Disk string
-	Answer         *grid
-	Figure         figure
-	Peak, Evidence []string
+	Question, Disk    string
+	Answer, Latencies *grid
+	Figure            figure
+	Peak, Evidence    []string
 }
 
 func (p *page) addLatencies(c *compare.Comparison, colors map[string]string) {
-	var figures []figure
-	for _, f := range latencyFigures(c, colors) {
-		figures = append(figures, figure{f, latencyCaption})
-	}
-	const pageColumns = 160 // about as many characters as fit across the page
 	g := latencyGrid(c, showIntervals)
 	p.Latencies = append(p.Latencies, latencySection{
 		Title:   bindUnitsToNumbers(latencyTitle(c)),
 		Method:  howCompared(c),
 		Factors: factorCharts(c, colors),
-		Grids:   g.split(pageColumns),
+		Grid:    g.stacked(),
 		Legend:  g.Legend(),
 		Notes:   latencyNotes(c),
-		Plots:   figures,
+		Plots:   append(distributionFigures(c, colors), timeFigures(c, colors)...),
 	})
+}
+
+// distributionFigures returns the histograms of a comparison, and then its percentile plots.
+func distributionFigures(c *compare.Comparison, colors map[string]string) []figure {
+	store, client := storeAndClientRows(c)
+	figures := []figure{
+		{Title: "Histograms " + storeHeading, Caption: histogramCaption, Panels: asPanels(histograms(c, store, colors))},
+		{Title: "Histograms " + clientHeading, Caption: histogramCaption, Panels: asPanels(histograms(c, client, colors))},
+	}
+	for _, f := range latencyFigures(c, colors) {
+		if c.ByTag() { // each kind of chart has only one panel, so they share a figure
+			panels := append(figures[0].Panels, asPanels(f.Panels)...)
+			return []figure{{"Histogram and percentiles", histogramCaption + " " + latencyCaption, f.Legend, panels}}
+		}
+		figures = append(figures, figure{"Percentiles " + strings.ToLower(f.Title), latencyCaption, f.Legend, asPanels(f.Panels)})
+	}
+	return figures
+}
+
+// timeFigures returns the heat maps of a comparison. Each metric has its own figure, unless there is
+// only one side.
+func timeFigures(c *compare.Comparison, colors map[string]string) (figures []figure) {
+	caption := heatMapCaption
+	if !c.ByTag() {
+		caption += " Appends and lookups include queueing."
+	}
+	together := figure{Title: "Latency over time", Caption: caption}
+	for _, m := range heatMapMetrics(c) {
+		panels := heatMaps(c, m, colors)
+		if len(c.Sides) == 1 || c.ByTag() {
+			together.Panels = append(together.Panels, panels...)
+		} else {
+			figures = append(figures, figure{Title: metricTitles[m] + " over time", Caption: caption, Panels: panels})
+		}
+	}
+	return append(figures, together)
 }
 
 // WriteHTML writes the report as one page that needs no other file. If that fails, an existing file
@@ -134,9 +179,6 @@ func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) err
 		}
 		s := diskSection{On: diskSuffix(t), Details: details(t), RunNotes: t.RunNotes}
 		s.Details = slices.DeleteFunc(s.Details, func(d detail) bool { return len(d.Grid.Rows) == 0 })
-		if !t.WithoutLogs {
-			s.Time = worstTimelines(t)
-		}
 		if t.HasSeveralSteps() {
 			s.Rates = newRatesSection(t)
 		}
@@ -150,12 +192,13 @@ func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) err
 // which steps met the objective. Its chart is omitted without valid runs and their latency logs.
 func newRatesSection(t *compare.Table) *ratesSection {
 	s := &ratesSection{
-		Question: bindUnitsToNumbers(ratesTitle(t)),
-		Disk:     diskTitle(t),
-		Answer:   stepOutcomesGrid(t),
-		Figure:   figure{Caption: ratesCaption},
-		Peak:     peakComparisons(t),
-		Evidence: describeBottlenecks(t),
+		Question:  bindUnitsToNumbers(ratesTitle(t)),
+		Disk:      diskTitle(t),
+		Answer:    stepOutcomesGrid(t),
+		Latencies: latenciesByRateGrid(t, showIntervals),
+		Figure:    figure{Caption: ratesCaption},
+		Peak:      peakComparisons(t),
+		Evidence:  describeBottlenecks(t),
 	}
 	if t.HasRateSearch() {
 		s.Answer = highestRatesGrid(t, showIntervals)
@@ -163,7 +206,8 @@ func newRatesSection(t *compare.Table) *ratesSection {
 	}
 	hasRuns := slices.ContainsFunc(t.Rows, func(row compare.Row) bool { return len(row.Runs) > 0 })
 	if hasRuns && !t.WithoutLogs {
-		s.Figure.Figure = loadFigure(t)
+		f := loadFigure(t)
+		s.Figure.Legend, s.Figure.Panels = f.Legend, asPanels(f.Panels)
 	}
 	return s
 }

@@ -251,5 +251,5 @@ func howCompared(c *compare.Comparison) string {
 	if !slices.ContainsFunc(c.Sides, func(s compare.Side) bool { return s.RunCount > 1 }) {
 		return ""
 	}
-	return "Each percentile is the median of the runs."
+	return "Each percentile is the median of the runs. A maximum is the largest value of all runs."
 }

@@ -71,13 +71,10 @@ func hasInterval(r *compare.Ratio, v compare.Verdict) bool {
 
 // whyNoVerdict explains why a ratio is shown only as an estimate.
 func whyNoVerdict(v compare.Verdict) string {
-	switch v {
-	case compare.TooFewRuns, compare.TooFewValues:
-		return fmt.Sprintf("a verdict needs %d runs of each, with enough values", compare.MinRuns)
-	case compare.UnequalSpeed:
+	if v == compare.UnequalSpeed {
 		return "the machine's speed differed"
 	}
-	return "logs get a verdict for the p99 alone"
+	return fmt.Sprintf("a verdict needs %d runs of each, with enough values", compare.MinRuns)
 }
 
 // formatEstimate formats a ratio with its bound, such as "at least 2.2× higher".

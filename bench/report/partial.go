@@ -30,16 +30,20 @@ func (out Terminal) Partial(w io.Writer, runs []*result.Run) error {
 type partialSection struct {
 	Title, Note string
 	Grid        *grid
-	Time        *chart.Timeline
+	Time        figure
 }
 
 func partialSections(runs []*result.Run) (sections []partialSection) {
 	for _, run := range runs {
-		timeline := newTimeline(run)
-		timeline.Title = fmt.Sprintf("%s, run %d: partial", Shorten(run.Config, 24), run.Block)
-		timeline.Class = colorsOf([]string{run.Config})[run.Config]
-		chart.AlignTimelines(timeline) // sets the scales, which even a single timeline needs
-		sections = append(sections, partialSection{partialTitle(run), partialNote(run), partialGrid(run), timeline})
+		overTime := figure{Caption: heatMapCaption}
+		for _, m := range compare.Operations {
+			if h := newHeatMap(run, m); len(h.Slices) > 0 {
+				h.Title, h.Class = metricTitles[m], colorsOf([]string{run.Config})[run.Config]
+				chart.AlignHeatMaps(h)
+				overTime.Panels = append(overTime.Panels, h)
+			}
+		}
+		sections = append(sections, partialSection{partialTitle(run), partialNote(run), partialGrid(run), overTime})
 	}
 	return sections
 }

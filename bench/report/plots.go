@@ -144,7 +144,8 @@ func percentilePlot(c *compare.Comparison, m result.Metric, colors map[string]st
 }
 
 func plotTitle(c *compare.Comparison, m result.Metric) string {
-	return cmp.Or(metricTitles[m], Shorten(subjectOf(c), 40), "Latency") // another tool's log has no metric
+	// Another tool's log has no metric.
+	return cmp.Or(metricTitles[m], metricName(m), Shorten(subjectOf(c), 40), "Latency")
 }
 
 // dotPlot draws a dot for each value of a metric, in a column for each side. ok is false unless the
@@ -178,7 +179,9 @@ func factorCharts(c *compare.Comparison, colors map[string]string) (panels []cha
 				panel.Rows = append(panel.Rows, chart.Factor{Name: heading, IsHeading: true})
 			}
 			for _, row := range rows {
-				panel.Rows = append(panel.Rows, factorOf(rowName(c, row.Statistic), row.Cells[side]))
+				if !row.IsMax() {
+					panel.Rows = append(panel.Rows, factorOf(rowName(c, row.Statistic), row.Cells[side]))
+				}
 			}
 		}
 		add(storeHeading, store)

@@ -46,7 +46,7 @@ func highestRatesGrid(t *compare.Table, withIntervals bool) *grid {
 			cells = append(cells, rateScale.ratioCell(row.Ratio, row.Verdict, withIntervals))
 		}
 		if hasDiskLimit {
-			cells = append(cells, cell{Text: formatShareOf(row.HighestRate, t.DiskRateLimit)})
+			cells = append(cells, cell{Text: formatShareOf(row.HighestRate, row.DiskRateLimit)})
 		}
 		if comparesDisks {
 			cells = append(cells, rateScale.ratioCell(row.DiskRatio, row.DiskVerdict, withIntervals))
@@ -68,8 +68,45 @@ func stepOutcomesGrid(t *compare.Table) *grid {
 	})
 }
 
+// latenciesByRateGrid has a line with a client's latencies for each rate and configuration. It returns
+// nil unless several configurations ran at several fixed rates.
+func latenciesByRateGrid(t *compare.Table, withIntervals bool) *grid {
+	if len(t.ByStep) == 0 {
+		return nil
+	}
+	_, columns := storeAndClientRows(t.ByStep[0])
+	columns = slices.DeleteFunc(columns, compare.LatencyRow.IsSubset)
+	names := []string{"offered", unnamedColumn} // the second has the configuration
+	for _, column := range columns {
+		names = append(names, metricName(column.Metric), unnamedColumn)
+	}
+	g := newGrid(names...)
+	for _, c := range t.ByStep {
+		for i, side := range c.Sides {
+			if side.RunCount == 0 {
+				continue
+			}
+			cells := g.addRow(formatOffered(t, c.Load), sideName(side))[2:]
+			for j, column := range columns {
+				if row := c.Row(column.Metric); row.Cells != nil {
+					v := row.Cells[i]
+					cells[2*j].Text = formatLatency(row.Statistic, v)
+					cells[2*j+1] = latencyScale.ratioCell(v.Ratio, v.Verdict, withIntervals)
+					cells[2*j+1].Text = arrows.Replace(cells[2*j+1].Text)
+				}
+			}
+		}
+	}
+	return g
+}
+
+const byRateTitle = "A client's p99 at each rate: ↓ faster, ↑ slower"
+
 // formatShareOf formats a rate as a percentage of another.
 func formatShareOf(r compare.Rate, whole float64) string {
+	if whole == 0 {
+		return chart.NoData
+	}
 	share := r.Value / whole
 	switch r.Bound {
 	case compare.AtLeast:

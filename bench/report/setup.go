@@ -47,32 +47,14 @@ func describeMachine(tables []*compare.Table) string {
 	}
 	parts := []string{cpus, memory}
 	if slices.ContainsFunc(tables, func(t *compare.Table) bool { return t.Disk.Model == nil }) {
-		parts = append(parts, describeFileSystem(m.Dir))
+		parts = append(parts, m.Dir.Summary())
 	}
 	return "Machine: " + joinNonEmpty(parts...)
 }
 
-// describeFileSystem returns words such as "ext4 with discard, no journal, read-ahead 512 KiB".
-func describeFileSystem(v host.Volume) string {
-	text := v.FileSystem
-	if text == "" || v.InMemory() {
-		return text
-	}
-	if v.Discards() {
-		text += " with discard"
-	}
-	if v.Journal == "no" {
-		text += ", no journal"
-	}
-	if v.Device == "" { // as on overlayfs
-		return text + ", read-ahead unknown"
-	}
-	return text + ", read-ahead " + human.Size(v.ReadAheadKiB<<10)
-}
-
 // describeVolume lists what is known of a disk and its file system.
 func describeVolume(v host.Volume) string {
-	return joinNonEmpty(v.Device, v.DeviceModel, describeFileSystem(v), v.MountOptions)
+	return joinNonEmpty(v.Device, v.DeviceModel, v.Summary(), v.MountOptions)
 }
 
 // describeLength says how long the steps of a run last, such as "2.5 s long" or
@@ -101,11 +83,27 @@ func describeLength(t *compare.Table) string {
 // describeConfigs returns a short description of each configuration for the legend.
 func describeConfigs(tables []*compare.Table) (descriptions []fact) {
 	for _, c := range tables[0].Study.Configs {
-		if text := describeConfig(c); text != "" && text != c.Name {
+		text := describeConfig(c)
+		if conditions := ownConditions(&tables[0].Study, c); conditions != "" {
+			text = strings.TrimPrefix(text+"; "+conditions, "; ")
+		}
+		if text != "" && text != c.Name {
 			descriptions = append(descriptions, fact{c.Name, text})
 		}
 	}
 	return descriptions
+}
+
+// ownConditions says in what the workload and the pressure of a configuration differ from the study's.
+func ownConditions(s *result.Study, c result.Config) string {
+	var parts []string
+	for _, d := range s.Workload.Diff(s.WorkloadOf(c.Name)) {
+		parts = append(parts, d.Fact+": "+cmp.Or(d.B, "none"))
+	}
+	if c.Pressure != nil {
+		parts = append(parts, "pressure: "+cmp.Or(*c.Pressure, "none"))
+	}
+	return strings.Join(parts, ", ")
 }
 
 // describeConfig says which store a configuration runs, and which settings it changes. If those are

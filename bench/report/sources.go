@@ -13,15 +13,15 @@ import (
 // for each configuration or tag.
 func (out Terminal) SourcesText(w io.Writer, s *compare.Sources) error {
 	a := &answer{Terminal: out}
-	a.addProse(separationNotes(s)...)
-	a.addProse(latencyConclusion(s.Comparisons)...)
+	a.addProse(append(separationNotes(s), differences(s)...)...)
+	a.addProse(latencyConclusion(s.Comparisons, withoutRate)...)
 	a.addProse(sourceList(s)...)
-	a.addProse(prefixed("differs: ", s.Differences)...)
 	for _, c := range s.Comparisons {
 		notes := a.addLatencies(c)
 		a.addProse(notes...)
 	}
 	a.addProse(prefixed("note: ", s.Notes)...)
+	a.addProse(prefixed("also differs: ", s.MinorDifferences)...)
 	a.addDefinitions(a.legend)
 	a.addProse(howCompared(s.Comparisons[0]))
 	return writeSections(w, a.sections...)
@@ -42,7 +42,7 @@ func SourcesJSON(w io.Writer, s *compare.Sources) error {
 	return writeJSON(w, map[string]any{
 		"names":       s.Names,
 		"paths":       s.Paths,
-		"differences": append([]string{}, s.Differences...), // never null either
+		"differences": append([]string{}, slices.Concat(s.Differences, s.MinorDifferences)...), // never null either
 		"latencies":   latencies,
 		"notes":       append(notes, s.Notes...),
 	})
@@ -53,9 +53,14 @@ func SourcesJSON(w io.Writer, s *compare.Sources) error {
 func WriteSourcesHTML(path string, s *compare.Sources) error {
 	p := page{
 		Name:       "Comparison of " + strings.Join(s.Names, ", "),
-		Before:     slices.Concat(sourceList(s), prefixed("Differs: ", s.Differences)),
+		Caveats:    append(separationNotes(s), differences(s)...),
+		Conclusion: latencyConclusion(s.Comparisons, withoutRate),
+		Before:     sourceList(s),
 		Warnings:   s.Notes,
-		Conclusion: append(separationNotes(s), latencyConclusion(s.Comparisons)...),
+	}
+	for _, d := range s.MinorDifferences {
+		name, values, _ := strings.Cut(d, ": ")
+		p.Facts = append(p.Facts, fact{name, values})
 	}
 	for _, c := range s.Comparisons {
 		p.addLatencies(c, colorsOf(s.Names))
@@ -78,9 +83,19 @@ func separationNotes(s *compare.Sources) (sentences []string) {
 	return sentences
 }
 
+// differences returns a sentence for each condition that differs and can affect a latency.
+func differences(s *compare.Sources) (sentences []string) {
+	for _, d := range s.Differences {
+		sentences = append(sentences, "The "+strings.Replace(d, ": ", " differs: ", 1)+".")
+	}
+	return sentences
+}
+
 func sourceList(s *compare.Sources) (lines []string) {
 	for i, name := range s.Names {
-		lines = append(lines, oneLine(name+": "+s.Paths[i]))
+		if name != s.Paths[i] {
+			lines = append(lines, oneLine(name+": "+s.Paths[i]))
+		}
 	}
 	return lines
 }

@@ -99,6 +99,10 @@ func (a *answer) addRates(t *compare.Table) {
 	} else if t.HasSeveralSteps() && !showStepDetails {
 		a.addTable(stepOutcomesGrid(t))
 	}
+	if g := latenciesByRateGrid(t, a.ShowIntervals); g != nil {
+		a.addProse(byRateTitle)
+		a.addTable(g)
+	}
 	if !showStepDetails {
 		return
 	}

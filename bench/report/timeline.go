@@ -10,32 +10,70 @@ import (
 	"commitlab/bench/result"
 )
 
-// worstTimelines draws the worst run of each configuration over time, on common scales.
-func worstTimelines(t *compare.Table) (timelines []*chart.Timeline) {
-	for _, row := range t.Rows {
-		if len(row.Runs) == 0 {
-			continue
-		}
-		run := row.WorstRun()
-		timeline := newTimeline(run)
-		if len(timeline.Steps) == 0 { // a published result has only merged histograms
-			continue
-		}
-		timeline.Title = fmt.Sprintf("%s, run %d", Shorten(row.Config, 24), run.Block)
-		timeline.Class = configColors(t)[row.Config]
-		timelines = append(timelines, timeline)
+// heatMapMetrics returns the latencies that a page shows over time. A deletion is shown as an event.
+func heatMapMetrics(c *compare.Comparison) []result.Metric {
+	if c.ByTag() {
+		return metricsOf(c.Rows)
 	}
-	chart.AlignTimelines(timelines...)
-	return timelines
+	delivery := result.EndToEnd
+	if c.Row(delivery).Cells == nil { // the workload has no consumer
+		delivery = result.Dispatch
+	}
+	return []result.Metric{result.Append, result.Lookup, delivery}
 }
 
-// newTimeline returns the steps, deletions and rolls of a run, with lanes for its latencies, the
-// machine's counters and the backlog.
-func newTimeline(run *result.Run) *chart.Timeline {
-	t := &chart.Timeline{Steps: stepSpans(run), Deletions: deletionSpans(run)}
-	for _, at := range run.Rolls {
-		t.Rolls = append(t.Rolls, chart.Span{From: at, To: at})
+// heatMaps draws a metric over time for each side, on common scales. Each map shows the run with the
+// longest such operation.
+func heatMaps(c *compare.Comparison, m result.Metric, colors map[string]string) (panels []panel) {
+	var maps []*chart.HeatMap
+	for i, side := range c.Sides {
+		run := c.WorstRun(i, m)
+		if run == nil {
+			continue
+		}
+		h := newHeatMap(run, m)
+		h.Title, h.Class = fmt.Sprintf("%s, run %d", Shorten(sideName(side), 24), run.Block), colors[side.Name]
+		if run.Block == 0 { // a log
+			h.Title = Shorten(sideName(side), 16) + ", " + Shorten(oneLine(run.Config), 14)
+		}
+		if c.ByTag() {
+			h.Events = chart.Events{} // the log has no load
+		} else if len(c.Sides) == 1 {
+			h.Title = fmt.Sprintf("%s, run %d", metricTitles[m], max(run.Block, 1))
+		}
+		maps, panels = append(maps, h), append(panels, h)
 	}
+	chart.AlignHeatMaps(maps...)
+	return panels
+}
+
+// newHeatMap returns the intervals of one metric of a run, without a title.
+func newHeatMap(run *result.Run, m result.Metric) *chart.HeatMap {
+	h := &chart.HeatMap{Events: eventsOf(run)}
+	for _, in := range run.Intervals {
+		if in.Metric == m && in.Values.Count() > 0 {
+			h.Slices = append(h.Slices, chart.Slice{From: in.Start, To: in.End, MaxAt: in.MaxAt(), Values: in.Values})
+		}
+	}
+	return h
+}
+
+const heatMapCaption = "Stronger colors mean more operations, and the ring marks the longest. " +
+	"An operation is drawn where it ended. Each map shows the run with the longest operation."
+
+// eventsOf returns the steps, rolls and deletions of a run.
+func eventsOf(run *result.Run) chart.Events {
+	e := chart.Events{Steps: stepSpans(run), Deletions: deletionSpans(run)}
+	for _, at := range run.Rolls {
+		e.Rolls = append(e.Rolls, chart.Span{From: at, To: at})
+	}
+	return e
+}
+
+// newTimeline returns the events of a traced run, with lanes for its latencies, the machine's counters
+// and the backlog.
+func newTimeline(run *result.Run) *chart.Timeline {
+	t := &chart.Timeline{Events: eventsOf(run)}
 	for _, m := range compare.Operations {
 		t.Lanes = append(t.Lanes, latencyLane(run, m))
 	}
@@ -54,7 +92,7 @@ func stepSpans(run *result.Run) []chart.Span {
 			continue
 		}
 		span := &spans[interval.Step]
-		if span.To == 0 { // the step's first interval
+		if span.To == 0 || interval.Start < span.From {
 			span.From = interval.Start
 			span.Value = run.Steps[interval.Step].Offered
 		}

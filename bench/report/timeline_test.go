@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/bench/compare"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 )
@@ -19,7 +18,7 @@ func addOperations(run *result.Run, m result.Metric, length time.Duration, n int
 	run.Steps[0].Latency[m] = result.Summarize(run.MergedDist(0, m))
 }
 
-// drawnOverTime returns the page in a file from its first timeline to its last.
+// drawnOverTime returns the page in a file from its first heat map to its last.
 func drawnOverTime(t *testing.T, path string) string {
 	page := readFile(t, path)
 	_, drawn, _ := strings.Cut(page[:strings.LastIndex(page, "</svg>")], `class="chart timeline`)
@@ -28,7 +27,7 @@ func drawnOverTime(t *testing.T, path string) string {
 
 func TestHTML_DrawsOnlyTheRunWithTheLongestStall(t *testing.T) {
 	const short, long = 511 * time.Millisecond, 733 * time.Millisecond
-	for _, m := range compare.Operations {
+	for _, m := range []result.Metric{result.Append, result.Lookup, result.EndToEnd} {
 		r := oneLoad(3, threeStores[2])
 		addOperations(r.Runs[0], m, short, 1)
 		addOperations(r.Runs[1], m, long, 1)
@@ -37,19 +36,6 @@ func TestHTML_DrawsOnlyTheRunWithTheLongestStall(t *testing.T) {
 		drawn := drawnOverTime(t, path)
 		if !strings.Contains(drawn, formatDuration(long)) || strings.Contains(drawn, formatDuration(short)) {
 			t.Errorf("%s: want the stall of %v to be drawn, and not that of %v", m, long, short)
-		}
-	}
-}
-
-func TestWorstRun_IsNotDecidedByDeletionsThatAreAlwaysSlow(t *testing.T) {
-	for m, length := range map[result.Metric]time.Duration{result.Lookup: time.Second, result.Destroy: time.Minute} {
-		r := oneLoad(3, threeStores[2])
-		for i, run := range r.Runs {
-			addOperations(run, result.Destroy, time.Duration(5+2*i)*time.Second, 5)
-		}
-		addOperations(r.Runs[1], m, length, 1)
-		if got := analyze(t, r)[0].Rows[0].WorstRun().Block; got != 2 {
-			t.Errorf("run %d is the worst, want run 2 with its stalled %s", got, m)
 		}
 	}
 }

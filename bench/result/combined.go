@@ -104,6 +104,22 @@ func (s *intervalSum) add(in Interval) {
 	s.lineCount++
 }
 
+// Coarsen merges the successive intervals of one metric that start in the same period of the given
+// length. It loses neither a value nor the time of a maximum.
+func Coarsen(intervals []Interval, period time.Duration) (merged []Interval) {
+	sum := intervalSum{Interval: Interval{Values: new(hist.Dist)}}
+	for i, in := range intervals {
+		sum.add(in)
+		if i+1 == len(intervals) || intervals[i+1].Start/period != sum.Start/period {
+			done := sum.Interval
+			done.Metric, done.Values = in.Metric, sum.Values.Clone()
+			merged = append(merged, done)
+			sum.lineCount = 0
+		}
+	}
+	return merged
+}
+
 // cutCombined splits a comment "#Combined: LINES PEAK_NS REST" into its three parts. Any other line
 // is returned whole as rest, with a lineCount of 0.
 func cutCombined(line []byte) (lineCount int, maxAt time.Duration, rest []byte) {

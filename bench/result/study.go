@@ -1,11 +1,14 @@
 package result
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"commitlab/bench/machine/host"
@@ -81,6 +84,22 @@ func (s *Study) ConfigIndex(name string) int {
 	return slices.IndexFunc(s.Configs, func(c Config) bool { return c.Name == name })
 }
 
+// WorkloadOf returns the workload of the configuration with a name.
+func (s *Study) WorkloadOf(name string) Workload {
+	if i := s.ConfigIndex(name); i >= 0 && s.Configs[i].Workload != nil {
+		return *s.Configs[i].Workload
+	}
+	return s.Workload
+}
+
+// PressureOf returns the pressure on the configuration with a name, or "" for none.
+func (s *Study) PressureOf(name string) string {
+	if i := s.ConfigIndex(name); i >= 0 && s.Configs[i].Pressure != nil {
+		return *s.Configs[i].Pressure
+	}
+	return s.Pressure
+}
+
 // DiskIndex returns the index in Disks of the disk of a run, or -1.
 func (s *Study) DiskIndex(r *Run) int {
 	return slices.IndexFunc(s.Disks, func(d Disk) bool { return d.Name == r.Disk })
@@ -106,6 +125,9 @@ type Config struct {
 	// WarmUp and ExtraMemoryBytes are what a Command asked for; see target.Program.
 	WarmUp           time.Duration `json:"warm_up_ns,omitempty"`
 	ExtraMemoryBytes int64         `json:"extra_memory_bytes,omitempty"`
+	// Workload and Pressure, if not nil, replace those of the study. The steps stay the same.
+	Workload *Workload `json:"workload,omitempty"`
+	Pressure *string   `json:"pressure,omitempty"`
 
 	// RequiredFeatures lists the techniques that define the configuration. Without them it gets no
 	// verdict.
@@ -131,6 +153,34 @@ type Workload struct {
 	PeakRate float64 `json:"peak,omitempty"`
 	// Definition is the workload in the form that package workload reads.
 	Definition json.RawMessage `json:"definition"`
+}
+
+// Diff returns the fields in which two workloads differ, sorted by name. It leaves out the fields that
+// only describe a workload or set its steps.
+func (w Workload) Diff(other Workload) (differences []host.Difference) {
+	a, b := w.fields(), other.fields()
+	union := maps.Clone(a)
+	maps.Copy(union, b)
+	for _, name := range slices.Sorted(maps.Keys(union)) {
+		ignored := slices.Contains([]string{"name", "notes", "rate", "peak", "steps", "duration"}, name)
+		if !ignored && a[name] != b[name] {
+			differences = append(differences, host.Difference{Fact: name, A: a[name], B: b[name]})
+		}
+	}
+	return differences
+}
+
+// fields returns the fields of the definition as text.
+func (w Workload) fields() map[string]string {
+	var values map[string]json.RawMessage
+	_ = json.Unmarshal(w.Definition, &values) // a missing definition has no fields
+	fields := map[string]string{}
+	for name, value := range values {
+		var text bytes.Buffer
+		_ = json.Compact(&text, value) // cannot fail, because Unmarshal has validated the value
+		fields[name] = strings.ReplaceAll(text.String(), `"`, "")
+	}
+	return fields
 }
 
 // A Result is a study together with its runs, ordered by block, disk and configuration.

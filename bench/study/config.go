@@ -14,6 +14,7 @@ import (
 
 	"commitlab/bench/internal/configs"
 	"commitlab/bench/internal/rocketmq"
+	"commitlab/bench/machine"
 	"commitlab/bench/result"
 	"commitlab/bench/target"
 	"commitlab/bench/target/enginestore"
@@ -38,6 +39,9 @@ type Config struct {
 	// target.Program.
 	WarmUp      workload.Duration `yaml:"warmUp"`
 	ExtraMemory workload.Bytes    `yaml:"extraMemory"`
+	// Workload changes fields of the study's workload, and Pressure replaces the study's pressure.
+	Workload *workload.Definition `yaml:"workload"`
+	Pressure *string              `yaml:"pressure"`
 
 	repeats string // the name to which SelectConfigs has added a number, if it has
 }
@@ -215,6 +219,23 @@ func (c Config) resolve(w workload.Spec) (resolved result.Config, notes []string
 
 		WarmUp:           time.Duration(c.WarmUp),
 		ExtraMemoryBytes: int64(c.ExtraMemory),
+	}
+	if c.Pressure != nil {
+		pressure, err := machine.ParsePressure(*c.Pressure)
+		if err != nil {
+			return resolved, nil, err
+		}
+		resolved.Pressure = new(pressure.String())
+	}
+	if c.Workload != nil {
+		if w, err = c.Workload.Apply(w); err != nil {
+			return resolved, nil, fmt.Errorf("workload: %w", err)
+		}
+		described, err := describeWorkload(w)
+		if err != nil {
+			return resolved, nil, err
+		}
+		resolved.Workload = &described
 	}
 	if err := c.check(w); err != nil {
 		return resolved, nil, err

@@ -60,17 +60,17 @@ func (r *runner) remainingCost(finished []*result.Run) (total cost) {
 
 // runCost estimates the duration, disk space and memory of one run.
 func (r *runner) runCost(s store, d result.Disk) cost {
-	w := r.workload
+	w := s.workload
 	c := cost{memoryBytes: max(int64(w.Memory), workload.MinMemoryBytes) + s.program.ExtraMemoryBytes}
 	fillRate := assumedFillRate
 	switch {
 	case isRealDisk(d):
 		c.diskBytes = int64(w.DiskBytes())
 	case d.Model.Emulated():
-		c.memoryBytes += r.diskOptions(d).CapacityBytes // the emulator keeps its data in memory
+		c.memoryBytes += r.diskOptions(d, w).CapacityBytes // the emulator keeps its data in memory
 		fillRate = min(fillRate, d.Model.BytesPerSecond)
 	default:
-		c.diskBytes = r.diskOptions(d).CapacityBytes
+		c.diskBytes = r.diskOptions(d, w).CapacityBytes
 	}
 	fillTime := time.Duration(float64(w.LogSize) / fillRate * float64(time.Second))
 	c.duration = assumedOverhead + fillTime + s.program.WarmUp

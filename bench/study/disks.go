@@ -9,6 +9,7 @@ import (
 	"commitlab/bench/generator"
 	"commitlab/bench/machine/disk"
 	"commitlab/bench/result"
+	"commitlab/bench/workload"
 )
 
 // ErrNoDisk means that a prerequisite of a new disk, such as root or FUSE, is missing.
@@ -42,8 +43,8 @@ func isRealDisk(d result.Disk) bool { return d.Model == nil }
 // diskOptions says how to create a disk. It gets the space that the workload needs, and more for an
 // overloaded store, whose deletions fall behind. An emulated disk gets at most 4 GiB more, because it
 // keeps its data in memory.
-func (r *runner) diskOptions(d result.Disk) disk.Options {
-	neededBytes := int64(r.workload.DiskBytes())
+func (r *runner) diskOptions(d result.Disk, w workload.Spec) disk.Options {
+	neededBytes := int64(w.DiskBytes())
 	spareBytes := 1<<30 + neededBytes
 	if d.Model.Emulated() {
 		spareBytes = min(spareBytes, 4<<30)
@@ -59,8 +60,11 @@ func (r *runner) diskOptions(d result.Disk) disk.Options {
 // checkDisks returns an error if a disk of the plan cannot be used on this machine.
 func (r *runner) checkDisks() error {
 	for _, d := range r.plan.Disks {
-		if !isRealDisk(d) {
-			if err := disk.Check(r.diskOptions(d), int64(r.workload.Memory)); err != nil {
+		for _, s := range r.stores {
+			if isRealDisk(d) {
+				break
+			}
+			if err := disk.Check(r.diskOptions(d, s.workload), int64(s.workload.Memory)); err != nil {
 				return fmt.Errorf("%w %s: %w", ErrNoDisk, d, err)
 			}
 		}
@@ -85,7 +89,7 @@ func (r *runner) runOnDisk(
 	}
 	if plan.Program.Address == "" { // not a running broker
 		// If the limit cannot be applied, the user has already been told why.
-		plan.MemoryLimit, plan.Evict, _ = MemoryLimit(r.workload, volume, allCanEvict(r.plan.Configs))
+		plan.MemoryLimit, plan.Evict, _ = MemoryLimit(plan.Workload, volume, allCanEvict(r.plan.Configs))
 	}
 	if isRealDisk(d) {
 		dir, err := newStoreDir(r.Dir)
@@ -105,7 +109,7 @@ func (r *runner) runOnDisk(
 func (r *runner) runOnNewDisk(
 	ctx context.Context, d result.Disk, plan generator.Plan, drive driveFunc,
 ) (*result.Run, error) {
-	mounted, err := disk.Mount(ctx, r.diskOptions(d))
+	mounted, err := disk.Mount(ctx, r.diskOptions(d, plan.Workload))
 	if err != nil {
 		return nil, errors.Join(ctx.Err(), fmt.Errorf("start the disk %s: %w", d, err))
 	}

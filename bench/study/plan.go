@@ -49,7 +49,7 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 	p.Disks, disksErr = parseDisks(s.Disks)
 	p.Notes = slices.Clone(w.Notes)
 	configsErr := s.planConfigs(&p, w)
-	machineErr := s.planMachine(&p, w)
+	machineErr := s.planMachine(&p)
 	checkLocking(&p)
 	return p, errors.Join(workloadErr, disksErr, checkName(s.Name), CheckBlocks(p.Blocks), machineErr,
 		o.Shard.check(p.Blocks), configsErr)
@@ -88,22 +88,47 @@ func describeWorkload(w workload.Spec) (result.Workload, error) {
 // planMachine returns an error if the workload is too large for p.Machine. It also adds warnings to
 // p: if syncs would not be durable, if the disk is too full for a store, and if the memory limit
 // cannot be applied.
-func (s Spec) planMachine(p *result.Study, w workload.Spec) error {
-	facts := p.Machine
-	if !slices.ContainsFunc(p.Disks, isRealDisk) {
-		facts.Dir = host.Volume{} // every run gets a new file system
+func (s Spec) planMachine(p *result.Study) error {
+	facts := machineOfRuns(p)
+	workloads, err := workloadsOf(p)
+	if err != nil {
+		return err
 	}
-	if w.Sync && facts.Dir.InMemory() {
-		const notDurable = "synchronous appends are not durable on %s; choose a directory on a disk with --dir"
-		p.Notes = append(p.Notes, fmt.Sprintf(notDurable, facts.Dir.FileSystem))
+	usedPercent := 0
+	for _, w := range workloads {
+		if w.Sync && facts.Dir.InMemory() {
+			const notDurable = "synchronous appends are not durable on %s; choose a directory on a disk with --dir"
+			p.Notes = result.AppendNew(p.Notes, fmt.Sprintf(notDurable, facts.Dir.FileSystem))
+		}
+		usedPercent = max(usedPercent, facts.Dir.UsedPercent(w.DiskBytes()))
 	}
-	p.Notes = append(p.Notes, fullDiskNotes(p.Configs, facts.Dir.UsedPercent(w.DiskBytes()))...)
-	limitNotApplied, fitErr := checkFit(w, facts, p.Configs)
+	p.Notes = append(p.Notes, fullDiskNotes(p.Configs, usedPercent)...)
+	limitNotApplied, fitErr := checkFit(workloads, facts, p.Configs)
 	startsStores := slices.ContainsFunc(s.Configs, func(c Config) bool { return c.Target == "" })
 	if startsStores { // the memory limit never applies to a running broker
 		p.NotInEffect = limitNotApplied
 	}
 	return fitErr
+}
+
+// machineOfRuns returns the machine of p, without its volume if every run gets a new file system.
+func machineOfRuns(p *result.Study) host.Facts {
+	facts := p.Machine
+	if !slices.ContainsFunc(p.Disks, isRealDisk) {
+		facts.Dir = host.Volume{}
+	}
+	return facts
+}
+
+// workloadsOf returns the workload of each configuration of p.
+func workloadsOf(p *result.Study) ([]workload.Spec, error) {
+	workloads := make([]workload.Spec, len(p.Configs))
+	for i, c := range p.Configs {
+		if err := json.Unmarshal(p.WorkloadOf(c.Name).Definition, &workloads[i]); err != nil {
+			return nil, fmt.Errorf("the workload of %s: %w", c.Name, err)
+		}
+	}
+	return workloads, nil
 }
 
 // fullDiskNotes warns of the stores that behave differently on a disk with the given usage, however
@@ -148,10 +173,14 @@ func (s Spec) planConfigs(p *result.Study, w workload.Spec) error {
 
 // checkFit returns an error if a workload is too large for a machine. If the machine cannot apply
 // the workload's memory limit, missing says why.
-func checkFit(w workload.Spec, facts host.Facts, configs []result.Config) (missing []result.Shortfall, err error) {
-	limit, _, missing := MemoryLimit(w, facts.Dir, allCanEvict(configs))
-	w.Memory = workload.Bytes(limit) // check only the limit that will be in effect
-	return missing, w.CheckFits(facts)
+func checkFit(workloads []workload.Spec, facts host.Facts, configs []result.Config) (missing []result.Shortfall, err error) {
+	for _, w := range workloads {
+		limit, _, notApplied := MemoryLimit(w, facts.Dir, allCanEvict(configs))
+		missing = result.AppendNew(missing, notApplied...)
+		w.Memory = workload.Bytes(limit) // check only the limit that will be in effect
+		err = cmp.Or(err, w.CheckFits(facts))
+	}
+	return missing, err
 }
 
 // adaptPlanToMachine prepares the plan of an earlier study for the machine that facts describes. It
@@ -159,15 +188,11 @@ func checkFit(w workload.Spec, facts host.Facts, configs []result.Config) (missi
 func adaptPlanToMachine(p result.Study, facts host.Facts) (result.Study, error) {
 	p.Machine = facts
 	p.Schedule = result.RandomSchedule
-	var w workload.Spec
-	err := json.Unmarshal(p.Workload.Definition, &w)
+	workloads, err := workloadsOf(&p)
 	if err != nil {
 		return p, err
 	}
-	if !slices.ContainsFunc(p.Disks, isRealDisk) {
-		facts.Dir = host.Volume{} // every run gets a new file system
-	}
-	p.NotInEffect, err = checkFit(w, facts, p.Configs) // replaces those of the earlier machine
+	p.NotInEffect, err = checkFit(workloads, machineOfRuns(&p), p.Configs) // replaces those of the earlier machine
 	checkLocking(&p)
 	return p, err
 }

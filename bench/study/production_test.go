@@ -25,8 +25,8 @@ func runnerOn(t *testing.T, study, disk string) *runner {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range r.plan.Configs {
-		r.stores = append(r.stores, store{name: c.Name})
+	if err := r.decodeStores(); err != nil {
+		t.Fatal(err)
 	}
 	return r
 }

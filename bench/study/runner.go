@@ -28,9 +28,8 @@ const logFile = "store.log"
 type runner struct {
 	Options
 	plan     result.Study
-	workload workload.Spec    // decoded from plan
-	pressure machine.Pressure // decoded from plan
-	stores   []store          // in the order of plan.Configs
+	workload workload.Spec // decoded from plan; it sets the steps
+	stores   []store       // in the order of plan.Configs
 
 	progress        Progress
 	forecast        forecast
@@ -41,6 +40,8 @@ type runner struct {
 // A store is a configuration that is ready to run.
 type store struct {
 	name           string
+	workload       workload.Spec
+	pressure       machine.Pressure
 	program        target.Program
 	unavailableErr error // why it cannot run on this machine, or nil
 }
@@ -59,18 +60,19 @@ func (s store) label(run *result.Run, d result.Disk, block int) {
 // and checks the disks. It then shows the plan's notes to the user.
 func newRunner(ctx context.Context, plan result.Study, o Options) (*runner, error) {
 	r := &runner{Options: o, plan: plan}
-	var pressureErr, shardErr error
+	var shardErr error
 	workloadErr := json.Unmarshal(plan.Workload.Definition, &r.workload)
-	r.pressure, pressureErr = machine.ParsePressure(plan.Pressure)
 	r.Shard, shardErr = ParseShard(plan.Shard)
-	if err := errors.Join(workloadErr, pressureErr, shardErr, CheckBlocks(plan.Blocks)); err != nil {
+	if err := errors.Join(workloadErr, r.decodeStores(), shardErr, CheckBlocks(plan.Blocks)); err != nil {
 		return nil, InputError{fmt.Errorf("the plan of study %s: %w", plan.Name, err)}
 	}
 	if len(r.schedule()) == 0 {
 		return nil, InputError{fmt.Errorf("the plan of study %s has no runs", plan.Name)}
 	}
-	if err := r.checkStaleCache(); err != nil {
-		return nil, InputError{fmt.Errorf("pressure stale-cache fills the memory of the store's cgroup, but %w", err)}
+	for _, s := range r.stores {
+		if err := r.checkStaleCache(s); err != nil {
+			return nil, InputError{fmt.Errorf("pressure stale-cache fills the memory of the store's cgroup, but %w", err)}
+		}
 	}
 	if o.CheckPlan != nil {
 		if err := o.CheckPlan(plan); err != nil {
@@ -96,12 +98,28 @@ func newRunner(ctx context.Context, plan result.Study, o Options) (*runner, erro
 	return r, nil
 }
 
-// prepareStores builds the program of each configuration, and fills r.stores. It fails if a
+// decodeStores fills r.stores with the workload and the pressure of each configuration.
+func (r *runner) decodeStores() error {
+	workloads, err := workloadsOf(&r.plan)
+	if err != nil {
+		return err
+	}
+	for i, c := range r.plan.Configs {
+		pressure, err := machine.ParsePressure(r.plan.PressureOf(c.Name))
+		if err != nil {
+			return err
+		}
+		r.stores = append(r.stores, store{name: c.Name, workload: workloads[i], pressure: pressure})
+	}
+	return nil
+}
+
+// prepareStores builds the program of each configuration, and completes r.stores. It fails if a
 // configuration is invalid, or if no store can run on this machine. If only some stores cannot run,
 // it tells the user.
 func (r *runner) prepareStores(ctx context.Context) error {
 	var invalidErrs, unavailableErrs []error
-	for _, c := range r.plan.Configs {
+	for i, c := range r.plan.Configs {
 		base, _ := findBase(c.Base) // Program reports an unknown base below
 		if len(r.Profiles) > 0 && base.kind != engineStore {
 			return InputError{fmt.Errorf("configuration %s: only this module's engine can be profiled", c.Name)}
@@ -110,17 +128,16 @@ func (r *runner) prepareStores(ctx context.Context) error {
 			r.setActivity(c.Name, "building, which takes about a minute the first time")
 		}
 		program, err := Program(ctx, r.Executable, c)
-		s := store{name: c.Name, program: program}
+		r.stores[i].program = program
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case errors.Is(err, target.ErrUnavailable):
-			s.unavailableErr = err
+			r.stores[i].unavailableErr = err
 			unavailableErrs = append(unavailableErrs, fmt.Errorf("%s: %w", c.Name, err))
 		case err != nil:
 			invalidErrs = append(invalidErrs, fmt.Errorf("configuration %s: %w", c.Name, err))
 		}
-		r.stores = append(r.stores, s)
 	}
 	if len(invalidErrs) > 0 {
 		return InputError{errors.Join(invalidErrs...)}
@@ -319,10 +336,10 @@ func (r *runner) execute(ctx context.Context, s store, d result.Disk, block int,
 
 	began := time.Now()
 	plan := generator.Plan{
-		Workload:  r.workload,
+		Workload:  s.workload,
 		Seed:      r.plan.Seed + uint64(block), // all runs of a block get the same messages
 		Program:   s.program,
-		Pressure:  r.pressure,
+		Pressure:  s.pressure,
 		Objective: r.plan.Objective,
 		Steps:     d.Steps,
 		Progress:  func(doing string) { r.setActivity(name, doing) },

@@ -43,13 +43,13 @@ func MemoryLimit(w workload.Spec, v host.Volume, canEvict bool) (limit int64, ev
 	return int64(w.Memory), noCgroup != nil, nil
 }
 
-// checkStaleCache returns an error if the plan asks for a stale cache, and the stores will have no
+// checkStaleCache returns an error if a store is to start with a stale cache, and will have no
 // cgroup. The pages would then fill the memory of the whole machine.
-func (r *runner) checkStaleCache() error {
-	if !r.pressure.StaleCache {
+func (r *runner) checkStaleCache(s store) error {
+	if !s.pressure.StaleCache {
 		return nil
 	}
-	if r.workload.Memory == 0 {
+	if s.workload.Memory == 0 {
 		return errors.New("the workload has no memory limit; set one with --memory")
 	}
 	if v := r.plan.Machine.Dir; v.InMemory() && slices.ContainsFunc(r.plan.Disks, isRealDisk) {
@@ -87,7 +87,13 @@ func requiredTechniques(c result.Config) []string {
 // unless that would leave nothing to compare.
 func checkLocking(p *result.Study) {
 	needsLock := func(c result.Config) bool { return slices.Contains(c.RequiredFeatures, enginestore.MemoryLock) }
-	lockDenied := shortfallsIn(machine.CanLock(p.Workload.FileBytes))
+	var fileBytes int64
+	for _, c := range p.Configs {
+		if needsLock(c) {
+			fileBytes = max(fileBytes, p.WorkloadOf(c.Name).FileBytes)
+		}
+	}
+	lockDenied := shortfallsIn(machine.CanLock(fileBytes))
 	if lockDenied == nil || !slices.ContainsFunc(p.Configs, needsLock) {
 		return
 	}

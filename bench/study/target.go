@@ -28,8 +28,8 @@ func (c Config) checkTarget() error {
 		return fmt.Errorf("target: got %q, want HOST:PORT, such as 127.0.0.1:10911", c.Target)
 	}
 	startsStore := c.Base != "" || c.Conf != "" || len(c.Command) > 0
-	if startsStore || len(c.Set) > 0 {
-		return errors.New("target cannot be combined with base, conf, command or set, " +
+	if startsStore || len(c.Set) > 0 || c.Workload != nil {
+		return errors.New("target cannot be combined with base, conf, command, set or workload, " +
 			"because the lab does not change a running broker")
 	}
 	return nil
@@ -44,7 +44,7 @@ func (r *runner) confirmBrokerLoad() error {
 		switch {
 		case c.Target == "": // not a running broker
 			continue
-		case r.plan.Pressure != "" || hasOtherDisks:
+		case r.plan.PressureOf(c.Name) != "" || hasOtherDisks:
 			return InputError{fmt.Errorf(
 				"configuration %s: a running broker cannot be given pressure or another disk", c.Name)}
 		case r.ConfirmLoad == nil:

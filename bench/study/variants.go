@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"commitlab/bench/machine"
 )
 
 // Vary applies settings of the form KEY=VALUE or KEY=a,b,c to the last configuration. It replaces
@@ -33,6 +35,33 @@ func (s *Spec) Vary(settings []string) error {
 		variants = combined
 	}
 	s.Configs = slices.Concat(s.Configs[:last], variants)
+	return nil
+}
+
+// SetPressure sets the pressure of s if there is one text. With several, it replaces the only
+// configuration of s with a copy for each pressure.
+func (s *Spec) SetPressure(texts []string) (err error) {
+	if len(texts) == 1 {
+		s.Pressure, err = machine.ParsePressure(texts[0])
+		return err
+	}
+	if len(s.Configs) != 1 {
+		return fmt.Errorf("to compare pressures, choose one configuration with --config; got %d", len(s.Configs))
+	}
+	var variants []Config
+	for _, text := range texts {
+		pressure, err := machine.ParsePressure(text)
+		if err != nil {
+			return err
+		}
+		c := s.Configs[0]
+		if pressure != (machine.Pressure{}) {
+			c = c.renamed(safeName(c.Name + "+" + strings.NewReplacer("/s", "", ",", "+").Replace(text)))
+		}
+		c.Pressure = &text
+		variants = append(variants, c)
+	}
+	s.Configs, s.Pressure = variants, machine.Pressure{}
 	return nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"commitlab/bench/target"
@@ -75,6 +76,43 @@ func TestBuiltinName_AlwaysMeansItsSettings(t *testing.T) {
 	} {
 		if _, err := resolvedProgram(t, c); err == nil {
 			t.Errorf("%+v was accepted", c)
+		}
+	}
+}
+
+func TestConfig_BringsItsOwnWorkloadAndPressure(t *testing.T) {
+	r := &runner{plan: planOf(t, writeFiles(t, map[string]string{"study.yaml": `
+workload: quick
+rate: 5k
+pressure: cpu-hog=1
+configs:
+  - {name: tuned}
+  - {name: durable, base: tuned, workload: {sync: true, topics: 32}, pressure: none}
+`}), "ext4")}
+	if err := r.decodeStores(); err != nil {
+		t.Fatal(err)
+	}
+	first, second := r.stores[0], r.stores[1]
+	if w := first.workload; w.Sync || w.Producers != 1 || w.Groups[0].Topics != 16 || first.pressure.CPUHogs != 1 {
+		t.Errorf("the first configuration has changed: %+v", first)
+	}
+	// The producers and the topics of the first group were defaults, which follow the changed fields.
+	w := second.workload
+	if !w.Sync || w.Producers != workload.SyncProducers || w.Groups[0].Topics != 32 || w.Groups[1].Topics != 4 ||
+		w.LookupRate != first.workload.LookupRate || second.pressure.CPUHogs != 0 {
+		t.Errorf("got %+v", second)
+	}
+}
+
+func TestConfig_CannotChangeTheRates(t *testing.T) {
+	for _, fields := range []string{"rate: 1k", "lookups: 0", "catchUp: 1MB/s", "duration: 1s", "groups: []", "base: small"} {
+		s, err := parse([]byte("{workload: quick, rate: 5k, configs: [{name: tuned, workload: {"+fields+"}}]}"), ".")
+		if err != nil {
+			t.Fatal(err)
+		}
+		name, _, _ := strings.Cut(fields, ":")
+		if _, _, err := s.Configs[0].resolve(s.Workload); err == nil || !strings.Contains(err.Error(), name) {
+			t.Errorf("%s: got %v", fields, err)
 		}
 	}
 }

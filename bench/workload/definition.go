@@ -1,6 +1,11 @@
 package workload
 
-import "fmt"
+import (
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+)
 
 // A Definition is a workload as YAML gives it: the fields of a [Spec], and optionally a "base".
 // That is the name or path of the workload that supplies the omitted fields. [DecodeYAML] fills it.
@@ -28,6 +33,47 @@ func (d *Definition) Resolve(dir string) (Spec, error) {
 		return Spec{}, err
 	}
 	return s.Resolve()
+}
+
+// Apply returns the resolved workload s with the fields that d sets. A default of s follows the
+// field that it depends on. The result offers the same rates, so d cannot set those.
+func (d *Definition) Apply(s Spec) (Spec, error) {
+	var givenFields map[string]any
+	if err := d.decode(&givenFields); err != nil {
+		return s, err
+	}
+	for _, name := range []string{"base", "name", "rate", "steps", "duration", "peak", "catchUp", "lookups"} {
+		if _, given := givenFields[name]; given {
+			return s, fmt.Errorf("%s is the same for all configurations; set it in the study's workload", name)
+		}
+	}
+	changed := definitionFields{Spec: s}
+	if s.Producers == s.defaultProducers() {
+		changed.Producers = 0
+	}
+	changed.Groups = slices.Clone(s.Groups)
+	for i, g := range s.Groups {
+		if g.Topics == s.Topics {
+			changed.Groups[i].Topics = 0 // all
+		}
+	}
+	if err := d.decode(&changed); err != nil {
+		return s, err
+	}
+	if changed.hasLaggingGroup() != s.hasLaggingGroup() {
+		return s, errors.New("groups: either all configurations have a group with a lag, or none")
+	}
+	return changed.Resolve()
+}
+
+// HasField reports whether a workload file has a field with this name.
+func HasField(name string) bool {
+	for f := range reflect.TypeFor[Spec]().Fields() {
+		if f.Tag.Get("yaml") == name {
+			return true
+		}
+	}
+	return false
 }
 
 // mergeWithBase loads the base workload of d, and overrides it with the fields that d sets.

@@ -145,11 +145,7 @@ func (s Spec) Resolve() (Spec, error) {
 	s.Topics = cmp.Or(s.Topics, 1)
 	s.QueuesPerTopic = cmp.Or(s.QueuesPerTopic, 1)
 	s.BatchSize = cmp.Or(s.BatchSize, 1)
-	if s.Sync {
-		s.Producers = cmp.Or(s.Producers, SyncProducers)
-	} else {
-		s.Producers = cmp.Or(s.Producers, 1)
-	}
+	s.Producers = cmp.Or(s.Producers, s.defaultProducers())
 	s.ArrivalInterval = cmp.Or(s.ArrivalInterval, Duration(time.Millisecond))
 	s.Duration = cmp.Or(s.Duration, Duration(1500*time.Millisecond))
 	s.FileSize = cmp.Or(s.FileSize, 256<<20)
@@ -164,6 +160,13 @@ func (s Spec) Resolve() (Spec, error) {
 		s.CatchUpRate = cmp.Or(s.CatchUpRate, defaultCatchUpRate)
 	}
 	return s, s.check()
+}
+
+func (s Spec) defaultProducers() int {
+	if s.Sync {
+		return SyncProducers
+	}
+	return 1
 }
 
 // hasLaggingGroup reports whether any group has a lag.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 
 	"commitlab/bench/report"
 	"commitlab/bench/study"
+	"commitlab/bench/workload"
 	"commitlab/cmd/internal/commandline"
 	"commitlab/engine/audit"
 )
@@ -66,6 +68,9 @@ func (c console) run(ctx context.Context, args []string) error {
 	if err != nil {
 		if _, notStudy := study.Load(args[0]); notStudy == nil {
 			err = fmt.Errorf("%s is a study; run it with: loadgen study %s", args[0], report.Quote(args))
+		} else if flag := unknownFlag.FindStringSubmatch(err.Error()); flag != nil && workload.HasField(flag[1]) {
+			err = fmt.Errorf("%w; %s is a field of a workload, so write {base: quick, %[2]s: VALUE} to a file, "+
+				"and give that as --workload", err, flag[1])
 		}
 		return usageError(err)
 	}
@@ -82,6 +87,9 @@ func (c console) run(ctx context.Context, args []string) error {
 	}
 	return err
 }
+
+// unknownFlag finds the name of the flag in kong's error.
+var unknownFlag = regexp.MustCompile(`unknown flag --(\w+)`)
 
 // omitsCommand reports whether args has no subcommand, so that the default subcommand applies.
 func omitsCommand(args []string) bool {

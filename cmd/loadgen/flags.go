@@ -1,11 +1,12 @@
 package main
 
 import (
+	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
 
-	"commitlab/bench/machine"
 	"commitlab/bench/study"
 	"commitlab/bench/workload"
 	"commitlab/cmd/internal/commandline"
@@ -21,14 +22,29 @@ type planFlags struct {
 	Rate      string             `placeholder:"RATES" help:"The append rates of the steps, such as 5k, 5k,10k,20k or 50MB/s. One rate compares latencies. Only max searches for the highest rate. Default: the workload's, or the study's."`
 	Duration  *workload.Duration `placeholder:"TIME" help:"The duration of each step, except the holds of a search. Default: the workload's, or 1.5s."`
 	Objective string             `placeholder:"LIMITS" help:"The p99 latencies that a step must meet. Default: the study's, or append=50ms,end-to-end=200ms."`
-	Pressure  string             `placeholder:"KINDS" help:"Interference during the runs, such as held-readers=8,page-writer=200MB/s; see loadgen list."`
+	Pressure  []string           `sep:"none" placeholder:"KINDS" help:"Interference during the runs, such as held-readers=8,page-writer=200MB/s, or none; see loadgen list. With one configuration, repeat it to compare pressures."`
+	Name      string             `placeholder:"NAME" help:"The name of the result, which report compare shows. Default: the study's."`
 	Seed      *uint64            `placeholder:"N" help:"Seed for the messages and the order of the runs."`
 
 	Memory      *workload.Bytes     `placeholder:"SIZE" help:"Limit the store's memory and page cache, such as 4GiB; 0 for no limit. Default: the workload's."`
 	LogSize     *workload.Bytes     `placeholder:"SIZE" help:"The size of the commit log, at least two files. Default: the workload's."`
 	FileSize    *workload.Bytes     `placeholder:"SIZE" help:"The size of a commit log file. Default: the workload's."`
-	MessageSize *workload.Sizes     `placeholder:"SIZE" help:"The size of a message body, such as 4KiB. Default: the workload's."`
+	MessageSize *oneSize            `placeholder:"SIZE" help:"The size of a message body, such as 4KiB. Default: the workload's."`
 	Lookups     *workload.Frequency `placeholder:"RATE" help:"Lookups per second, such as 0 or 2k. Default: the workload's."`
+}
+
+// oneSize is the value of --message-size. A list after other flags compares its values, so a mix of
+// sizes must show its weights.
+type oneSize workload.Sizes
+
+// UnmarshalText parses what a workload's field size accepts, except for a list without weights.
+func (s *oneSize) UnmarshalText(text []byte) error {
+	sizes, weights := bytes.Count(text, []byte(","))+1, bytes.Count(text, []byte("x"))
+	if sizes > 1 && weights < sizes {
+		return fmt.Errorf("got the list %s; to mix sizes, give all their weights, as in 128x9,8KiBx1; "+
+			"to compare them, give each configuration of a study file its own workload: {size: 128}", text)
+	}
+	return (*workload.Sizes)(s).UnmarshalText(text)
 }
 
 // overrideSpec changes the fields of s for which a flag is given. The error names every invalid
@@ -56,7 +72,7 @@ func (f *planFlags) overrideSpec(s *study.Spec) error {
 		Memory:     f.Memory,
 		LogSize:    f.LogSize,
 		FileSize:   f.FileSize,
-		BodySizes:  f.MessageSize,
+		BodySizes:  (*workload.Sizes)(f.MessageSize),
 		LookupRate: f.Lookups,
 	}.Apply(s.Workload)
 	if len(f.Config) > 0 {
@@ -78,10 +94,10 @@ func (f *planFlags) overrideSpec(s *study.Spec) error {
 	}
 	s.Objective, err = study.ParseObjective(f.Objective, s.Objective)
 	check("--objective", err)
-	if f.Pressure != "" {
-		s.Pressure, err = machine.ParsePressure(f.Pressure)
-		check("--pressure", err)
+	if len(f.Pressure) > 0 {
+		check("--pressure", s.SetPressure(f.Pressure))
 	}
+	s.Name = cmp.Or(f.Name, s.Name)
 	return errors.Join(errs...)
 }
 

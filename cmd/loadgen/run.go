@@ -26,8 +26,8 @@ const minProfileTime = 30 * time.Second
 
 // Run performs the run and prints its result.
 func (c *runCommand) Run(ctx context.Context, con console, parsed *kong.Context) error {
-	if len(c.Config) > 1 || len(c.Disk) > 1 {
-		return usageError(errors.New("run takes one configuration and one disk; to compare several, use loadgen study"))
+	if len(c.Config) > 1 || len(c.Disk) > 1 || len(c.Pressure) > 1 {
+		return usageError(errors.New("run takes one configuration, disk and pressure; to compare several, use loadgen study"))
 	}
 	spec := study.Spec{
 		Name:      "run",

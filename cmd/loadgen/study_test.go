@@ -76,6 +76,23 @@ func TestStudy_FlagsOverrideTheFile(t *testing.T) {
 	}
 }
 
+func TestStudy_ComparesPressuresUnderItsName(t *testing.T) {
+	skipIfShort(t)
+	t.Parallel()
+	out := t.TempDir()
+	stdout, stderr, code := call(t, time.Hour, "study", writeStudy(t, "blocks: 1", targettest.Store{}), "--out", out,
+		"--name", "mine", "--pressure", "none", "--pressure", "held-readers=1/10ms")
+	r := readResult(t, out)
+	if code != exitOK || r.Study.Name != "mine" || len(r.Runs) != 2 {
+		t.Fatalf("exit code %d with %d runs of %s:\n%s%s", code, len(r.Runs), r.Study.Name, stdout, stderr)
+	}
+	for i, run := range r.Runs { // a run notes what its pressure did
+		if got := strings.Contains(strings.Join(run.Notes, " "), "reader"); got != (i == 1) {
+			t.Errorf("%s has the notes %q", run.Config, run.Notes)
+		}
+	}
+}
+
 func TestStudy_MeasuresTheOthersIfAStoreIsUnavailable(t *testing.T) {
 	skipIfShort(t)
 	hideJava(t)

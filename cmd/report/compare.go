@@ -17,9 +17,10 @@ import (
 type compareCommand struct {
 	commandline.AnswerFlags
 	commandline.GateFlags
+	histogramFlag
 	Format string `default:"text" enum:"text,json" help:"Output format: text or json."`
 
-	Paths []string      `arg:"" name:"path" help:"What to compare, baseline first: results, directories of configurations within results, HdrHistogram logs, or directories with one log for each run."`
+	Paths []string      `arg:"" name:"path" help:"What to compare, baseline first: results, directories of configurations within results, HdrHistogram logs, text files with one latency per line, or directories with one such file for each run."`
 	HTML  string        `name:"html" placeholder:"FILE" help:"Also plot the distributions in this file."`
 	Unit  []string      `placeholder:"UNIT" help:"Unit of the values in the logs of other tools, or one for each path: ns, us, ms or s. Without it, the report warns that it assumes ns."`
 	Tag   []string      `placeholder:"TAG" help:"Compare only this tag of the logs, or one tag for each path. Lines without a tag are called untagged."`
@@ -41,6 +42,9 @@ func (c *compareCommand) Run(stdout io.Writer, parsed *kong.Context) error {
 	tags, tagErr := c.valuePerPath("--tag", c.Tag)
 	if err := errors.Join(unitErr, tagErr); err != nil {
 		return usageError{err}
+	}
+	if c.Histogram && c.Format == "json" {
+		return usageError{errors.New("--histogram is text, so it cannot be combined with --format json")}
 	}
 	emptyRange := c.To != 0 && c.To <= c.From // without --to, c.To is 0
 	if c.From < 0 || emptyRange {
@@ -73,6 +77,8 @@ func (c *compareCommand) printAndSave(stdout io.Writer, comparison *compare.Sour
 	write := c.Terminal(stdout).SourcesText
 	if c.Format == "json" {
 		write = report.SourcesJSON
+	} else if c.Histogram {
+		write = c.Terminal(stdout).SourcesHistograms
 	}
 	if err := write(stdout, comparison); err != nil {
 		return err

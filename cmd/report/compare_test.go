@@ -103,12 +103,27 @@ func TestCompare_FailsOnBadInputAndOnNothingToCompare(t *testing.T) {
 		{[]string{writeFile(t, filepath.Join(dir, "corrupt"), corrupt)}, 1, "line 6"},
 		{[]string{writeFile(t, filepath.Join(dir, "empty"), nil)}, 1, "empty"},
 		{[]string{tagged, "--html", writeFile(t, filepath.Join(t.TempDir(), "next.hlog"), corrupt)}, 1, "next.hlog"},
-		{[]string{dir}, 1, "nothing"},
+		{[]string{t.TempDir()}, 1, "nothing"},
 		{[]string{filepath.Join(dir, "missing.hlog")}, 1, "missing.hlog"},
 	} {
 		err := run(append([]string{"compare", tagged}, c.args...), io.Discard, io.Discard)
 		if exitCode(err) != c.code || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%q: error %v, want exit code %d and a mention of %q", c.args, err, c.code, c.want)
 		}
+	}
+}
+
+func TestCompare_NamesALargeLossThatHasTooFewValues(t *testing.T) {
+	a, b := t.TempDir(), t.TempDir()
+	for run := range 6 {
+		usual := strings.Repeat("1000\n", 20)
+		writeFile(t, filepath.Join(a, fmt.Sprint(run)), []byte(usual))
+		writeFile(t, filepath.Join(b, fmt.Sprint(run)), []byte(usual+"900000\n"))
+	}
+	if conclusion, _, _ := strings.Cut(output(t, "compare", a, b), "\np50"); !strings.Contains(conclusion, "900×") {
+		t.Errorf("got\n%s", conclusion)
+	}
+	if text := output(t, "compare", a, b, "--histogram"); strings.Count(text, "█") != 2 {
+		t.Errorf("want one hump for each side, got\n%s", text)
 	}
 }

@@ -1,6 +1,7 @@
 // Report displays the results that loadgen has written.
 //
 //	report RESULT... [--html FILE]         print the short answer, and write the HTML report
+//	report RESULT... --histogram           print the histogram of each latency
 //	report export --format csv RESULT...   export as csv, json, bench, svg or hgrm
 //	report compare A B... [--html FILE]    compare results, or HdrHistogram logs of any tool
 //	report profile A [B]                   show a profile, or the difference of two

@@ -92,9 +92,14 @@ func (in input) analyze(r *result.Result) ([]*compare.Table, error) {
 	return tables, err
 }
 
+type histogramFlag struct {
+	Histogram bool `help:"Print the histogram of each latency in place of the table."`
+}
+
 type showCommand struct {
 	input
 	commandline.AnswerFlags
+	histogramFlag
 	HTML string `name:"html" placeholder:"FILE" help:"Also write the HTML report to this file."`
 }
 
@@ -112,6 +117,10 @@ func (c *showCommand) Run(stdout io.Writer) error {
 	case errors.Is(err, compare.ErrNothing) && len(partialRuns) > 0: // only unfinished runs to show
 	case err != nil:
 		return err
+	case c.Histogram:
+		if err := out.Histograms(stdout, compare.Comparisons(tables)); err != nil {
+			return err
+		}
 	default:
 		if err := out.Text(stdout, tables); err != nil {
 			return err

@@ -15,6 +15,7 @@ type Kind string
 // These are the kinds that some command reads.
 const (
 	IntervalLog Kind = "an HdrHistogram interval log"
+	LatencyList Kind = "a list of latencies"
 	BrokerConf  Kind = "a broker.conf"
 	Study       Kind = "a study file (YAML)"
 	Workload    Kind = "a workload file (YAML)"
@@ -41,6 +42,7 @@ const (
 // hints says how to use a kind.
 var hints = map[Kind]string{
 	IntervalLog:     `"report compare" reads it`,
+	LatencyList:     `"report compare" reads it`,
 	BrokerConf:      `"loadgen doctor" checks it, and --config runs it`,
 	Study:           `"loadgen study" runs it`,
 	Workload:        "give it to loadgen as --workload",
@@ -64,6 +66,7 @@ var markers = []pattern{
 	{htmlPage, regexp.MustCompile(`(?i)^\s*<(!doctype html|html)`)},
 	{resultFile, regexp.MustCompile(`^\{\s*("schema":\s*"commitlab/|"config":\s*".*?",\s*"(block|disk)":)`)},
 	{IntervalLog, regexp.MustCompile(`(?m)^(#\[Histogram log format|"StartTimestamp",|(Tag=[^,]*,)?[\d.,]+,HIST)`)},
+	{LatencyList, regexp.MustCompile(`^(\s*#.*\n)*\s*\.?\d[\d.eE+-]*[ \t\r]*(\n|$)`)},
 	{percentileTable, regexp.MustCompile(`(?m)^\s*"?Value"?[\s,]+"?Percentile"?[\s,]+"?TotalCount`)},
 	{goBenchmarks, regexp.MustCompile(`(?m)^Benchmark\S*\s+\d+\s+[\d.e+]+ \S`)},
 	{Study, regexp.MustCompile(`(?m)^(configs?|workload):`)},
@@ -108,6 +111,15 @@ func WrongKindError(path string, want Kind) error {
 	return fmt.Errorf("%s looks like %s, not %s", path, got, want)
 }
 
+// headBytes is how much of a file decides its kind.
+const headBytes = 64 << 10
+
+// KindOf guesses the kind of a file or directory from its content. It returns "" if it is unknown.
+func KindOf(path string) Kind {
+	kind, _ := kindOf(path)
+	return kind
+}
+
 // kindOf returns the kind of a directory or of a file's decompressed content, or "" if unknown.
 func kindOf(path string) (kind Kind, compressed bool) {
 	switch {
@@ -121,11 +133,10 @@ func kindOf(path string) (kind Kind, compressed bool) {
 		return "", false
 	}
 	// After an error, classify what was read. The start of a truncated file is enough.
-	const headBytes = 64 << 10
 	head, compressed, _ := readText(path, headBytes)
 	isText := bytes.IndexByte(head, 0) < 0 // text has no NUL bytes
 	if isText {
-		return kindOfText(string(head)), compressed
+		return KindOfText(head), compressed
 	}
 	// A pprof profile is a gzipped protobuf message that starts with one of these field tags.
 	const pprofFirstBytes = "\x0a\x48\x5a\x60"
@@ -148,10 +159,11 @@ func isDir(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// kindOfText guesses the kind of a text file, or returns "". It first looks for a marker, which is
+// KindOfText guesses the kind of a text file, or returns "". It first looks for a marker, which is
 // a pattern that identifies a kind by a single match. If there is none, each line votes for the
 // first kind in typicalLines that it matches, and the kind with the most votes wins.
-func kindOfText(text string) (mostFrequent Kind) {
+func KindOfText(content []byte) (mostFrequent Kind) {
+	text := string(content[:min(len(content), headBytes)])
 	if kind, ok := firstMatch(markers, text); ok {
 		return kind
 	}

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"commitlab/bench/result/hist"
 )
 
 func TestDuration_UsesThreeDigitsAndAUnit(t *testing.T) {
@@ -88,7 +90,7 @@ func charts() map[string]string {
 	load := Plot{Title: "<a> & b", Axis: Load, Series: series, Objective: 5e7}
 	figure := Figure{Legend: []Key{{Name: "<name>", Class: Class(0)}}, Panels: []Plot{load, load}}
 	spans := []Span{{-5, 0, 0}, {0, 1e9, 1}, {2e9, 2e9, 5e9}}
-	timeline := &Timeline{Title: "a&b", Steps: spans, Rolls: spans, Lanes: []Lane{
+	timeline := &Timeline{Title: "a&b", Events: Events{Steps: spans, Rolls: spans}, Lanes: []Lane{
 		{Name: "<", Layers: [][]Span{spans}, Peak: 5e9, PeakAt: 2e9},
 		{Name: "linear", Unit: "%", Layers: [][]Span{spans}},
 		{Name: "empty", Layers: [][]Span{nil}},
@@ -96,7 +98,14 @@ func charts() map[string]string {
 	AlignTimelines(timeline)
 	factors := []Factors{{Title: "<", Rows: []Factor{{Name: "&", Ratio: 1e-3, High: math.Inf(1)}, {Ratio: 5}, {}}}}
 	AlignFactors(factors)
+	extremes := new(hist.Dist)
+	extremes.Record(0, 1e9)
+	extremes.Record(200e9, 1) // beyond the range of a histogram
+	heat := &HeatMap{Title: "<", Events: timeline.Events, Slices: []Slice{{0, 0, 0, extremes}, {1e9, 9e9, 2e9, extremes}}}
+	AlignHeatMaps(heat)
 	return map[string]string{
+		"heat map":   heat.SVG(),
+		"histogram":  Histogram{Title: "<", Rows: []Distribution{{Name: "&", Values: extremes}}}.SVG(),
 		"factors":    factors[0].SVG(),
 		"dots":       Plot{Axis: Columns, Series: series}.SVG(),
 		"load":       load.SVG(),

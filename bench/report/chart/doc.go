@@ -1,5 +1,5 @@
-// Package chart draws latency as SVG: against offered load, against percentiles, over time, or as
-// factors. It also formats durations and rates.
+// Package chart draws latency as SVG: as a histogram, against offered load, against percentiles, over
+// time, or as factors. It also formats durations and rates.
 //
 // Every function is deterministic. Charts contain no colors. Their elements have classes, to which
 // [CSS] assigns colors for light and dark themes, so a [Plot] must be embedded in a page that

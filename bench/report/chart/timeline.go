@@ -8,14 +8,18 @@ import (
 
 // A Timeline shows several quantities of one run, in lanes above one axis of time.
 type Timeline struct {
-	Title     string
-	Class     string // see [Class]
-	Steps     []Span // whose Value is the offered rate
-	Rolls     []Span // their Value is not used
-	Deletions []Span // their Value is not used
-	Lanes     []Lane
+	Title string
+	Class string // see [Class]
+	Events
+	Lanes []Lane
 	// Length is that of the axis. AlignTimelines extends it to cover all steps and values.
 	Length time.Duration
+}
+
+// Events holds what a chart over time shows above its values, if it has steps.
+type Events struct {
+	Steps            []Span // whose Value is the offered rate
+	Rolls, Deletions []Span // their Value is not used
 }
 
 // A Span is a value during a period, which may be an instant.
@@ -65,7 +69,6 @@ func (l *Lane) extendValueRange() (last time.Duration) {
 // SVG returns the timeline as an <svg> element. From top to bottom, it has the title, the load if
 // there is one, the lanes and the axis of time. Its size does not depend on the length of the run.
 func (t *Timeline) SVG() string {
-	const belowTitleY, belowLoadY, axisLabelsHeight = 24.0, deletionsY + 4, 28
 	hasLoad := len(t.Steps) > 0
 	lanesY := belowTitleY
 	if hasLoad {
@@ -79,7 +82,7 @@ func (t *Timeline) SVG() string {
 	c := newCanvas("chart timeline "+t.Class, t.Title+" over time", chartWidth, axisY+axisLabelsHeight)
 	c.text("heading", 0, headingY, anchorStart, t.Title)
 	if hasLoad {
-		t.drawLoad(c, axis, axisY)
+		t.Events.draw(c, axis, axisY)
 	}
 	y := lanesY
 	for _, lane := range t.Lanes {
@@ -91,14 +94,19 @@ func (t *Timeline) SVG() string {
 }
 
 // These are the pixel positions of the rows above the lanes.
-const stepsY, rollsY, deletionsY = 42.0, 61.0, 80.0
+const (
+	stepsY, rollsY, deletionsY = 42.0, 61.0, 80.0
+	belowTitleY, belowLoadY    = 24.0, deletionsY + 4
+)
 
-// drawLoad labels each step with its rate and shades every second step. Below the labels, it draws
+const axisLabelsHeight = 28
+
+// draw labels each step with its rate and shades every second step. Below the labels, it draws
 // a row for the log's file rolls and one for the deletions.
-func (t *Timeline) drawLoad(c *canvas, axis timeAxis, axisY float64) {
+func (e Events) draw(c *canvas, axis timeAxis, axisY float64) {
 	c.text(plainText, timeAxisX-labelGap, stepsY, anchorEnd, "load")
 	var row labelRow
-	for i, step := range t.Steps {
+	for i, step := range e.Steps {
 		fromX, toX := axis.toX(step.From), axis.toX(step.To)
 		if i%2 == 1 {
 			const shadeTopY = stepsY - 14 // above the label
@@ -110,8 +118,8 @@ func (t *Timeline) drawLoad(c *canvas, axis timeAxis, axisY float64) {
 			row.place(c, (fromX+toX)/2, stepsY, text)
 		}
 	}
-	axis.drawEvents(c, "rolls", t.Rolls, rollsY, axisY)
-	axis.drawEvents(c, "deletions", t.Deletions, deletionsY, axisY)
+	axis.drawEvents(c, "rolls", e.Rolls, rollsY, axisY)
+	axis.drawEvents(c, "deletions", e.Deletions, deletionsY, axisY)
 }
 
 // The axis of time is divided into columns, each of which shows the highest value in its period.

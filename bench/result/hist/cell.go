@@ -21,6 +21,9 @@ const (
 	cellCount            = (widthCount + 1) << cellsPerDoublingLog2
 )
 
+// Rounding is the largest relative error of a value in a [Dist], about 0.1 %.
+const Rounding = 1.0 / (1 << cellsPerDoublingLog2)
+
 // cellOf returns the index of the histogram bucket that holds ns, which must not be negative. All
 // values above HighestNs fall into the bucket of HighestNs. The buckets widen as the values grow:
 //

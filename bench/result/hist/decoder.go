@@ -147,9 +147,8 @@ func (b buckets) bucketMaxNs(index int64) float64 {
 // resolution returns the uncertainty of a decoded value. The value is rounded twice, first to its
 // bucket in b and then to a bucket of a Dist, so the two relative errors add up.
 func (b buckets) resolution() Resolution {
-	const distRounding = 1.0 / (1 << cellsPerDoublingLog2) // about 0.1 %
 	sourceRounding := 1 / float64(b.perDoubling)
-	return Resolution{Relative: sourceRounding + distRounding, SmallestNs: b.smallestWidthNs}
+	return Resolution{Relative: sourceRounding + Rounding, SmallestNs: b.smallestWidthNs}
 }
 
 // A packer builds a compact Dist from ascending values.

@@ -16,7 +16,7 @@ const ExitWorse = 3
 
 // GateFlags holds the flag of the commands that can fail on a regression.
 type GateFlags struct {
-	FailIfWorse *Gate `placeholder:"PERCENT" help:"Exit with 3 if the runs are clearly worse, by more than this; 50 allows a factor of 1.5. A missing verdict is an error."`
+	FailIfWorse *Gate `placeholder:"PERCENT" help:"Exit with 3 if the runs are clearly worse, by more than this; 50 allows a factor of 1.5. Too few runs are an error."`
 }
 
 // Gate is a compare.Gate as the value of a flag.

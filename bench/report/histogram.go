@@ -1,0 +1,139 @@
+package report
+
+import (
+	"errors"
+	"io"
+	"math"
+	"slices"
+	"strings"
+
+	"commitlab/bench/compare"
+	"commitlab/bench/report/chart"
+	"commitlab/bench/result"
+	"commitlab/bench/result/hist"
+)
+
+// metricsOf returns the distinct metrics of rows, without those that cover only some operations.
+func metricsOf(rows []compare.LatencyRow) (metrics []result.Metric) {
+	for _, row := range rows {
+		if !row.IsSubset() {
+			metrics = result.AppendNew(metrics, row.Metric)
+		}
+	}
+	return metrics
+}
+
+// histograms returns a chart for each metric of rows that has values.
+func histograms(c *compare.Comparison, rows []compare.LatencyRow, colors map[string]string) (all []chart.Histogram) {
+	for _, m := range metricsOf(rows) {
+		h := chart.Histogram{Title: plotTitle(c, m)}
+		for i, side := range c.Sides {
+			if values := c.Distribution(i, m); values.Count() > 0 {
+				row := chart.Distribution{Name: Shorten(sideName(side), 48), Class: colors[side.Name], Values: values.Clone()}
+				h.Rows = append(h.Rows, row)
+			}
+		}
+		if len(h.Rows) > 0 {
+			all = append(all, h)
+		}
+	}
+	return all
+}
+
+const histogramCaption = "A histogram has all runs together. The percentages give the share between two grid lines. " +
+	"Heights are square roots, which makes rare latencies visible. A latency of 0 is drawn at the left edge."
+
+// These are the marks of a text histogram. rareMark stands for a share below rareShare.
+const (
+	barMarks  = "▁▂▃▄▅▆▇█"
+	rareMark  = '·'
+	rareShare = 0.001
+)
+
+// Histograms writes the distribution of each latency as text, with one line for each side. It fails
+// if the comparisons have no distributions.
+func (out Terminal) Histograms(w io.Writer, comparisons []*compare.Comparison, notes ...string) error {
+	a := &answer{Terminal: out}
+	for _, c := range comparisons {
+		if lines := out.histogramLines(c); lines != nil {
+			a.sections = append(a.sections, append(out.wrapSentences(latencyTitle(c)), lines...))
+		}
+	}
+	if len(a.sections) == 0 {
+		return errors.New("the result has no histograms")
+	}
+	a.addProse("All runs. Each line has its own scale. " + string(rareMark) + " is under 0.1 %. The left edge holds 0.")
+	a.addProse(notes...)
+	return writeSections(w, a.sections...)
+}
+
+// SourcesHistograms is like Histograms for a comparison of results or logs.
+func (out Terminal) SourcesHistograms(w io.Writer, s *compare.Sources) error {
+	return out.Histograms(w, s.Comparisons, slices.Concat(sourceList(s), differences(s), prefixed("note: ", s.Notes))...)
+}
+
+// histogramLines returns the histograms of a comparison above one shared axis, or nil if it has none.
+func (out Terminal) histogramLines(c *compare.Comparison) []string {
+	const widestName = 20
+	g := newGrid(unnamedColumn, unnamedColumn, unnamedColumn) // the metric, the side and the bars
+	g.gap = 1
+	var dists []*hist.Dist // one for each row that is not a heading
+	add := func(heading string, rows []compare.LatencyRow) {
+		for i, h := range histograms(c, rows, nil) {
+			metric := "  " + strings.ToLower(h.Title)
+			if c.ByTag() {
+				metric = ""
+			} else if i == 0 {
+				g.addHeading(heading)
+			}
+			for _, row := range h.Rows {
+				g.addRow(metric, Shorten(row.Name, widestName))
+				metric, dists = "", append(dists, row.Values)
+			}
+		}
+	}
+	store, client := storeAndClientRows(c)
+	add(storeHeading, store)
+	add(clientHeading, client)
+	if len(dists) == 0 {
+		return nil
+	}
+	const mostPerDecade = 20
+	axis := chart.DecadesOf(dists...)
+	perDecade := min(max((out.Columns-g.columnStart(2))/axis.Len(), 1), mostPerDecade)
+	for _, row := range g.Rows {
+		if !isHeading(row) {
+			row[2].Text, dists = textBars(axis.Counts(dists[0], perDecade), dists[0].Count()), dists[1:]
+		}
+	}
+	g.addRow("", "", textAxis(axis, perDecade))
+	return out.alignedLines(g)[1:] // without the empty header
+}
+
+// textBars returns one character for each count.
+func textBars(counts []float64, total int64) string {
+	marks, highest := []rune(barMarks), slices.Max(counts)
+	var bars []rune
+	for _, count := range counts {
+		switch {
+		case count == 0:
+			bars = append(bars, ' ')
+		case count < rareShare*float64(total):
+			bars = append(bars, rareMark)
+		default:
+			bars = append(bars, marks[int(math.Ceil(count/highest*float64(len(marks))))-1])
+		}
+	}
+	return string(bars)
+}
+
+// textAxis labels the start of each decade that has room for it.
+func textAxis(axis chart.Decades, perDecade int) (line string) {
+	for i := range axis.Len() {
+		label, column := "└"+strings.ReplaceAll(axis.Label(i), " ", ""), i*perDecade
+		if textWidth(line) <= column && column+textWidth(label) <= axis.Len()*perDecade {
+			line = pad(line, column, alignLeft) + label
+		}
+	}
+	return line
+}
