@@ -26,7 +26,7 @@ type Query struct {
 	//
 	//	q.Before = new(r.Messages[len(r.Messages)-1].PhysicalOffset)
 	//
-	// Each page passes over the index items of the earlier pages, so prefer large pages.
+	// Each page passes over the index items of the earlier pages, so prefer a high Limit.
 	Before *int64
 }
 

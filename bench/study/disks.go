@@ -60,12 +60,11 @@ func (r *runner) diskOptions(d result.Disk, w workload.Spec) disk.Options {
 // checkDisks returns an error if a disk of the plan cannot be used on this machine.
 func (r *runner) checkDisks() error {
 	for _, d := range r.plan.Disks {
-		for _, s := range r.stores {
-			if isRealDisk(d) {
-				break
-			}
-			if err := disk.Check(r.diskOptions(d, s.workload), int64(s.workload.Memory)); err != nil {
-				return fmt.Errorf("%w %s: %w", ErrNoDisk, d, err)
+		if !isRealDisk(d) {
+			for _, s := range r.stores {
+				if err := disk.Check(r.diskOptions(d, s.workload), int64(s.workload.Memory)); err != nil {
+					return fmt.Errorf("%w %s: %w", ErrNoDisk, d, err)
+				}
 			}
 		}
 		if !d.Model.Emulated() {

@@ -173,7 +173,9 @@ func (s Spec) planConfigs(p *result.Study, w workload.Spec) error {
 
 // checkFit returns an error if a workload is too large for a machine. If the machine cannot apply
 // the workload's memory limit, missing says why.
-func checkFit(workloads []workload.Spec, facts host.Facts, configs []result.Config) (missing []result.Shortfall, err error) {
+func checkFit(
+	workloads []workload.Spec, facts host.Facts, configs []result.Config,
+) (missing []result.Shortfall, err error) {
 	for _, w := range workloads {
 		limit, _, notApplied := MemoryLimit(w, facts.Dir, allCanEvict(configs))
 		missing = result.AppendNew(missing, notApplied...)
