@@ -15,8 +15,10 @@ check() {
   printf '%s (%ss)\n' "$1" "$SECONDS"
   "${@:2}" > /tmp/out 2>&1 || { tail -n 60 /tmp/out; echo "FAILED: $1"; failed=1; }
 }
-says() { grep -q -e "$1" /tmp/out || { cat /tmp/out; echo "FAILED: want '$1'"; failed=1; }; }
-omits() { ! grep -q -e "$1" /tmp/out || { cat /tmp/out; echo "FAILED: do not want '$1'"; failed=1; }; }
+# has PATTERN: searches that output, in which a wrapped sentence continues after an indent of two spaces.
+has() { grep -q -e "$1" <(sed -z 's/\n  \b/ /g' /tmp/out); }
+says() { has "$1" || { cat /tmp/out; echo "FAILED: want '$1'"; failed=1; }; }
+omits() { ! has "$1" || { cat /tmp/out; echo "FAILED: do not want '$1'"; failed=1; }; }
 
 linux_tests=$(sed -n 's/^func \(Test[^(]*\).*/\1/p' /opt/engine/internal/scenario/{disk,techniques}_linux_test.go | paste -sd '|')
 for who in root user; do
