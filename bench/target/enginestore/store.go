@@ -129,8 +129,7 @@ func durability(o engine.Options) string {
 // effect.
 //
 // Huge pages and prefaulting may fail while the generator fills the log at full speed, and still
-// work during the measurement. For these two, only the engine's checks since the previous call
-// count. The first call just saves their counters, and does not list them.
+// work during the measurement. The first call just saves their counters, and does not list them.
 func (s *store) shortfallsJSON() ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -140,11 +139,8 @@ func (s *store) shortfallsJSON() ([]byte, error) {
 		currentTechniques[t.Name] = t
 		dependsOnRate := t.Name == engine.TechniqueHugePages || t.Name == engine.TechniquePrefaulting
 		if dependsOnRate {
-			before := s.lastTechniques[t.Name]
-			newFailures := t.Failed - before.Failed
-			newSuccesses := t.Worked - before.Worked
 			isFirstCall := s.lastTechniques == nil
-			t.InEffect = isFirstCall || newFailures <= newSuccesses
+			t.InEffect = isFirstCall || workedSince(s.lastTechniques[t.Name], t)
 		}
 		if !t.InEffect {
 			shortfalls = append(shortfalls, result.Shortfall{Feature: t.Name, Reason: t.Reason, Remedy: t.Remedy})
@@ -160,6 +156,12 @@ func (s *store) shortfallsJSON() ([]byte, error) {
 	return json.Marshal(shortfalls)
 }
 
+// workedSince reports whether a technique has passed at least half of the engine's checks between
+// two moments. There may be no such check, so the technique must also have worked at some time.
+func workedSince(before, now engine.Technique) bool {
+	return now.Worked > 0 && now.Worked-before.Worked >= now.Failed-before.Failed
+}
+
 // unusedTechniques lists the requested techniques that the load has given the engine no reason to use.
 func (s *store) unusedTechniques(now map[string]engine.Technique) (unused []result.Shortfall) {
 	// Only a store that prefaults just ahead of its writer checks its pages all the time.
@@ -168,7 +170,9 @@ func (s *store) unusedTechniques(now map[string]engine.Technique) (unused []resu
 	for _, name := range s.requested {
 		switch name {
 		case engine.TechniqueHugePages, engine.TechniquePrefaulting:
-			if checksPages && now[name] == s.lastTechniques[name] {
+			t := now[name]
+			alwaysFailed := t.Failed > 0 && t.Worked == 0 // and is listed with that reason
+			if checksPages && t == s.lastTechniques[name] && !alwaysFailed {
 				unused = append(unused, result.Shortfall{Feature: name, Reason: "the store wrote too little", Remedy: "raise --rate"})
 			}
 		case engine.TechniqueDirectIO:

@@ -95,6 +95,22 @@ func TestServe_ReportsARequestedTechniqueThatItNeverUsed(t *testing.T) {
 	}
 }
 
+func TestWorkedSince_NeedsASuccessAndIgnoresEarlierFailures(t *testing.T) {
+	for name, c := range map[string]struct {
+		before, now engine.Technique
+		want        bool
+	}{
+		"failed earlier, not checked again": {engine.Technique{Failed: 3}, engine.Technique{Failed: 3}, false},
+		"worked earlier, not checked again": {engine.Technique{Worked: 3}, engine.Technique{Worked: 3}, true},
+		"failed earlier, works now":         {engine.Technique{Failed: 9}, engine.Technique{Failed: 9, Worked: 1}, true},
+		"worked earlier, fails now":         {engine.Technique{Worked: 9}, engine.Technique{Worked: 9, Failed: 1}, false},
+	} {
+		if got := workedSince(c.before, c.now); got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
+		}
+	}
+}
+
 func TestWithProfiles_RecordsOnlyAfterReady(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for -short")
