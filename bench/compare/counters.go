@@ -54,7 +54,7 @@ type Disturbance int
 
 const (
 	Undisturbed   Disturbance = iota
-	LateGenerator             // the whole machine was slow, with or without stolen time
+	LateGenerator             // its delay is most of a client's latency, with or without stolen time
 	StolenTime                // the hypervisor stopped the CPUs, but the generator kept to its schedule
 )
 

@@ -36,7 +36,7 @@ func sideNotes(c *compare.Comparison) []string {
 
 const (
 	stolenNote = "The host took CPU time from this virtual machine, which delays every operation."
-	lateNote   = "The whole machine was slow. Even the generator was late, by more than half of a client's p99."
+	lateNote   = "The generator's own delay is more than half of a client's p99, which can hide differences."
 )
 
 // unequalWorkNotes warns that a comparison is unfair if one store has an optional operation and
