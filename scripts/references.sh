@@ -82,6 +82,7 @@ on_ext4() (
 # measure PART runs the part, and keeps its standard output in results/PART.txt.
 measure() {
   local out=(--out "results/$1") half=(--workload scripts/half.yaml)
+  local fits=(--workload scripts/fits.yaml --pressure stale-cache)
   local sparse=(--workload scripts/sparse-queues.yaml --blocks 6)
   local production=(loadgen study production "${out[@]}") ablation=(loadgen study scripts/ablation.yaml "${out[@]}")
   case $1 in
@@ -96,7 +97,7 @@ measure() {
     own-disk) "${production[@]}" --config plain,tuned --blocks 6 ;; # ours has discard and no journal
     writer) "${production[@]}" "${half[@]}" --config "plain,$previous,tuned" --pressure page-writer=100MB/s --disk $ext4 ;;
     queues) "${production[@]}" --workload scripts/2000-queues.yaml --config plain,tuned --disk $ext4 ;;
-    stale-cache) "${production[@]}" --workload scripts/fits.yaml --config plain,file,tuned --pressure stale-cache --disk $ext4 ;;
+    stale-cache) "${production[@]}" "${fits[@]}" --config "plain,file,$previous,tuned" --disk $ext4 ;;
     rocketmq-*) measure_rocketmq "${1#rocketmq-}" "${out[@]}" ;;
     sparse-ext4) measure_rocketmq ext4 "${sparse[@]}" --config rocketmq,pool,warm-up,no-read-ahead,flush-100ms "${out[@]}" ;;
     sparse-gp3) measure_rocketmq gp3 "${sparse[@]}" --config rocketmq,no-mmap,flush-100ms "${out[@]}" ;;
