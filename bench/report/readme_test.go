@@ -1,98 +1,116 @@
 package report
 
 import (
-	"cmp"
 	"flag"
+	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
 	"commitlab/bench/compare"
+	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 )
 
-var update = flag.Bool("update", false, "write the tables and the chart of the READMEs from the references")
+var update = flag.Bool("update", false, "write the charts and the generated parts of the READMEs from the references")
 
 const references = "../../results/reference-"
 
-// A part makes the text between <!-- MARKER --> and the next <!-- end --> in a README.
-type part func(*testing.T) string
-
 // A pair compares one configuration of results/reference-NAME with a baseline.
 type pair struct {
-	label            string // names the pair in a table
+	label            string // names the pair in a chart or a table
 	reference        string // the NAME
 	baseline, config string
 }
 
-// readmes lists the generated parts of each file by their markers. To add a table, add its part here
-// and its two markers to the file, and run go test ./bench/report -run Readme -update.
-var readmes = map[string]map[string]part{
-	"../../README.md": {"quick": terminalOutput("quick")},
-	"../../results/README.md": {
-		"plain": valuesTable(
-			pair{"ext4", "stores-ext4", "plain", "tuned"},
-			pair{"XFS, 4 MiB", "stores-xfs", "plain", "tuned"},
-			pair{"`gp3`", "stores-gp3", "plain", "tuned"},
-			pair{"ext4, slower machine", "stores-ext4-xeon", "plain", "tuned"},
-		),
-		"rivals": factorsTable(
-			pair{"`file`, ext4", "stores-ext4", "file", "tuned"},
-			pair{"`file`, XFS, 4 MiB", "stores-xfs", "file", "tuned"},
-			pair{"`file`, `gp3`", "stores-gp3", "file", "tuned"},
-			pair{"RocketMQ, ext4", "stores-ext4", "rocketmq", "tuned"},
-			pair{"RocketMQ, XFS, 4 MiB", "stores-xfs", "rocketmq", "tuned"},
-			pair{"RocketMQ, `gp3`", "stores-gp3", "rocketmq", "tuned"},
-		),
-		"techniques of tuned": factorsTable(
-			pair{"prefaulting, ext4", "ablation-ext4", "no-prefaulting", "tuned"},
-			pair{"direct I/O, ext4", "ablation-ext4", "no-direct-io", "tuned"},
-			pair{"huge pages, ext4", "ablation-ext4", "no-huge-pages", "tuned"},
-			pair{"fallocate, ext4", "ablation-ext4", "no-fallocate", "tuned"},
-			pair{"paced deletion, ext4", "ablation-ext4", "no-paced-deletion", "tuned"},
-			pair{"prefaulting, XFS, 4 MiB", "ablation-xfs", "no-prefaulting", "tuned"},
-			pair{"direct I/O, XFS, 4 MiB", "ablation-xfs", "no-direct-io", "tuned"},
-			pair{"huge pages, XFS, 4 MiB", "ablation-xfs", "no-huge-pages", "tuned"},
-		),
-		"mlock": factorsTable(
-			pair{"mlock", "techniques", "plain", "mlock"},
-			pair{"warm-up", "techniques", "plain", "warm-up"},
-			pair{"`MADV_WILLNEED`", "techniques", "plain", "willneed"},
-			pair{"`MADV_RANDOM`", "techniques", "plain", "random"},
-		),
-		"locked": factorsTable(
-			pair{"4 MiB, the README's model", "quick", "plain", "locked"},
-			pair{"16 MiB", "mlock-16mib", "plain", "locked"},
-			pair{"128 MiB", "techniques", "plain", "locked"},
-			pair{"1 GiB", "mlock", "plain", "locked"},
-		),
-		"deletion": valuesTable(
-			pair{"ext4", "production", "plain", "tuned"},
-			pair{"with `discard`", "discard", "plain", "tuned"},
-			pair{"with `discard`, no journal", "own-disk", "plain", "tuned"},
-		),
-	},
+// tunedAgainst compares tuned with a baseline on the three disks.
+func tunedAgainst(baseline string) []pair {
+	return []pair{
+		{"ext4", "stores-ext4", baseline, "tuned"},
+		{"XFS, 4 MiB", "stores-xfs", baseline, "tuned"},
+		{"gp3", "stores-gp3", baseline, "tuned"},
+	}
 }
 
+func logFits(baseline string) pair { return pair{"ext4, log fits", "stale-cache", baseline, "tuned"} }
+
+func withWriter(baseline string) pair { return pair{"ext4, other writer", "writer", baseline, "tuned"} }
+
+// The panels of a chart are in rows of two.
+var (
+	allPanels = []string{
+		"append p99.9", "client append p99",
+		"dispatch p99", "client end-to-end p99",
+		"lookup p99", "client lookup p99",
+		"destroy p50", "client append p99 in a destroy",
+	}
+	// The store file has no dispatch, and that of version 0.5 measured a sleep.
+	panelsWithoutDispatch = []string{
+		"append p99.9", "client append p99",
+		"lookup p99", "client lookup p99",
+		"destroy p50", "client end-to-end p99",
+	}
+	deletionPanels = []string{
+		"destroy p50", "client append p99 in a destroy",
+		"client lookup p99", "client lookup p99 in a destroy",
+		"client append p99", "client end-to-end p99",
+	}
+)
+
+// charts lists the files in results/charts.
+var charts = map[string]findingChart{
+	"gain":     {"tuned compared with plain", allPanels, append(tunedAgainst("plain"), logFits("plain"))},
+	"file":     {"tuned compared with file", panelsWithoutDispatch, append(tunedAgainst("file"), logFits("file"))},
+	"rocketmq": {"tuned compared with RocketMQ's store", allPanels, tunedAgainst("rocketmq")},
+	"release": {"tuned 0.6 compared with tuned 0.5", allPanels,
+		append(tunedAgainst("tuned-0.5"), logFits("tuned-0.5"), withWriter("tuned-0.5"))},
+	"techniques": {"The effect of each technique of tuned", allPanels, []pair{
+		{"prefaulting", "ablation-ext4", "no-prefaulting", "tuned"},
+		{"direct I/O", "ablation-ext4", "no-direct-io", "tuned"},
+		{"fallocate", "ablation-ext4", "no-fallocate", "tuned"},
+		{"paced deletion", "ablation-ext4", "no-paced-deletion", "tuned"},
+		{"prefaulting, XFS", "ablation-xfs", "no-prefaulting", "tuned"},
+		{"direct I/O, XFS", "ablation-xfs", "no-direct-io", "tuned"},
+	}},
+	"mlock": {"The effect of adding a technique to plain (version 0.5)", panelsWithoutDispatch, []pair{
+		{"mlock", "techniques", "plain", "mlock"},
+		{"warm-up", "techniques", "plain", "warm-up"},
+		{"MADV_WILLNEED", "techniques", "plain", "willneed"},
+		{"MADV_RANDOM", "techniques", "plain", "random"},
+		{"locked, 16 MiB", "mlock-16mib", "plain", "locked"},
+		{"locked, 128 MiB", "techniques", "plain", "locked"},
+		{"locked, 1 GiB", "mlock", "plain", "locked"},
+	}},
+	"deletion": {"tuned compared with plain, with files of 1 GiB (version 0.5)", deletionPanels, []pair{
+		{"ext4", "production", "plain", "tuned"},
+		{"discard", "discard", "plain", "tuned"},
+		{"discard, no journal", "own-disk", "plain", "tuned"},
+	}},
+}
+
+// losses lists the pairs whose every clear loss is on the results page.
+var losses = slices.Concat(
+	charts["gain"].pairs,
+	[]pair{withWriter("plain"), {"ext4, 2,000 queues", "queues", "plain", "tuned"}},
+	charts["file"].pairs,
+	charts["rocketmq"].pairs,
+	charts["release"].pairs,
+)
+
+// To write these files, run go test ./bench/report -run Readme -update.
 func TestReadme_ShowsTheReferences(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for -short")
 	}
-	wantFile(t, references+"quick/latency.svg", export(t, "svg", analyzeReference(t, "quick")))
-	for path, parts := range readmes {
-		text := readFile(t, path)
-		for marker, show := range parts {
-			begin, end := "<!-- "+marker+" -->\n", "<!-- end -->"
-			before, rest, _ := strings.Cut(text, begin)
-			_, after, found := strings.Cut(rest, end)
-			if !found {
-				t.Fatalf("%s has no part %s", path, marker)
-			}
-			text = before + begin + show(t) + "\n" + end + after
-		}
-		wantFile(t, path, text)
+	firstAnswer := render(t, Terminal{Columns: lineWidth}.Text, analyzeReference(t, "quick"))
+	wantPart(t, "../../README.md", "quick", "```\n"+firstAnswer+"```\n")
+	wantPart(t, "../../results/README.md", "losses", lossTable(t, losses))
+	for name, c := range charts {
+		wantFile(t, "../../results/charts/"+name+".svg", c.svg(t))
 	}
 }
 
@@ -157,86 +175,103 @@ func keepConfigs(t *testing.T, r *result.Result, names []string) {
 	r.Runs = slices.DeleteFunc(r.Runs, func(run *result.Run) bool { return !slices.Contains(names, run.Config) })
 }
 
-// terminalOutput shows what the command report prints.
-func terminalOutput(reference string) part {
-	return func(t *testing.T) string {
-		return "```\n" + render(t, Terminal{Columns: lineWidth}.Text, analyzeReference(t, reference)) + "```"
-	}
-}
-
-// A difference is one statistic of a pair, as text.
+// A difference is a statistic of a pair's configuration, with its ratio to the baseline.
 type difference struct {
-	name     string // such as "append p99.9"
-	values   string // that of the baseline, an arrow, and that of the other configuration
-	factor   string // bold if it is a loss
-	isSubset bool   // covers only a part of each run
+	name string // such as "append p99.9" or "client append p99"
+	compare.Cell
 }
 
 // differences returns the compared statistics of the pair.
-func (p pair) differences(t *testing.T) []difference {
+func (p pair) differences(t *testing.T) (list []difference) {
 	c := analyzeReference(t, p.reference, p.baseline, p.config)[0].Comparison
-	var list []difference
 	for _, row := range slices.Concat(storeAndClientRows(c)) {
-		d := difference{name: rowName(c, row.Statistic), isSubset: row.IsSubset()}
+		name, _, _ := strings.Cut(rowName(c, row.Statistic), " (") // the size of a file differs between pairs
 		if row.IsResponseTime() {
-			d.name = "client " + d.name
+			name = "client " + name
 		}
-		before, after := row.Cells[0], row.Cells[1]
-		d.values = formatLatency(row.Statistic, before) + " → " + formatLatency(row.Statistic, after)
-		if after.Ratio != nil {
-			d.factor = latencyScale.ratioCell(after.Ratio, after.Verdict, hideIntervals).Text
-		}
-		if after.Verdict == compare.Worse {
-			d.factor = "**" + d.factor + "**"
-		}
-		list = append(list, d)
+		list = append(list, difference{name, row.Cells[1]})
 	}
 	return list
 }
 
-// valuesTable has a column for each pair, with its values and factors.
-func valuesTable(pairs ...pair) part {
-	return func(t *testing.T) string {
-		rows := [][]string{{""}}
-		for _, p := range pairs {
-			rows[0] = append(rows[0], p.label)
-			for i, d := range p.differences(t) {
-				if i+1 == len(rows) {
-					rows = append(rows, []string{d.name})
-				}
-				rows[i+1] = append(rows[i+1], strings.TrimSuffix(d.values+", "+d.factor, ", "))
+// lossTable has a row for each pair with a clear loss.
+func lossTable(t *testing.T, pairs []pair) string {
+	table := "| than | condition | what is slower in `tuned` |\n|---|---|---|\n"
+	for _, p := range pairs {
+		var slower []string
+		for _, d := range p.differences(t) {
+			if d.Verdict == compare.Worse {
+				slower = append(slower, d.name+" "+strings.TrimSuffix(factorOf(d.name, d.Cell).Text, " slower"))
 			}
 		}
-		return markdown(rows)
-	}
-}
-
-// factorsTable has a row for each pair, with its factors for whole runs.
-func factorsTable(pairs ...pair) part {
-	return func(t *testing.T) string {
-		rows := [][]string{nil}
-		for _, p := range pairs {
-			names, factors := []string{""}, []string{p.label}
-			for _, d := range p.differences(t) {
-				if !d.isSubset {
-					name, _, _ := strings.Cut(d.name, " (") // the size of a file can differ between the rows
-					names, factors = append(names, name), append(factors, cmp.Or(d.factor, "–"))
-				}
-			}
-			rows[0] = names
-			rows = append(rows, factors)
+		if len(slower) > 0 {
+			table += fmt.Sprintf("| `%s` | %s | %s |\n", p.baseline, p.label, strings.Join(slower, ", "))
 		}
-		return markdown(rows)
 	}
+	return table
 }
 
-// markdown returns a table whose header is the first row.
-func markdown(rows [][]string) string {
-	var lines []string
-	for _, row := range rows {
-		lines = append(lines, "| "+strings.Join(row, " | ")+" |")
+// A findingChart has a panel for each of some statistics, and in each panel a row for each pair.
+type findingChart struct {
+	title  string
+	panels []string // names of differences
+	pairs  []pair
+}
+
+// factors returns the panels, all on one scale.
+func (c findingChart) factors(t *testing.T) []chart.Factors {
+	panels := make([]chart.Factors, len(c.panels))
+	for i, name := range c.panels {
+		panels[i] = chart.Factors{Title: name, Class: chart.Class(1)}
 	}
-	return strings.Join(slices.Insert(lines, 1, strings.Repeat("|---", len(rows[0]))+"|"), "\n")
+	for _, p := range c.pairs {
+		differences := p.differences(t)
+		for i, name := range c.panels {
+			j := slices.IndexFunc(differences, func(d difference) bool { return d.name == name })
+			if j < 0 {
+				t.Fatalf("reference-%s has no %s", p.reference, name)
+			}
+			panels[i].Rows = append(panels[i].Rows, factorOf(p.label, differences[j].Cell))
+		}
+	}
+	chart.AlignFactors(panels)
+	return panels
+}
+
+var svgSize = regexp.MustCompile(`width="([0-9.]+)" height="([0-9.]+)"`)
+
+// svg returns the chart as a file.
+func (c findingChart) svg(t *testing.T) string {
+	const margin, top = 24.0, 56.0
+	var body strings.Builder
+	var right, bottom float64
+	for i, panel := range c.factors(t) {
+		svg := panel.SVG()
+		size := svgSize.FindStringSubmatch(svg)
+		width, _ := strconv.ParseFloat(size[1], 64)
+		height, _ := strconv.ParseFloat(size[2], 64)
+		x, y := margin+float64(i%2)*(width+margin), top+float64(i/2)*(height+margin)
+		fmt.Fprintf(&body, "<g transform=\"translate(%v %v)\">%s</g>\n", x, y, svg)
+		right, bottom = max(right, x+width), y+height+margin
+	}
+	return fmt.Sprintf(`<svg class="chart standalone" viewBox="0 0 %v %v" xmlns="http://www.w3.org/2000/svg">
+<style>%s</style>
+<rect class="background" width="100%%" height="100%%"/>
+<text class="heading" x="%v" y="32" style="font-size: 1.3em">%s</text>
+%s</svg>
+`, right+margin, bottom, chart.CSS, margin, c.title, &body)
+}
+
+// wantPart is like wantFile, for the lines between <!-- MARKER --> and the next <!-- end -->.
+func wantPart(t *testing.T, path, marker, want string) {
+	t.Helper()
+	begin, end := "<!-- "+marker+" -->\n", "<!-- end -->"
+	before, rest, _ := strings.Cut(readFile(t, path), begin)
+	_, after, found := strings.Cut(rest, end)
+	if !found {
+		t.Fatalf("%s has no part %s", path, marker)
+	}
+	wantFile(t, path, before+begin+want+end+after)
 }
 
 // wantFile checks the contents of a file, or writes them if -update is set.
