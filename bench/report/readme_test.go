@@ -46,7 +46,7 @@ var (
 		"append p99.9", "client append p99",
 		"dispatch p99", "client end-to-end p99",
 		"lookup p99", "client lookup p99",
-		"destroy p50", "client append p99 in a destroy",
+		"lookup p50", "destroy p50",
 	}
 	// The store file has no dispatch, and that of version 0.5 measured a sleep.
 	panelsWithoutDispatch = []string{
@@ -255,7 +255,7 @@ func (c findingChart) svg(t *testing.T) string {
 		right, bottom = max(right, x+width), y+height+margin
 	}
 	return fmt.Sprintf(`<svg class="chart standalone" viewBox="0 0 %v %v" xmlns="http://www.w3.org/2000/svg">
-<style>%s</style>
+<style>%s svg { overflow: visible; }</style>
 <rect class="background" width="100%%" height="100%%"/>
 <text class="heading" x="%v" y="32" style="font-size: 1.3em">%s</text>
 %s</svg>
