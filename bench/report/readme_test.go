@@ -53,6 +53,7 @@ var (
 		"append p99.9", "client append p99",
 		"lookup p99", "client lookup p99",
 		"destroy p50", "client end-to-end p99",
+		"append p50", "lookup p50",
 	}
 	deletionPanels = []string{
 		"destroy p50", "client append p99 in a destroy",
