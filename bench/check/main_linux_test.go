@@ -1,7 +1,9 @@
 package main
 
 import (
+	"context"
 	"errors"
+	"io"
 	"os"
 	"slices"
 	"strings"
@@ -57,6 +59,30 @@ func TestTorture_ReportsSuccessAndResumes(t *testing.T) {
 	}
 	if _, _, err := call(t, "torture dir --seed 2"); !errors.Is(err, torture.ErrDirectory) {
 		t.Errorf("another seed: got %v, want %v", err, torture.ErrDirectory)
+	}
+}
+
+// An interrupter cancels a command when the command prints a text.
+type interrupter struct {
+	text   string
+	cancel context.CancelFunc
+}
+
+func (i interrupter) Write(p []byte) (int, error) {
+	if strings.Contains(string(p), i.text) {
+		i.cancel()
+	}
+	return len(p), nil
+}
+
+func TestTorture_ResumesWithTheRoundsThatAreLeft(t *testing.T) {
+	skipIfShort(t)
+	t.Chdir(dirtest.Scratch(t))
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	err := run(ctx, strings.Fields("torture dir --rounds 9 --acks 10"), io.Discard, interrupter{"round 2 ", cancel})
+	if want := "--from 2 --rounds 8"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want a command with %s", err, want)
 	}
 }
 

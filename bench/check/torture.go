@@ -63,7 +63,9 @@ func (c *tortureCommand) Run(ctx context.Context, env environment) error {
 	}
 	// Even after an error, outcome describes the completed rounds.
 	if err := errors.Join(err, outcome.Text(env.stdout)); err != nil {
-		return fmt.Errorf("%w; resume with: %s", err, report.Quote(c.commandForRounds(outcome.NextRound, c.Rounds)))
+		// If only the final check is left, it takes one more round to get there.
+		left := max(c.Rounds-outcome.Rounds, 1)
+		return fmt.Errorf("%w; resume with: %s", err, report.Quote(c.commandForRounds(outcome.NextRound, left)))
 	}
 	if len(outcome.Violations) > 0 {
 		round := outcome.Violations[0].Round.Number
