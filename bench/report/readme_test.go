@@ -86,7 +86,7 @@ var charts = map[string]findingChart{
 		{"locked, 128 MiB", "techniques", "plain", "locked"},
 		{"locked, 1 GiB", "mlock", "plain", "locked"},
 	}},
-	"deletion": {"tuned compared with plain, with files of 1 GiB (version 0.5)", deletionPanels, []pair{
+	"deletion": {"tuned compared with plain, with files of 1 GiB", deletionPanels, []pair{
 		{"ext4", "production", "plain", "tuned"},
 		{"discard", "discard", "plain", "tuned"},
 		{"discard, no journal", "own-disk", "plain", "tuned"},
@@ -97,7 +97,13 @@ var charts = map[string]findingChart{
 var losses = slices.Concat(
 	charts["gain"].pairs,
 	[]pair{withWriter("plain"), {"ext4, 2,000 queues", "queues", "plain", "tuned"}},
+	[]pair{
+		{"ext4, 1 GiB files", "production", "plain", "tuned"},
+		{"discard, 1 GiB files", "discard", "plain", "tuned"},
+		{"discard, no journal, 1 GiB files", "own-disk", "plain", "tuned"},
+	},
 	charts["file"].pairs,
+	[]pair{{"ext4, 1 GiB files", "production", "file", "tuned"}},
 	charts["rocketmq"].pairs,
 	charts["release"].pairs,
 )
