@@ -28,6 +28,7 @@ func (s *Session) fill(ctx context.Context) error {
 	}
 	var syncing sync.WaitGroup
 	defer syncing.Wait()
+	var paused time.Duration
 	for s.retention.logEnd < logBytes {
 		partEnd := min(s.retention.logEnd+partBytes, logBytes)
 		if err := s.fillTo(ctx, partEnd); err != nil {
@@ -35,9 +36,22 @@ func (s *Session) fill(ctx context.Context) error {
 		}
 		syncing.Wait()
 		syncing.Go(func() { machine.SyncFileSystem(s.plan.Dir) })
+		// Let the store unlock this part before it locks the next.
+		if delay := s.plan.Program.UnlockDelay; delay > 0 && s.retention.logEnd < logBytes {
+			if err := s.pause(ctx, delay); err != nil {
+				return err
+			}
+			paused += delay
+		}
 	}
-	s.fillRate = float64(s.ledger.ackedMessages) / (s.now() - began).Seconds()
+	s.fillRate = float64(s.ledger.ackedMessages) / (s.now() - began - paused).Seconds()
 	return nil
+}
+
+// pause sends no requests for the time d, but handles the store's frames.
+func (s *Session) pause(ctx context.Context, d time.Duration) error {
+	end := s.now() + d
+	return s.loop(ctx, func(now time.Duration) (next time.Duration, done bool) { return end, now >= end })
 }
 
 // fillTo appends messages until the log reaches the position end and the store is idle. It stops

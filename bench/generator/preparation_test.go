@@ -14,6 +14,20 @@ func TestFill_WaitsForABusyStore(t *testing.T) {
 	mustRun(t, tinyPlan(t, targettest.Store{BusyPuts: 20}, nil, 100))
 }
 
+func TestFill_WaitsForTheStoreToUnlockItsFiles(t *testing.T) {
+	t.Parallel()
+	plan := tinyPlan(t, targettest.Store{}, nil, 100)
+	plan.MemoryLimit, plan.Evict = int64(plan.Workload.LogSize), true // the fill then needs several parts
+	plan.Program.UnlockDelay = time.Second
+	began := time.Now()
+	plan.Ready = func(int) {
+		if elapsed := time.Since(began); elapsed < plan.Program.UnlockDelay {
+			t.Errorf("the log was full after %v, before the store could unlock a file", elapsed)
+		}
+	}
+	mustRun(t, plan)
+}
+
 // The first file becomes due in the warm-up, and the step writes too little for a second one.
 func TestRun_DoesNotCountADeletionOfTheWarmUp(t *testing.T) {
 	if testing.Short() {

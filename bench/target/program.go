@@ -30,4 +30,7 @@ type Program struct {
 	ExtraMemoryBytes int64
 	// WarmUp is added to the warm-up step, for a store whose code is compiled while it runs.
 	WarmUp time.Duration
+	// UnlockDelay is the time for which the store keeps a full log file locked in memory. The
+	// generator then fills the log slowly enough for the locked files to fit the memory limit.
+	UnlockDelay time.Duration
 }

@@ -80,7 +80,17 @@ func Program(ctx context.Context, config string, overrides map[string]string) (t
 		Settings:         settings,
 		ExtraMemoryBytes: startup,
 		WarmUp:           WarmUp,
+		UnlockDelay:      unlockDelay(settings),
 	}, nil
+}
+
+// unlockDelay returns the time for which RocketMQ keeps a full log file locked in memory. The value
+// is from DefaultMessageStore.unlockMappedFile.
+func unlockDelay(settings map[string]string) time.Duration {
+	if settings["warmMapedFileEnable"] == "true" {
+		return 6 * time.Second
+	}
+	return 0
 }
 
 func findConfig(name string) (Config, error) {
