@@ -92,6 +92,11 @@ func readVariants() map[string]Options {
 			ConsumeQueueFileBytes: entryBytes(6),
 			IndexSlots:            4, IndexItems: 7,
 		},
+		"tight, cold, by page faults": {
+			ColdAfterBytes: 300, ColdRead: ColdFault,
+			ConsumeQueueFileBytes: entryBytes(6),
+			IndexSlots:            4, IndexItems: 7,
+		},
 	}
 	for name, o := range all {
 		o.DelayLevels = readModelLevels
@@ -344,7 +349,8 @@ func (m *readModel) compareGet(rt *rapid.T, filter Filter, pass func(*entry) boo
 		for ; goOn < end; goOn++ {
 			e := &list[goOn]
 			maxMessages, maxBytes := m.reads.CachedMessages, m.reads.CachedBytes
-			if logOf(m.store).Committed()-e.offset > o.ColdAfterBytes {
+			// With ColdDirect, the store asks the kernel, which has all of this small log cached.
+			if o.ColdRead == ColdFault && logOf(m.store).Committed()-e.offset > o.ColdAfterBytes {
 				maxMessages, maxBytes = m.reads.ColdMessages, m.reads.ColdBytes
 			}
 			n := len(want)
