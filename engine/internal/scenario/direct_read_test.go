@@ -231,8 +231,11 @@ func TestDirectRead_ReadsOnlyWhatIsNotCached(t *testing.T) {
 		t.Errorf("%d bytes of a cached log were read from the disk", n)
 	}
 	noErrors(t, logOf(s).Evict())
-	before := cachedLogBytes(t, s)
-	if n, after := readAll(), cachedLogBytes(t, s); n == 0 || after > before+1<<20 {
+	// Count only the full files. The last page of the log is read through the mapping, and its file
+	// keeps the kernel's read-ahead for the writer.
+	end := logOf(s).Appended() / o.CommitLogFileBytes * o.CommitLogFileBytes
+	before := cachedLogBytes(t, s, end)
+	if n, after := readAll(), cachedLogBytes(t, s, end); n == 0 || after > before+1<<20 {
 		t.Errorf("after eviction, %d bytes were read directly, and the cached bytes grew from %d to %d", n, before, after)
 	}
 }
@@ -323,11 +326,11 @@ func TestDirectRead_ConsumersShareOnePass(t *testing.T) {
 	}
 }
 
-// cachedLogBytes returns how much of the commit log is in the page cache.
-func cachedLogBytes(t *testing.T, s *Store) (n int64) {
+// cachedLogBytes returns how much is cached of the log files that start before the log offset end.
+func cachedLogBytes(t *testing.T, s *Store, end int64) (n int64) {
 	t.Helper()
 	size := s.Options().CommitLogFileBytes
-	for base := logOf(s).MinOffset(); base < logOf(s).LastFileEnd(); base += size {
+	for base := logOf(s).MinOffset(); base < end; base += size {
 		f, err := os.Open(filepath.Join(dirOf(s), "commitlog", segment.FileName(base)))
 		if err != nil {
 			t.Fatal(err)

@@ -175,7 +175,7 @@ func TestRecovery_DropsOldDataThatItHasRead(t *testing.T) {
 	o := scanned(Options{ColdAfterBytes: 2 << 20})
 	s := openStore(t, dir, o)
 	fillAndEvict(t, s, logBytes, 100_000)
-	if cached := cachedLogBytes(t, s); cached > logBytes/2 {
+	if cached := cachedLogBytes(t, s, logOf(s).LastFileEnd()); cached > logBytes/2 {
 		t.Skipf("cannot evict the log: %d bytes are cached", cached)
 	}
 	queues := filepath.Join(dir, "consumequeue")
@@ -184,7 +184,7 @@ func TestRecovery_DropsOldDataThatItHasRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	s = openStore(t, dir, o)
-	if cached := cachedLogBytes(t, s); cached > logBytes*2/3 {
+	if cached := cachedLogBytes(t, s, logOf(s).LastFileEnd()); cached > logBytes*2/3 {
 		t.Errorf("%d of the log's %d bytes are cached", cached, logBytes)
 	}
 	checkDerived(t, s)
