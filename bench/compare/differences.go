@@ -53,12 +53,25 @@ func (g group) conditions() []condition {
 func (g group) pressure() string          { return g.table.Study.PressureOf(g.runs[0].Config) }
 func (g group) workload() result.Workload { return g.table.Study.WorkloadOf(g.runs[0].Config) }
 
+// A Difference is a condition that is not the same in the baseline and in another source.
+type Difference struct {
+	Condition           string
+	Baseline, Other     string // the names of the sources
+	InBaseline, InOther string // the values of the condition
+}
+
+// Values returns words such as "ext4 in A, but xfs in B".
+func (d Difference) Values() string {
+	return fmt.Sprintf("%s in %s, but %s in %s", cmp.Or(d.InBaseline, "none"), d.Baseline, cmp.Or(d.InOther, "none"), d.Other)
+}
+
+func (d Difference) String() string { return d.Condition + ": " + d.Values() }
+
 // addDifferences adds the conditions in which a group of the i-th source differs from the baseline.
 func (s *Sources) addDifferences(i int, baseline, other group) {
-	add := func(list *[]string, what, inBaseline, inOther string) {
+	add := func(list *[]Difference, what, inBaseline, inOther string) {
 		if inBaseline != inOther {
-			*list = result.AppendNew(*list, fmt.Sprintf("%s: %s in %s, but %s in %s",
-				what, cmp.Or(inBaseline, "none"), s.Names[0], cmp.Or(inOther, "none"), s.Names[i]))
+			*list = result.AppendNew(*list, Difference{what, s.Names[0], s.Names[i], inBaseline, inOther})
 		}
 	}
 	var described []string

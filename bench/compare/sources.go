@@ -36,9 +36,9 @@ func (s Source) selects(start time.Duration) bool {
 // Sources is the comparison of several sources with the first.
 type Sources struct {
 	Names, Paths []string // of each source; the names are those of the sides
-	// Differences lists the conditions in which a source differs from the first, one sentence each.
+	// Differences lists the conditions in which a source differs from the first.
 	// MinorDifferences does the same for the facts of a machine that rarely change a latency.
-	Differences, MinorDifferences []string
+	Differences, MinorDifferences []Difference
 	// SpeedChanges lists the sources that ran on an evidently faster or slower machine than the first.
 	// They get no verdicts.
 	SpeedChanges []SpeedChange

@@ -3,6 +3,7 @@ package compare
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -43,7 +44,7 @@ func TestCompare_PairsOnlyTheRunsOfOneStudy(t *testing.T) {
 		t.Errorf("got %+v, want unpaired verdicts on a and b", c)
 	}
 	for _, want := range []string{"8KiB", "6.1", "cpu-hog=1"} {
-		if !strings.Contains(strings.Join(s.Differences, "\n"), want) {
+		if !strings.Contains(fmt.Sprint(s.Differences), want) {
 			t.Errorf("the differences %q do not have %s", s.Differences, want)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"commitlab/bench/result"
 )
 
-// A grid is a table of formatted cells, for the terminal or for the page.
+// A grid is a table, which can be printed as text, as Markdown or on the page.
 type grid struct {
 	Columns []column
 	Rows    [][]cell
@@ -20,12 +20,6 @@ type grid struct {
 type column struct {
 	Name string // a column without a name belongs to the previous one
 	Left bool   // text is aligned to the left, and numbers to the right
-}
-
-type cell struct {
-	Text   string
-	Class  string // selects the color
-	Legend []fact // explains the marks and terms in Text
 }
 
 // leftAligned is the prefix of a column name that makes newGrid align the column to the left.
@@ -83,12 +77,13 @@ func (g *grid) withHeader() [][]cell {
 	return append([][]cell{header}, g.Rows...)
 }
 
-// lines is like withHeader, but a row whose cells have several lines becomes a row for each line.
+// lines is like withHeader, but all cells hold text, and a row whose cells have several lines becomes
+// a row for each line.
 func (g *grid) lines() (lines [][]cell) {
 	for _, row := range g.withHeader() {
 		first := len(lines)
 		for column, c := range row {
-			for i, text := range strings.Split(c.Text, "\n") {
+			for i, text := range strings.Split(c.String(), "\n") {
 				if first+i == len(lines) {
 					lines = append(lines, make([]cell, len(row)))
 				}
@@ -110,8 +105,9 @@ func (g *grid) folded(cellWidth int) *grid {
 	for _, row := range g.Rows {
 		row = slices.Clone(row)
 		for i, c := range row {
-			if verdict, interval, ok := strings.Cut(c.Text, " ["); ok && textWidth(c.Text) > cellWidth {
-				row[i].Text = verdict + "\n" + strings.Join(wrapLines("["+interval, cellWidth), "\n")
+			if c.Interval() != "" && textWidth(c.String()) > cellWidth {
+				lines := append([]string{c.Verdict()}, wrapLines(c.Interval(), cellWidth)...)
+				row[i] = cell{Text: strings.Join(lines, "\n"), Class: c.Class}
 			}
 		}
 		folded.Rows = append(folded.Rows, row)
@@ -194,7 +190,7 @@ func (g *grid) split(width int) (parts []*grid) {
 	return append(parts, g.selectColumns(partColumns))
 }
 
-// stacked returns a grid in which each verdict is a second line of its value, which saves half of the
+// stacked returns a grid in which each verdict shares the cell of its value, which saves half of the
 // columns.
 func (g *grid) stacked() *grid {
 	var valueColumns []int
@@ -205,9 +201,9 @@ func (g *grid) stacked() *grid {
 	stacked := g.selectColumns(valueColumns)
 	for i, row := range g.Rows {
 		for j, group := range groups {
-			if verdict := row[group[len(group)-1]]; len(group) > 1 && verdict.Text != "" {
-				stacked.Rows[i][j].Text += "\n" + verdict.Text
-				stacked.Rows[i][j].Class = verdict.Class
+			if verdict := row[group[len(group)-1]]; len(group) > 1 && verdict.Outcome != nil {
+				c := &stacked.Rows[i][j]
+				c.Outcome, c.Class, c.Legend = verdict.Outcome, verdict.Class, slices.Concat(c.Legend, verdict.Legend)
 			}
 		}
 	}

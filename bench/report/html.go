@@ -26,24 +26,10 @@ var (
 
 	pageTemplate = template.Must(template.New("page").Funcs(template.FuncMap{
 		// SVG escapes its text.
-		"svg":      func(c panel) template.HTML { return template.HTML(c.SVG()) },
-		"cellText": cellHTML,
-		"css":      func() template.CSS { return template.CSS(chart.CSS + pageCSS) },
+		"svg": func(c panel) template.HTML { return template.HTML(c.SVG()) },
+		"css": func() template.CSS { return template.CSS(chart.CSS + pageCSS) },
 	}).Parse(pageHTML))
 )
-
-// cellHTML escapes the text of a cell. A second line, and a confidence interval at its end, get their
-// own elements.
-func cellHTML(text string) template.HTML {
-	text = template.HTMLEscapeString(text)
-	if verdict, interval, ok := strings.Cut(text, " ["); ok && strings.HasSuffix(interval, "]") {
-		text = verdict + ` <span class="interval">[` + interval + "</span>"
-	}
-	if value, verdict, ok := strings.Cut(text, "\n"); ok {
-		text = `<span class="value">` + value + `</span> <span class="verdict">` + verdict + "</span>"
-	}
-	return template.HTML(text)
-}
 
 // A page holds what page.html shows.
 type page struct {

@@ -76,19 +76,7 @@ func statisticName(s compare.Statistic) string {
 
 // formatLatency formats the latency of a cell, or says why it has none. A latency that rests on too
 // few values gets the tooFewMark.
-func formatLatency(s compare.Statistic, cell compare.Cell) string {
-	switch {
-	case cell.Unsupported:
-		return notSupported
-	case cell.Unmeasured:
-		return notMeasured
-	case cell.Count == 0:
-		return chart.NoData
-	case cell.Count < s.MinValues():
-		return formatDuration(cell.Value) + tooFewMark
-	}
-	return formatDuration(cell.Value)
-}
+func formatLatency(s compare.Statistic, v compare.Cell) string { return latencyCell(s, v).String() }
 
 func sideName(s compare.Side) string { return Shorten(oneLine(s.Name), 64) }
 
@@ -133,8 +121,8 @@ func latencyGrid(c *compare.Comparison, withIntervals bool) *grid {
 		for _, row := range c.Rows {
 			g.addLatencyRow(c, row, withIntervals)
 		}
-		g.addValuesRow(c, "count", func(side int) string { return chart.Count(c.Rows[0].Cells[side].Count) })
-		g.addValuesRow(c, "logs", func(side int) string { return fmt.Sprint(c.Sides[side].RunCount) })
+		g.addValuesRow(c, "count", func(side int) cell { return countCell(c.Rows[0].Cells[side].Count) })
+		g.addValuesRow(c, "logs", func(side int) cell { return countCell(int64(c.Sides[side].RunCount)) })
 		return g
 	}
 	heading := storeHeading
@@ -150,8 +138,8 @@ func latencyGrid(c *compare.Comparison, withIntervals bool) *grid {
 	for _, row := range client {
 		g.addLatencyRow(c, row, withIntervals)
 	}
-	g.addValuesRow(c, "longest append", func(side int) string { return formatIfKnown(c.Sides[side].LongestAppend) })
-	g.addValuesRow(c, "generator late, p99", func(side int) string { return formatIfKnown(c.Sides[side].Lateness) })
+	g.addValuesRow(c, "longest append", func(side int) cell { return durationIfKnown(c.Sides[side].LongestAppend) })
+	g.addValuesRow(c, "generator late, p99", func(side int) cell { return durationIfKnown(c.Sides[side].Lateness) })
 	g.addCounters(c)
 	for _, row := range g.Rows {
 		if !isHeading(row) {
@@ -161,12 +149,12 @@ func latencyGrid(c *compare.Comparison, withIntervals bool) *grid {
 	return g
 }
 
-// formatIfKnown formats a duration for which 0 means unknown.
-func formatIfKnown(d time.Duration) string {
+// durationIfKnown holds a duration for which 0 means unknown.
+func durationIfKnown(d time.Duration) cell {
 	if d == 0 {
-		return chart.NoData
+		return cell{Text: chart.NoData}
 	}
-	return formatDuration(d)
+	return durationCell(d)
 }
 
 // atOnceText stands for a dispatch latency of 0.
@@ -177,7 +165,7 @@ const atOnceText = "at once"
 func (g *grid) addLatencyRow(c *compare.Comparison, row compare.LatencyRow, withIntervals bool) {
 	cells := []cell{{Text: rowName(c, row.Statistic)}}
 	for i, value := range row.Cells {
-		shown := cell{Text: formatLatency(row.Statistic, value)}
+		shown := latencyCell(row.Statistic, value)
 		dispatchedAtOnce := row.Metric == result.Dispatch && value.Count > 0 && value.Value == 0
 		if dispatchedAtOnce {
 			shown = cell{Text: atOnceText, Legend: []fact{{atOnceText, "readable before the append returned"}}}
@@ -191,12 +179,12 @@ func (g *grid) addLatencyRow(c *compare.Comparison, row compare.LatencyRow, with
 }
 
 // addValuesRow appends a row without verdicts to a latencyGrid.
-func (g *grid) addValuesRow(c *compare.Comparison, name string, value func(side int) string) {
-	texts := []string{name, value(0)} // the baseline has no column of verdicts
+func (g *grid) addValuesRow(c *compare.Comparison, name string, value func(side int) cell) {
+	cells := []cell{{Text: name}, value(0)} // the baseline has no column of verdicts
 	for i := 1; i < len(c.Sides); i++ {
-		texts = append(texts, value(i), "") // the verdict stays empty
+		cells = append(cells, value(i), cell{}) // the verdict stays empty
 	}
-	g.addRow(texts...)
+	g.Rows = append(g.Rows, cells)
 }
 
 // A counterRow is a row of a latencyGrid that shows one of the Counters.
@@ -237,11 +225,11 @@ func (g *grid) addCounters(c *compare.Comparison) {
 		g.addHeading("counters")
 	}
 	for _, row := range rows {
-		g.addValuesRow(c, row.name, func(side int) string {
+		g.addValuesRow(c, row.name, func(side int) cell {
 			if value := row.value(c.Sides[side].Counters); value != nil {
-				return row.format(*value)
+				return numberCell(*value, row.format)
 			}
-			return chart.NoData
+			return cell{Text: chart.NoData}
 		})
 	}
 }

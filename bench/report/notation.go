@@ -8,12 +8,14 @@ import (
 	"commitlab/bench/report/chart"
 )
 
-// A scale holds the words for a ratio below and above 1.
-type scale struct{ below, above string }
+// A scale holds the words that follow a ratio below and above 1, and those for two configurations
+// that cannot be compared.
+type scale struct{ below, above, noVerdict string }
 
 var (
-	latencyScale = scale{"faster", "slower"}
-	rateScale    = scale{"lower", "higher"}
+	latencyScale = scale{" faster", " slower", string(compare.NoVerdict)}
+	rateScale    = scale{" lower", " higher", string(compare.NoVerdict)}
+	arrowScale   = scale{"↓", "↑", chart.NoData} // for latencies in a narrow column
 )
 
 // unclearMark stands for an inconclusive comparison, as it does in benchstat.
@@ -25,35 +27,56 @@ const (
 	hideIntervals = false
 )
 
-// ratioCell returns the table cell for the outcome of a comparison:
+// An outcome is the result of comparing a value with its baseline.
+type outcome struct {
+	scale        scale
+	ratio        *compare.Ratio // may be nil
+	verdict      compare.Verdict
+	withInterval bool // show the confidence interval, if there are enough runs
+}
+
+// text returns one of these:
 //
 //   - "4.3× faster" for a clear difference
 //   - "same" or "~" (inconclusive) if there is none
 //   - "(4.3× faster)" if there is a ratio, but the data allows no verdict
-//
-// withInterval appends the confidence interval, if there are enough runs. ratio may be nil.
-func (s scale) ratioCell(ratio *compare.Ratio, verdict compare.Verdict, withInterval bool) cell {
-	c := cell{Text: string(verdict)}
-	if verdict == compare.Better || verdict == compare.Worse {
-		c.Class = string(verdict) // colors the cell
-	}
-	showRatio := showsRatio(ratio, verdict)
+//   - the name of the verdict if there is no ratio to show
+func (o outcome) text() string {
 	switch {
+	case o.verdict == compare.Inconclusive:
+		return unclearMark
+	case o.verdict == compare.Same:
+		return "same"
+	case o.verdict == compare.NoVerdict:
+		return o.scale.noVerdict
+	case !showsRatio(o.ratio, o.verdict):
+		return string(o.verdict)
+	case o.isClear():
+		return o.scale.formatEstimate(o.ratio)
+	}
+	return "(" + o.scale.formatEstimate(o.ratio) + ")" // for example, too few runs
+}
+
+func (o outcome) isClear() bool { return o.verdict == compare.Better || o.verdict == compare.Worse }
+
+func (o outcome) showsInterval() bool { return o.withInterval && hasInterval(o.ratio, o.verdict) }
+
+// ratioCell returns the table cell for the outcome of a comparison, with its color and its legend.
+// ratio may be nil.
+func (s scale) ratioCell(ratio *compare.Ratio, verdict compare.Verdict, withInterval bool) cell {
+	o := outcome{s, ratio, verdict, withInterval}
+	c := cell{Outcome: &o}
+	switch {
+	case o.isClear():
+		c.Class = string(verdict)
 	case verdict == compare.Inconclusive:
-		c.Text = unclearMark
 		c.Legend = []fact{{unclearMark, "no clear difference at 95 % confidence"}}
 	case verdict == compare.Same:
-		c.Text = "same"
 		c.Legend = []fact{{"same", "equal within 10 %"}}
-	case !showRatio: // the text remains the name of the verdict
-	case verdict == compare.Better || verdict == compare.Worse:
-		c.Text = s.formatEstimate(ratio)
-	default: // for example, too few runs
-		c.Text = "(" + s.formatEstimate(ratio) + ")"
+	case showsRatio(ratio, verdict):
 		c.Legend = []fact{{"( )", "only an estimate: " + whyNoVerdict(verdict)}}
 	}
-	if withInterval && hasInterval(ratio, verdict) {
-		c.Text += " [" + s.formatInterval(ratio) + "]"
+	if o.showsInterval() {
 		c.Legend = append(c.Legend, fact{"[ ]", "95 % confidence interval"})
 	}
 	return c
@@ -106,15 +129,15 @@ func (s scale) formatInterval(r *compare.Ratio) string {
 	return s.formatRatio(r.Low) + " to " + s.formatRatio(r.High)
 }
 
-// formatRatio formats 0.25 as "4.0× faster", and 4 as "4.0× slower".
+// formatRatio formats 0.25 as "4.0× faster", 4 as "4.0× slower", and what would round to 1.00 as "equal".
 func (s scale) formatRatio(ratio float64) string {
 	switch {
-	case ratio == 1:
+	case max(ratio, 1/ratio) < 1.005:
 		return "equal"
 	case ratio < 1:
-		return formatFactor(1/ratio) + "× " + s.below
+		return formatFactor(1/ratio) + "×" + s.below
 	}
-	return formatFactor(ratio) + "× " + s.above
+	return formatFactor(ratio) + "×" + s.above
 }
 
 // formatFactor formats a number of at least 1 with two digits, or with three if two would give 1.0.

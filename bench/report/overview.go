@@ -14,10 +14,6 @@ import (
 // than that get an overview.
 const maxSideBySide = 3
 
-// arrows shortens the cells of an overview.
-var arrows = strings.NewReplacer(
-	" "+latencyScale.below, "↓", " "+latencyScale.above, "↑", string(compare.NoVerdict), chart.NoData)
-
 // endToEndTerm shortens the name of a column.
 var endToEndTerm = fact{"e2e", "end-to-end, from producer to consumer"}
 
@@ -40,7 +36,7 @@ func overviewGrid(c *compare.Comparison) *grid {
 		for i, row := range rows {
 			cells[i] = cell{Text: chart.NoData}
 			if v := row.Cells[side]; v.Ratio != nil {
-				cells[i] = latencyScale.ratioCell(v.Ratio, v.Verdict, hideIntervals)
+				cells[i] = arrowScale.ratioCell(v.Ratio, v.Verdict, hideIntervals)
 			}
 		}
 	}
@@ -51,11 +47,6 @@ func overviewGrid(c *compare.Comparison) *grid {
 // terminal is too narrow for that.
 func (a *answer) addOverview(c *compare.Comparison) bool {
 	g := overviewGrid(c)
-	for _, row := range g.Rows {
-		for i := 1; i < len(row); i++ {
-			row[i].Text = arrows.Replace(row[i].Text)
-		}
-	}
 	if g.width() > a.Columns {
 		g.gap = 1
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"commitlab/bench/compare"
@@ -196,7 +195,10 @@ func factorOf(name string, v compare.Cell) chart.Factor {
 	f := chart.Factor{Name: name, Text: chart.NoData, Clear: v.Verdict == compare.Better || v.Verdict == compare.Worse}
 	if showsRatio(v.Ratio, v.Verdict) {
 		f.Ratio = v.Ratio.Value
-		f.Text = strings.Replace(latencyScale.ratioCell(v.Ratio, v.Verdict, hideIntervals).Text, unclearMark, "unclear", 1)
+		f.Text = outcome{scale: latencyScale, ratio: v.Ratio, verdict: v.Verdict}.text()
+		if v.Verdict == compare.Inconclusive { // a chart has no legend for the mark
+			f.Text = "unclear"
+		}
 	}
 	if hasInterval(v.Ratio, v.Verdict) {
 		f.Low, f.High = v.Ratio.Low, v.Ratio.High

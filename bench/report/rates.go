@@ -90,9 +90,8 @@ func latenciesByRateGrid(t *compare.Table, withIntervals bool) *grid {
 			for j, column := range columns {
 				if row := c.Row(column.Metric); row.Cells != nil {
 					v := row.Cells[i]
-					cells[2*j].Text = formatLatency(row.Statistic, v)
-					cells[2*j+1] = latencyScale.ratioCell(v.Ratio, v.Verdict, withIntervals)
-					cells[2*j+1].Text = arrows.Replace(cells[2*j+1].Text)
+					cells[2*j] = latencyCell(row.Statistic, v)
+					cells[2*j+1] = arrowScale.ratioCell(v.Ratio, v.Verdict, withIntervals)
 				}
 			}
 		}

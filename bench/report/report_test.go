@@ -224,7 +224,7 @@ func TestWording_MarksBounds(t *testing.T) {
 	inf := math.Inf(1)
 	ratio := func(r *compare.Ratio) string {
 		r.SampleCount = compare.MinRuns
-		return rateScale.ratioCell(r, compare.Better, true).Text
+		return rateScale.ratioCell(r, compare.Better, true).String()
 	}
 	for got, want := range map[string]string{
 		formatHighestRate(compare.Rate{Value: 41_237, Bound: compare.Exact}):         "41,200/s",
@@ -234,6 +234,7 @@ func TestWording_MarksBounds(t *testing.T) {
 		ratio(&compare.Ratio{Value: 0.5, Bound: compare.Below, High: 0.6}):           "at least 2.0× lower [1.7–∞×]",
 		rateScale.formatEstimate(&compare.Ratio{Value: 0.5, Bound: compare.AtLeast}): "at most 2.0× lower",
 		rateScale.formatInterval(&compare.Ratio{Low: 0.5, High: 1.02}):               "2.0× lower to 1.02× higher",
+		rateScale.formatInterval(&compare.Ratio{Low: 0.5, High: 1.004}):              "2.0× lower to equal",
 		formatP99(compare.Latency{Summary: result.Summary{Count: 10, P99: 1000}}):    "1.00 µs*",
 	} {
 		if got != want {

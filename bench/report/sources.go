@@ -42,7 +42,7 @@ func SourcesJSON(w io.Writer, s *compare.Sources) error {
 	return writeJSON(w, map[string]any{
 		"names":       s.Names,
 		"paths":       s.Paths,
-		"differences": append([]string{}, slices.Concat(s.Differences, s.MinorDifferences)...), // never null either
+		"differences": prefixed("", slices.Concat(s.Differences, s.MinorDifferences)),
 		"latencies":   latencies,
 		"notes":       append(notes, s.Notes...),
 	})
@@ -59,8 +59,7 @@ func WriteSourcesHTML(path string, s *compare.Sources) error {
 		Warnings:   s.Notes,
 	}
 	for _, d := range s.MinorDifferences {
-		name, values, _ := strings.Cut(d, ": ")
-		p.Facts = append(p.Facts, fact{name, values})
+		p.Facts = append(p.Facts, fact{d.Condition, d.Values()})
 	}
 	for _, c := range s.Comparisons {
 		p.addLatencies(c, colorsOf(s.Names))
@@ -86,7 +85,7 @@ func separationNotes(s *compare.Sources) (sentences []string) {
 // differences returns a sentence for each condition that differs and can affect a latency.
 func differences(s *compare.Sources) (sentences []string) {
 	for _, d := range s.Differences {
-		sentences = append(sentences, "The "+strings.Replace(d, ": ", " differs: ", 1)+".")
+		sentences = append(sentences, "The "+d.Condition+" differs: "+d.Values()+".")
 	}
 	return sentences
 }
@@ -100,9 +99,11 @@ func sourceList(s *compare.Sources) (lines []string) {
 	return lines
 }
 
-func prefixed(prefix string, sentences []string) (all []string) {
-	for _, s := range sentences {
-		all = append(all, prefix+s)
+// prefixed prints each item after a prefix. The result is never nil, so it does not encode as null.
+func prefixed[T any](prefix string, items []T) []string {
+	all := []string{}
+	for _, item := range items {
+		all = append(all, prefix+fmt.Sprint(item))
 	}
 	return all
 }

@@ -120,15 +120,15 @@ func (out Terminal) rowsAsLists(g *grid) (lines []string) {
 		lines = append(lines, Shorten(strings.TrimSpace(row[0].Text), out.Columns))
 		for _, group := range g.columnGroups()[1:] {
 			valueColumn, verdictColumn := group[0], group[len(group)-1]
-			if row[valueColumn].Text == "" {
+			if row[valueColumn].String() == "" {
 				continue
 			}
 			name := Shorten(g.Columns[valueColumn].Name, max(nameWidth, 1)) // the ellipsis needs 1
 			name = pad(name, nameWidth, alignLeft)
-			value := pad(row[valueColumn].Text, valueWidth, g.Columns[valueColumn].Left)
+			value := pad(row[valueColumn].String(), valueWidth, g.Columns[valueColumn].Left)
 			line := "  " + name + "  " + value
 			if verdictColumn != valueColumn { // a group of one column has no verdict
-				line += "  " + row[verdictColumn].Text
+				line += "  " + row[verdictColumn].String()
 			}
 			line = wrap(strings.TrimRight(line, " "), out.Columns)
 			lines = append(lines, strings.Split(out.highlight(line, row[verdictColumn]), "\n")...)
@@ -146,7 +146,7 @@ func (g *grid) listWidths() (nameWidth, numberWidth int) {
 			continue
 		}
 		for _, row := range g.Rows {
-			numberWidth = max(numberWidth, textWidth(row[i].Text))
+			numberWidth = max(numberWidth, textWidth(row[i].String()))
 		}
 	}
 	return nameWidth, numberWidth
@@ -162,7 +162,7 @@ func (out Terminal) highlight(line string, c cell) string {
 	if !out.Color || color == "" {
 		return line
 	}
-	return strings.Replace(line, c.Text, color+c.Text+reset, 1)
+	return strings.Replace(line, c.String(), color+c.String()+reset, 1)
 }
 
 // alignLeft is a value for the last argument of pad.

@@ -55,7 +55,8 @@ func TestText_ShowsThreeConfigurationsSideBySideIn80Columns(t *testing.T) {
 func TestText_KeepsATableDespiteALongNameOrInterval(t *testing.T) {
 	g := newGrid(unnamedColumn, "broker.conf", "rocketmq-2+useReentrantLockWhenPutMessage=false", unnamedColumn)
 	g.repeatedColumns = 2
-	g.addRow("  lookup p99 in a destroy", "25.4 ms", "52.7 ms", "(2.1× slower) [7.6× faster to 5.9× slower]")
+	ratio := &compare.Ratio{Value: 2.1, Bound: compare.Exact, Low: 1 / 7.6, High: 5.9, SampleCount: compare.MinRuns}
+	g.addRow("  lookup p99 in a destroy", "25.4 ms", "52.7 ms")[3] = latencyScale.ratioCell(ratio, compare.TooFewValues, showIntervals)
 	text := strings.Join(Terminal{Columns: 80}.tableLines(g), "\n")
 	if !regexp.MustCompile(`25.4 ms +52.7 ms +\(2.1× slower\)`).MatchString(text) || !strings.Contains(text, "5.9×") {
 		t.Errorf("the values and the verdict are not on one line, or the interval is lost:\n%s", text)

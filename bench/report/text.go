@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	"commitlab/bench/compare"
 	"commitlab/bench/internal/human"
@@ -160,11 +159,11 @@ func (a *answer) addSteps(t *compare.Table, row compare.Row) {
 		if s.RunsReached == 0 {
 			continue
 		}
-		texts := []string{formatOffered(t, s.Load), formatRate(s.Achieved)}
+		cells := []cell{{Text: formatOffered(t, s.Load)}, numberCell(s.Achieved, formatRate)}
 		for _, m := range []result.Metric{result.Append, result.Dispatch, result.Lookup, result.EndToEnd} {
-			texts = append(texts, p99OrReason(row, m, s.Latency[m]))
+			cells = append(cells, p99OrReason(row, m, s.Latency[m]))
 		}
-		g.addRow(append(texts, stepOutcome(s))...)
+		g.Rows = append(g.Rows, append(cells, cell{Text: stepOutcome(s)}))
 	}
 	title := "Rate and p99 latencies of each step"
 	if omitted := len(g.Rows) - maxSteps; omitted > 0 {
@@ -173,8 +172,7 @@ func (a *answer) addSteps(t *compare.Table, row compare.Row) {
 	}
 	a.addProse(title)
 	a.addTable(g)
-	hasTooFewMark := func(c cell) bool { return strings.HasSuffix(c.Text, tooFewMark) }
-	if slices.ContainsFunc(slices.Concat(g.Rows...), hasTooFewMark) {
+	if slices.ContainsFunc(slices.Concat(g.Rows...), cell.hasTooFewValues) {
 		a.addProse(tooFewNote)
 	}
 }

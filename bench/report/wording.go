@@ -158,15 +158,14 @@ const notMeasured = "not measured"
 // notSupported stands for a metric of an operation that a store does not have.
 const notSupported = "not supported"
 
-// p99OrReason formats the p99 of l, or says why the store of a row cannot provide the metric m.
-func p99OrReason(row compare.Row, m result.Metric, l compare.Latency) string {
-	if !row.Store.Supports(m) {
-		return notSupported
-	}
-	if slices.Contains(row.Store.Unmeasured, m) {
-		return notMeasured
-	}
-	return formatP99(l)
+// p99OrReason holds the p99 of l, or says why the store of a row cannot provide the metric m.
+func p99OrReason(row compare.Row, m result.Metric, l compare.Latency) cell {
+	return latencyCell(compare.Statistic{Percentile: 99}, compare.Cell{
+		Count:       l.Count,
+		Value:       l.P99,
+		Unsupported: !row.Store.Supports(m),
+		Unmeasured:  slices.Contains(row.Store.Unmeasured, m),
+	})
 }
 
 func withDiskName(text string, t *compare.Table) string { return text + diskSuffix(t) }
