@@ -336,6 +336,9 @@ const (
 	// AdviseRandom turns the kernel's read-ahead off (MADV_RANDOM). Dispatch and recovery still
 	// read ahead.
 	AdviseRandom Advice = "random"
+	// AdviseSequential makes every page fault read ahead, and lets the kernel evict pages soon after
+	// they were used (MADV_SEQUENTIAL).
+	AdviseSequential Advice = "sequential"
 	// AdviseWillNeed asks the kernel to read the file in advance (MADV_WILLNEED).
 	AdviseWillNeed Advice = "willneed"
 )

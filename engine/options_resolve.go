@@ -96,7 +96,7 @@ func (o *Options) resolveFiles(r *resolver) {
 	}
 	oneOfOrFirst(r, "allocate", &o.Allocate, AllocateFallocate, AllocateSparse)
 	oneOfOrFirst(r, "populate", &o.Populate, PopulateWindow, PopulateNone)
-	oneOfOrFirst(r, "advise", &o.Advise, AdviseNormal, AdviseRandom, AdviseWillNeed, AdviseHugePage)
+	oneOfOrFirst(r, "advise", &o.Advise, AdviseNormal, AdviseRandom, AdviseSequential, AdviseWillNeed, AdviseHugePage)
 	oneOfOrFirst(r, "coldRead", &o.ColdRead, ColdDirect, ColdFault)
 
 	const assumedMemoryBytes = 4 << 30 // if the system does not report its memory

@@ -17,6 +17,8 @@ const (
 	Normal Advice = "normal"
 	// Random disables read-ahead.
 	Random Advice = "random"
+	// Sequential makes every page fault read ahead, and lets the kernel evict pages soon after use.
+	Sequential Advice = "sequential"
 	// WillNeed starts reading the range into the page cache.
 	WillNeed Advice = "willneed"
 	// DontNeed removes the pages from this mapping's page tables, so the next access faults them in

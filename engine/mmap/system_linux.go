@@ -12,13 +12,14 @@ func fdatasync(fd int) error { return unix.Fdatasync(fd) }
 
 // adviceNumbers maps each Advice to its madvise(2) constant.
 var adviceNumbers = map[Advice]int{
-	Normal:    unix.MADV_NORMAL,
-	Random:    unix.MADV_RANDOM,
-	WillNeed:  unix.MADV_WILLNEED,
-	DontNeed:  unix.MADV_DONTNEED,
-	Cold:      unix.MADV_COLD,
-	HugePage:  unix.MADV_HUGEPAGE,
-	SmallPage: unix.MADV_NOHUGEPAGE,
+	Normal:     unix.MADV_NORMAL,
+	Random:     unix.MADV_RANDOM,
+	Sequential: unix.MADV_SEQUENTIAL,
+	WillNeed:   unix.MADV_WILLNEED,
+	DontNeed:   unix.MADV_DONTNEED,
+	Cold:       unix.MADV_COLD,
+	HugePage:   unix.MADV_HUGEPAGE,
+	SmallPage:  unix.MADV_NOHUGEPAGE,
 }
 
 func populate(mem []byte, m PopulateMode) error {

@@ -12,10 +12,11 @@ func fdatasync(fd int) error { return unix.Fsync(fd) }
 
 // adviceNumbers maps each Advice to its madvise(2) constant.
 var adviceNumbers = map[Advice]int{
-	Normal:   unix.MADV_NORMAL,
-	Random:   unix.MADV_RANDOM,
-	WillNeed: unix.MADV_WILLNEED,
-	DontNeed: unix.MADV_DONTNEED,
+	Normal:     unix.MADV_NORMAL,
+	Random:     unix.MADV_RANDOM,
+	Sequential: unix.MADV_SEQUENTIAL,
+	WillNeed:   unix.MADV_WILLNEED,
+	DontNeed:   unix.MADV_DONTNEED,
 }
 
 func populate([]byte, PopulateMode) error { return errors.ErrUnsupported }
