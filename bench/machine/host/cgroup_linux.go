@@ -27,7 +27,7 @@ func OwnCgroups() ([]procfs.Cgroup, []*procfs.MountInfo, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	mounts, err := procfs.GetMounts()
+	mounts, err := unescaped(procfs.GetMounts())
 	return groups, mounts, err
 }
 

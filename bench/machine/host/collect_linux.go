@@ -103,6 +103,9 @@ func (s *source) readCPU() {
 		s.CPUModel = cpus[0].ModelName
 		s.CPUsOnline = len(cpus)
 	}
+	if s.CPUModel == "" {
+		s.CPUModel = s.armModel()
+	}
 	s.Governor = s.readSysFile("devices/system/cpu/cpu0/cpufreq/scaling_governor")
 	s.Clocksource = s.readSysFile("devices/system/clocksource/clocksource0/current_clocksource")
 	if stat, err := s.proc.Stat(); s.succeeded("steal", err) {
@@ -111,6 +114,26 @@ func (s *source) readCPU() {
 			s.StealFraction = t.Steal / nonIdleTime
 		}
 	}
+}
+
+// armModel identifies the CPUs of an arm64 machine, for which Linux has numbers in place of a name.
+// It lists each kind of core once, and returns "" on other machines.
+func (s *source) armModel() string {
+	var implementer string
+	var cores []string
+	words := ReadWords(s.procRoot, "cpuinfo")
+	for i := 0; i+3 < len(words); i++ {
+		// The lines are "CPU implementer : 0x41" and then "CPU part : 0xd0c".
+		switch field, value := words[i]+" "+words[i+1], words[i+3]; field {
+		case "CPU implementer":
+			implementer = value
+		case "CPU part":
+			if core := "implementer " + implementer + " part " + value; !slices.Contains(cores, core) {
+				cores = append(cores, core)
+			}
+		}
+	}
+	return strings.Join(cores, " and ")
 }
 
 // readMemory collects the sizes of memory and swap, and the settings for huge pages and free page

@@ -283,3 +283,24 @@ func TestVolumeOf_FollowsALinkToAnotherVolume(t *testing.T) {
 		}
 	}
 }
+
+func TestReadCPU_DistinguishesArmMachines(t *testing.T) {
+	core := func(implementer, part string) string {
+		return "processor\t: 0\nBogoMIPS\t: 50.00\nFeatures\t: fp asimd\nCPU implementer\t: " + implementer +
+			"\nCPU architecture: 8\nCPU variant\t: 0x1\nCPU part\t: " + part + "\nCPU revision\t: 1\n\n"
+	}
+	for cpuinfo, want := range map[string]string{
+		core("0x41", "0xd0c") + core("0x41", "0xd0c"): "implementer 0x41 part 0xd0c",
+		core("0xc0", "0xac3"):                         "implementer 0xc0 part 0xac3",
+		core("0x41", "0xd05") + core("0x41", "0xd0b"): "implementer 0x41 part 0xd05 and implementer 0x41 part 0xd0b",
+	} {
+		s := source{Facts: new(Facts), procRoot: tree(t, map[string]string{"cpuinfo": cpuinfo})}
+		var err error
+		if s.proc, err = procfs.NewFS(s.procRoot); err != nil {
+			t.Fatal(err)
+		}
+		if s.readCPU(); s.CPUModel != want {
+			t.Errorf("got the model %q, want %q", s.CPUModel, want)
+		}
+	}
+}

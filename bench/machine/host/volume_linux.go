@@ -33,7 +33,7 @@ func MappedVolume(pid int) (largest Volume) {
 		return Volume{}
 	}
 	mappings, _ := process.ProcMaps() // both are empty if the process has ended
-	mounts, _ := process.MountInfo()
+	mounts, _ := unescaped(process.MountInfo())
 	bytesByDevice := map[string]uintptr{}
 	for _, m := range mappings {
 		bytesByDevice[deviceNumber(m.Dev)] += m.EndAddr - m.StartAddr
@@ -62,7 +62,7 @@ func (s *source) readVolume(dir string) {
 		s.Dir.UsedBytes = usage.Total - min(usage.Free, usage.Total)
 	}
 	s.Dir.ReadOnly = unix.Access(dir, unix.W_OK) != nil
-	mounts, err := procfs.GetMounts()
+	mounts, err := unescaped(procfs.GetMounts())
 	if !s.succeeded("volume", err) {
 		return
 	}

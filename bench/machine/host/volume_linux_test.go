@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"os"
+	"path/filepath"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -84,5 +85,24 @@ func TestMappedVolume_IsTheDiskOfTheLargestMapping(t *testing.T) {
 	defer unix.Munmap(mapping)
 	if got := MappedVolume(os.Getpid()); got.Device != want.Device || got.ReadAheadFile != want.ReadAheadFile {
 		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestVolumeOf_FindsAMountPointWithSpecialCharacters(t *testing.T) {
+	for _, name := range []string{"my disk", "tab\tand\nline", `back\040slash`, "a - b #1"} {
+		dir := filepath.Join(t.TempDir(), name)
+		if err := os.Mkdir(dir, 0o777); err != nil {
+			t.Fatal(err)
+		}
+		if err := unix.Mount(name, dir, "tmpfs", 0, "size=1m"); err != nil {
+			t.Skipf("cannot mount a tmpfs: %v", err)
+		}
+		v := VolumeOf(dir)
+		if err := unix.Unmount(dir, unix.MNT_DETACH); err != nil {
+			t.Error(err)
+		}
+		if v.FileSystem != "tmpfs" || filepath.Base(v.MountPoint) != name || v.Source != name {
+			t.Errorf("%q: got %+v, want the tmpfs", name, v)
+		}
 	}
 }
