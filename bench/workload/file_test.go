@@ -190,7 +190,7 @@ testDurationMinutes: 2
 	s := parsed(t, text)
 	if s.Topics != 20 || s.QueuesPerTopic != 3 || s.BodySizes.String() != "700" ||
 		s.Compressible != 4 || s.Producers != maxThreads ||
-		len(s.Groups) != 2 || s.Groups[1].Lag != (Lag{Bytes: 3 << 30}) {
+		len(s.Groups) != 2 || s.Groups[1].Lag != (Lag{Bytes: 3 << 30 / 2}) {
 		t.Errorf("got %+v", s)
 	}
 	loads := s.StepLoads(nil)
@@ -234,4 +234,17 @@ func parse(text []byte) (Spec, error) {
 		return s, err
 	}
 	return s.Resolve()
+}
+
+func TestOpenMessaging_DividesTheBacklogAmongTheSubscriptions(t *testing.T) {
+	s := parsed(t, `{topics: 2, partitionsPerTopic: 4, messageSize: 1024, producersPerTopic: 1, producerRate: 10000,
+  subscriptionsPerTopic: 4, consumerBacklogSizeGB: 8, testDurationMinutes: 1}`)
+	for _, g := range s.Groups {
+		if g.Lag != (Lag{Bytes: 2 << 30}) {
+			t.Errorf("%s lags by %+v, want 2 GiB", g.Name, g.Lag)
+		}
+	}
+	if len(s.Groups) != 4 || s.LogSize != 3<<30 {
+		t.Errorf("got %d groups and a log of %v, want 4 and 3GiB", len(s.Groups), s.LogSize)
+	}
 }

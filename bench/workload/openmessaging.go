@@ -92,8 +92,9 @@ func parseOpenMessaging(text []byte) (Spec, error) {
 	} else {
 		note("bodies are random bytes, not the content of payloadFile")
 	}
-	// Each subscription becomes a consumer group, which lags if the file asks for a backlog.
-	lag := Bytes(file.BacklogGiB * (1 << 30))
+	// Each subscription becomes a consumer group, which lags if the file asks for a backlog. The
+	// benchmark sums the backlog over the subscriptions, so each has an equal share of it.
+	lag := Bytes(file.BacklogGiB * (1 << 30) / float64(max(file.Subscriptions, 1)))
 	s.Groups = slices.Repeat([]Group{{Lag: Lag{Bytes: lag}}}, file.Subscriptions)
 	if s.hasLaggingGroup() {
 		s.LogSize = lag + max(lag/4, 1<<30) // so that retention does not overtake the groups at once
