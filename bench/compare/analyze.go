@@ -14,9 +14,9 @@ import (
 var ErrNothing = errors.New("nothing to compare")
 
 // Analyze evaluates the runs of a study, which need not be finished, and returns a table for each
-// of its disks. baseline names the configuration that the others are compared with; if it is empty,
-// that is the first. If no run is valid, the error wraps ErrNothing and gives the reason. The only
-// other error is an unknown baseline.
+// of its disks and conditions. baseline names the configuration that the others are compared with; if
+// it is empty or missing from a table, that is the first. If no run is valid, the error wraps
+// ErrNothing and gives the reason. The only other error is an unknown baseline.
 func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
 	configNames, err := baselineFirst(r.Study.Configs, baseline)
 	if err != nil {
@@ -37,15 +37,15 @@ func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
 	}
 	for i, d := range r.Study.Disks {
 		runsOnDisk := filter(runs, func(run *result.Run) bool { return r.Study.DiskIndex(run) == i })
-		t := &Table{Dirs: r.Dirs, Study: r.Study, Disk: d, WithoutLogs: withoutLogs}
-		t.evaluate(configNames, runsOnDisk)
+		t := &Table{Dirs: r.Dirs, Plan: r.Study, Study: r.Study.On(d), Disk: d, WithoutLogs: withoutLogs}
+		t.evaluate(filter(configNames, func(name string) bool { return t.Study.ConfigIndex(name) >= 0 }), runsOnDisk)
 		// The highest rates on each further disk are compared with those on the first.
 		if i > 0 && t.HasRateSearch() {
 			t.compareDiskRates(tables[0])
 		}
 		tables = append(tables, t)
 	}
-	if len(configNames) == 1 && !tables[0].HasRateSearch() {
+	if len(configNames) == 1 && !tables[0].HasRateSearch() && !tables[0].Disk.HasCondition() {
 		compareAcrossDisks(tables)
 	}
 	return tables, nil
@@ -212,11 +212,13 @@ func lowestMemoryLimit(runs []*result.Run) int64 {
 }
 
 // compareDiskRates compares the highest rate of each configuration in t with its highest rate on
-// another disk. Both tables must list the same configurations in the same order.
+// another disk.
 func (t *Table) compareDiskRates(otherDisk *Table) {
 	for i := range t.Rows {
 		row := &t.Rows[i]
-		row.DiskRatio, row.DiskVerdict = row.compareRates(&otherDisk.Rows[i])
+		if j := slices.IndexFunc(otherDisk.Rows, func(r Row) bool { return r.Config == row.Config }); j >= 0 {
+			row.DiskRatio, row.DiskVerdict = row.compareRates(&otherDisk.Rows[j])
+		}
 	}
 }
 

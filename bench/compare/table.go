@@ -8,7 +8,8 @@ import (
 // of a study on one disk. They format it and compute no statistic of their own. It is read-only.
 type Table struct {
 	Dirs  []string     `json:"-"`
-	Study result.Study `json:"-"`
+	Plan  result.Study `json:"-"` // the whole study
+	Study result.Study `json:"-"` // as it applies on Disk; see result.Study.On
 	Disk  result.Disk  `json:"disk"`
 	// CompleteBlocks is the number of blocks in which every configuration has been run.
 	CompleteBlocks int `json:"blocks"`

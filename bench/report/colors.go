@@ -34,6 +34,12 @@ func configColors(t *compare.Table) map[string]string {
 	for _, row := range t.Rows {
 		names = append(names, row.Config)
 	}
+	if len(names) < len(t.Plan.Configs) { // keep the colors of the other conditions
+		names = nil
+		for _, c := range t.Plan.Configs {
+			names = append(names, c.Name)
+		}
+	}
 	return colorsOf(names)
 }
 

@@ -76,7 +76,7 @@ func jsonLatencies(c *compare.Comparison) (latencies []jsonLatency) {
 				Metric:      row.Metric,
 				Percentile:  row.Percentile,
 				Config:      c.Sides[i].Name,
-				Disk:        c.Disk.String(),
+				Disk:        c.Disk.Label(),
 				Offered:     c.Load.Offered,
 				Count:       cell.Count,
 				Lateness:    cell.Lateness,
@@ -143,7 +143,7 @@ func exportJSON(w io.Writer, tables []*compare.Table) error {
 		Notes:       []string{},
 		singleRun:   newSingleRun(tables),
 		Dirs:        tables[0].Dirs,
-		Study:       tables[0].Study,
+		Study:       tables[0].Plan,
 		Tables:      tables,
 	}
 	for _, c := range compare.Comparisons(tables) {
@@ -191,7 +191,7 @@ func csvRecords(d result.Disk, row compare.Row) (records [][]string) {
 				continue
 			}
 			record := []string{
-				row.Config, d.String(), highest, string(row.HighestRate.Bound), strconv.Itoa(i + 1),
+				row.Config, d.Label(), highest, string(row.HighestRate.Bound), strconv.Itoa(i + 1),
 				plainNumber(s.Offered), plainNumber(s.Achieved),
 				plainNumber(s.CatchUpOffered), plainNumber(s.CatchUpAchieved),
 				strconv.Itoa(s.RunsReached), strconv.Itoa(s.RunsMet),
@@ -225,7 +225,7 @@ func exportBench(w io.Writer, tables []*compare.Table) error {
 	fmt.Fprintf(&b, "goos: %s\ngoarch: %s\ncpu: %s\n", s.Machine.OS, s.Machine.Arch, s.Machine.CPUModel)
 	fmt.Fprintf(&b, "workload: %s\nUnit msgs/s better=higher\n", oneLine(s.Workload.Name))
 	for _, t := range tables {
-		fmt.Fprintf(&b, "disk: %s\n", oneLine(t.Disk.String()))
+		fmt.Fprintf(&b, "disk: %s\n", oneLine(t.Disk.Label()))
 		for _, row := range t.Rows {
 			writeBenchmarks(&b, row)
 		}

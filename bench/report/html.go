@@ -145,7 +145,7 @@ func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) err
 		return page{Name: "Partial result", Partial: partialSections(partial)}.write(path)
 	}
 	first := tables[0]
-	setup := []string{describeWorkload(first), describeMethod(tables), describeMachine(tables)}
+	setup := append(describeWorkloads(tables), describeMethod(tables), describeMachine(tables))
 	p := page{
 		Name:     "Study " + first.Study.Name,
 		Before:   append(setup, describeEviction(tables)...),
@@ -161,7 +161,7 @@ func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) err
 	}
 	for _, t := range tables {
 		if title := diskTitle(t); title != "" {
-			p.Before = append(p.Before, title)
+			p.Before = result.AppendNew(p.Before, title)
 		}
 		s := diskSection{On: diskSuffix(t), Details: details(t), RunNotes: t.RunNotes}
 		s.Details = slices.DeleteFunc(s.Details, func(d detail) bool { return len(d.Grid.Rows) == 0 })
@@ -179,7 +179,7 @@ func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) err
 func newRatesSection(t *compare.Table) *ratesSection {
 	s := &ratesSection{
 		Question:  bindUnitsToNumbers(ratesTitle(t)),
-		Disk:      diskTitle(t),
+		Disk:      joinNonEmpty(diskTitle(t), conditionTitle(t)),
 		Answer:    stepOutcomesGrid(t),
 		Latencies: latenciesByRateGrid(t, showIntervals),
 		Figure:    figure{Caption: ratesCaption},

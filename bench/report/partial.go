@@ -52,7 +52,7 @@ func partialTitle(run *result.Run) string {
 	latest := slices.MaxFunc(run.Intervals, func(a, b result.Interval) int { return cmp.Compare(a.End, b.End) })
 	elapsed := latest.End.Round(time.Second / 10)
 	return fmt.Sprintf("Partial run: %s, block %d, the first %v",
-		joinNonEmpty(run.Config, run.Disk), run.Block, elapsed)
+		joinNonEmpty(run.Config, run.DiskKey()), run.Block, elapsed)
 }
 
 func partialNote(run *result.Run) string {

@@ -8,6 +8,7 @@ import (
 	"commitlab/bench/compare"
 	"commitlab/bench/internal/human"
 	"commitlab/bench/report/chart"
+	"commitlab/bench/result"
 )
 
 // addConfigRow appends a row that starts with the name of the i-th configuration, in its color.
@@ -33,7 +34,7 @@ func highestRatesGrid(t *compare.Table, withIntervals bool) *grid {
 		names = append(names, "of limit")
 	}
 	if comparesDisks {
-		names = append(names, leftAligned+"vs disk "+t.Study.Disks[0].String())
+		names = append(names, leftAligned+"vs disk "+t.Study.Disks[0].Label())
 	}
 	g := newGrid(append(names, leftAligned+"limited by")...)
 	for i, row := range t.Rows {
@@ -116,11 +117,20 @@ func formatShareOf(r compare.Rate, whole float64) string {
 	return formatPercent(share)
 }
 
+// conditionTitle names the condition above a table of steps or rates. It is empty if there is no
+// condition, or no such table.
+func conditionTitle(t *compare.Table) string {
+	if !t.Disk.HasCondition() || !t.HasSeveralSteps() {
+		return ""
+	}
+	return "Runs" + t.Disk.LabelSuffix()
+}
+
 // diskTitle describes the disk of a table. It is empty if the study has only the real disk.
 func diskTitle(t *compare.Table) string {
 	model := t.Disk.Model
 	isRealDisk := model == nil
-	if isRealDisk && len(t.Study.Disks) == 1 {
+	if isRealDisk && !slices.ContainsFunc(t.Study.Disks, func(d result.Disk) bool { return d.Model != nil }) {
 		return ""
 	}
 	if isRealDisk {

@@ -29,7 +29,7 @@ func describeMethod(tables []*compare.Table) string {
 		runs += " of each"
 	}
 	text := runs + ", " + describeLength(t)
-	if t.Study.Pressure != "" {
+	if t.Study.Pressure != "" && !t.Disk.HasCondition() { // a condition has it in its title
 		text += "; pressure: " + t.Study.Pressure
 	}
 	return text
@@ -82,7 +82,7 @@ func describeLength(t *compare.Table) string {
 
 // describeConfigs returns a short description of each configuration for the legend.
 func describeConfigs(tables []*compare.Table) (descriptions []fact) {
-	for _, c := range tables[0].Study.Configs {
+	for _, c := range tables[0].Plan.Configs {
 		text := describeConfig(c)
 		if conditions := ownConditions(&tables[0].Study, c); conditions != "" {
 			text = strings.TrimPrefix(text+"; "+conditions, "; ")
@@ -149,6 +149,23 @@ func describeWorkload(t *compare.Table, omitted ...string) string {
 		return slices.Contains(omitted, item) || !t.MemoryLimited && strings.HasSuffix(item, " of memory")
 	})
 	return fmt.Sprintf("Workload %s: %s", t.Study.Workload.Name, strings.Join(items, ", "))
+}
+
+// describeWorkloads is like describeWorkload, but has a line for each condition with a workload of its
+// own. Those lines omit nothing.
+func describeWorkloads(tables []*compare.Table, omitted ...string) (lines []string) {
+	for _, t := range tables {
+		c := t.Disk.Condition
+		if c.Workload == nil {
+			return []string{describeWorkload(t, omitted...)}
+		}
+		line := "Condition " + c.Name + ". " + describeWorkload(t)
+		if c.Pressure != "" {
+			line += "; pressure: " + c.Pressure
+		}
+		lines = append(lines, line)
+	}
+	return lines
 }
 
 const evictionNote = "Memory was limited by eviction, which causes no reclaim stalls."

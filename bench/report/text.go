@@ -83,14 +83,14 @@ func (a *answer) addDisks(tables []*compare.Table) (setup []string) {
 	if completeBlocks(tables) > 1 {
 		method = "Medians of " + method
 	}
-	return slices.Concat(setup, []string{describeWorkload(tables[0], inTitle...), method, describeMachine(tables)},
+	return slices.Concat(setup, describeWorkloads(tables, inTitle...), []string{method, describeMachine(tables)},
 		describeEviction(tables))
 }
 
 // addRates adds the description of a disk, and shows how much load each configuration sustained on
 // it. A study of only one configuration gets more detail, because there is room for it.
 func (a *answer) addRates(t *compare.Table) {
-	a.addProse(diskTitle(t))
+	a.addProse(diskTitle(t), conditionTitle(t))
 	showStepDetails := len(t.Rows) == 1 && !t.WithoutLogs
 	if t.HasRateSearch() {
 		a.addTable(highestRatesGrid(t, a.ShowIntervals))

@@ -122,7 +122,8 @@ func (d *Dir) RunDir(config, disk string, block int) string {
 	return filepath.Join(d.path, runsDir, configDirName(config, disk), strconv.Itoa(block))
 }
 
-// configDirName returns the name of the directory for the runs of a configuration on a disk.
+// configDirName returns the name of the directory for the runs of a configuration on the disk
+// with a [Disk.Key].
 func configDirName(config, disk string) string {
 	if disk == "" { // the real disk
 		return config
@@ -132,7 +133,7 @@ func configDirName(config, disk string) string {
 
 // Save stores a whole run at once; see Record.
 func (d *Dir) Save(r *Run) error {
-	w, err := d.Record(r.Config, r.Disk, r.Block)
+	w, err := d.Record(r.Config, r.DiskKey(), r.Block)
 	if err != nil {
 		return err
 	}

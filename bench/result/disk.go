@@ -2,28 +2,65 @@ package result
 
 import (
 	"cmp"
+	"strings"
 	"time"
 )
 
 // RealDisk is how a user names the disk under the directory of the stores.
 const RealDisk = "real"
 
-// A Disk is one of the disks of a study. Name and Model are zero for the real disk.
+// A Disk is one of the disks of a study, and gets a table. Name and Model are zero for the real disk.
+// A study with conditions has a Disk for each of them.
 type Disk struct {
 	Name  string     `json:"name,omitempty"` // as the user gave it
 	Model *DiskModel `json:"model,omitempty"`
 	Steps []Load     `json:"steps"` // of every run on this disk
+
+	Condition Condition `json:"condition,omitzero"`
 }
+
+// A Condition replaces some fields of a study for the runs on one Disk.
+type Condition struct {
+	Name     string `json:"name"` // unique in the study
+	Pressure string `json:"pressure,omitempty"`
+	// Configs selects among those of the study. Only versions 0.3 and 0.4 set it and Workload.
+	Configs  []string  `json:"configs,omitempty"`
+	Workload *Workload `json:"workload,omitempty"`
+}
+
+// UnderPressure returns d with a condition that sets the pressure, which is "" for none.
+func (d Disk) UnderPressure(pressure string) Disk {
+	d.Condition = Condition{Name: strings.TrimSuffix(d.String()+"+"+pressure, "+"), Pressure: pressure}
+	return d
+}
+
+// HasCondition reports whether d has a condition.
+func (d Disk) HasCondition() bool { return d.Condition.Name != "" }
+
+// Key distinguishes d from the other disks of its study. It is empty for the real disk without a
+// condition.
+func (d Disk) Key() string { return cmp.Or(d.Condition.Name, d.Name) }
+
+// Label is like Key, but is never empty.
+func (d Disk) Label() string { return cmp.Or(d.Key(), RealDisk) }
 
 func (d Disk) String() string { return cmp.Or(d.Name, RealDisk) }
 
-// LabelSuffix returns the words that say where a configuration ran, such as " on gp3". It is empty
-// for the real disk.
-func (d Disk) LabelSuffix() string {
-	if d.Name == "" {
-		return ""
+// LabelSuffix returns the words that say where a configuration ran, such as " on gp3" or
+// " under cpu-hog=1". It is empty for the real disk without a condition.
+func (d Disk) LabelSuffix() (words string) {
+	if d.Name != "" {
+		words = " on " + d.Name
 	}
-	return " on " + d.Name
+	switch c := d.Condition; {
+	case c.Workload != nil:
+		words += " in condition " + c.Name
+	case c.Pressure != "":
+		words += " under " + c.Pressure
+	case d.HasCondition():
+		words += " without pressure"
+	}
+	return words
 }
 
 // MaxRequestBytes is the size of the largest request. A larger one counts as several.

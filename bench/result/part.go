@@ -54,7 +54,7 @@ func Locate(path string) (root string, containsRun func(*Run) bool, ok bool) {
 		return "", nil, false
 	}
 	containsRun = func(r *Run) bool {
-		logPath := []string{runsDir, configDirName(r.Config, r.Disk), strconv.Itoa(r.Block), LogFile}
+		logPath := []string{runsDir, configDirName(r.Config, r.DiskKey()), strconv.Itoa(r.Block), LogFile}
 		return slices.Equal(subpath, logPath[:len(subpath)]) // subpath is a prefix of logPath
 	}
 	return root, containsRun, isLogPathPrefix(subpath)

@@ -104,7 +104,7 @@ func (s *Study) mergeShard(other Study) error {
 	case s.Pressure != other.Pressure:
 		differingPart = "pressure"
 	case !reflect.DeepEqual(s.Disks, other.Disks) || s.HoldDuration != other.HoldDuration:
-		differingPart = "disks or steps"
+		differingPart = "disks, pressures or steps"
 	case s.Objective != other.Objective:
 		differingPart = "objective"
 	}
@@ -139,8 +139,8 @@ func readRuns(dir string, s *Study, wanted func(*Run) bool) (runs []*Run, err er
 		return slices.DeleteFunc(runs, func(run *Run) bool { return !wanted(run) }), nil
 	}
 	for _, d := range s.Disks {
-		for _, c := range s.Configs {
-			found, err := readConfigRuns(dir, c.Name, d.Name, wanted)
+		for _, c := range s.On(d).Configs {
+			found, err := readConfigRuns(dir, c.Name, d.Key(), wanted)
 			if err != nil {
 				return nil, err
 			}
@@ -193,7 +193,7 @@ func readRun(dir, configDir string, block int) (*Run, error) {
 	if err := json.Unmarshal(text, &stored); err != nil {
 		return nil, fmt.Errorf("read %s: the file is truncated or corrupt: %w", path, err)
 	}
-	if got := configDirName(stored.Config, stored.Disk); got != configDir || stored.Block != block {
+	if got := configDirName(stored.Config, stored.DiskKey()); got != configDir || stored.Block != block {
 		return nil, fmt.Errorf("read %s: got block %d of %q, want block %d of %q",
 			path, stored.Block, got, block, configDir)
 	}
@@ -251,7 +251,7 @@ func readUnfinished(path, configDir string, block int) (run *Run, err error) {
 	if len(run.Intervals) == 0 {
 		return nil, nil
 	}
-	if configDirName(run.Config, run.Disk) != configDir || run.Block != block {
+	if configDirName(run.Config, run.DiskKey()) != configDir || run.Block != block {
 		return nil, fmt.Errorf("read %s: the log is not that of block %d of %q", path, block, configDir)
 	}
 	return run, nil

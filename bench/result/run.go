@@ -1,6 +1,7 @@
 package result
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -11,12 +12,13 @@ import (
 // A Run is the record of one configuration under a list of steps. It is stored as run.json, and its
 // Intervals as latency.hlog.
 type Run struct {
-	Config  string    `json:"config"`
-	Disk    string    `json:"disk,omitempty"` // the Name of a Disk
-	Block   int       `json:"block"`          // from 1
-	Started time.Time `json:"started"`        // of the first step, if there was one; Intervals count from it
-	Status  Status    `json:"status"`
-	Error   string    `json:"error,omitempty"` // the details of any Status but OK
+	Config    string    `json:"config"`
+	Disk      string    `json:"disk,omitempty"`      // the Name of a Disk
+	Condition string    `json:"condition,omitempty"` // the Name of that disk's Condition
+	Block     int       `json:"block"`               // from 1
+	Started   time.Time `json:"started"`             // of the first step, if there was one; Intervals count from it
+	Status    Status    `json:"status"`
+	Error     string    `json:"error,omitempty"` // the details of any Status but OK
 
 	Store Store `json:"store"`
 	// MemoryLimitBytes is the limit on the store's memory, or 0 if there was none.
@@ -46,6 +48,9 @@ type Run struct {
 	// DropLog was called.
 	LogMissing bool `json:"-"`
 }
+
+// DiskKey returns the [Disk.Key] of the disk of r.
+func (r *Run) DiskKey() string { return cmp.Or(r.Condition, r.Disk) }
 
 // Valid reports whether the run has steps that can be evaluated. A run whose store ran out of
 // memory or hung is valid: only its last step has failed.

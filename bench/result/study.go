@@ -64,8 +64,11 @@ func (s *Study) validate() error {
 		if len(d.Steps) == 0 {
 			return fmt.Errorf("the disk %s has no steps", d)
 		}
-		if s.DiskIndex(&Run{Disk: d.Name}) < i {
-			return fmt.Errorf("the disk %s is listed twice; only version 0.4 reads a study with conditions", d)
+		if s.DiskIndex(&Run{Disk: d.Key()}) < i {
+			return fmt.Errorf("the disk %s is listed twice", d.Label())
+		}
+		if len(s.On(d).Configs) == 0 {
+			return fmt.Errorf("no configuration of the study runs in the condition %s", d.Label())
 		}
 	}
 	for i, c := range s.Configs {
@@ -102,7 +105,25 @@ func (s *Study) PressureOf(name string) string {
 
 // DiskIndex returns the index in Disks of the disk of a run, or -1.
 func (s *Study) DiskIndex(r *Run) int {
-	return slices.IndexFunc(s.Disks, func(d Disk) bool { return d.Name == r.Disk })
+	return slices.IndexFunc(s.Disks, func(d Disk) bool { return d.Key() == r.DiskKey() })
+}
+
+// On returns a copy of the study with the configurations, the workload and the pressure that apply
+// on one of its disks.
+func (s Study) On(d Disk) Study {
+	c := d.Condition
+	if d.HasCondition() {
+		s.Pressure = c.Pressure
+	}
+	if c.Workload != nil {
+		s.Workload = *c.Workload
+	}
+	if c.Configs != nil {
+		s.Configs = slices.DeleteFunc(slices.Clone(s.Configs), func(config Config) bool {
+			return !slices.Contains(c.Configs, config.Name)
+		})
+	}
+	return s
 }
 
 func checkName(kind, name string) error {

@@ -93,8 +93,12 @@ func (s *Study) insertSummary(runs []*Run, line []byte) ([]*Run, error) {
 	if err != nil {
 		return runs, err
 	}
-	name := configDirName(run.Config, run.Disk)
-	if s.ConfigIndex(run.Config) < 0 || s.DiskIndex(run) < 0 {
+	name := configDirName(run.Config, run.DiskKey())
+	var onDisk Study
+	if i := s.DiskIndex(run); i >= 0 {
+		onDisk = s.On(s.Disks[i])
+	}
+	if onDisk.ConfigIndex(run.Config) < 0 {
 		return runs, fmt.Errorf("got a run of %q, which is not in %s", name, StudyFile)
 	}
 	i, isDuplicate := slices.BinarySearchFunc(runs, run, s.compareRuns)

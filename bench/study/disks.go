@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"commitlab/bench/generator"
+	"commitlab/bench/machine"
 	"commitlab/bench/machine/disk"
 	"commitlab/bench/result"
 	"commitlab/bench/workload"
@@ -35,6 +36,19 @@ func parseDisks(names []string) (disks []result.Disk, err error) {
 		disks = append(disks, result.Disk{Name: name, Model: &model})
 	}
 	return disks, nil
+}
+
+// underEach returns each disk under each pressure, or just the disks if there are no pressures.
+func underEach(disks []result.Disk, pressures []machine.Pressure) (conditions []result.Disk) {
+	if len(pressures) == 0 {
+		return disks
+	}
+	for _, d := range disks {
+		for _, p := range pressures {
+			conditions = append(conditions, d.UnderPressure(p.String()))
+		}
+	}
+	return conditions
 }
 
 // isRealDisk reports whether d is the user's file system, and not one that the lab creates.

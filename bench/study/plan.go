@@ -47,6 +47,7 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 	var workloadErr, disksErr error
 	p.Workload, workloadErr = describeWorkload(w)
 	p.Disks, disksErr = parseDisks(s.Disks)
+	p.Disks = underEach(p.Disks, s.pressures)
 	p.Notes = slices.Clone(w.Notes)
 	configsErr := s.planConfigs(&p, w)
 	machineErr := s.planMachine(&p)
@@ -188,6 +189,9 @@ func checkFit(
 // adaptPlanToMachine prepares the plan of an earlier study for the machine that facts describes. It
 // checks again that the workload fits, and that memory can be limited and locked.
 func adaptPlanToMachine(p result.Study, facts host.Facts) (result.Study, error) {
+	if p.Disks[0].Condition.Workload != nil {
+		return p, errors.New("its conditions have their own workloads, which this version can show but not run")
+	}
 	p.Machine = facts
 	p.Schedule = result.RandomSchedule
 	workloads, err := workloadsOf(&p)
@@ -205,7 +209,7 @@ func adaptPlanToMachine(p result.Study, facts host.Facts) (result.Study, error) 
 func planIdentity(p result.Study) string {
 	var disks []string
 	for _, d := range p.Disks {
-		disks = append(disks, d.Name)
+		disks = append(disks, d.Key())
 	}
 	// Definition is raw JSON. Marshal compacts it, so its indentation does not affect the key.
 	// Marshal cannot fail for a plan that was decoded or validated.

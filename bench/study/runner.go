@@ -41,7 +41,7 @@ type runner struct {
 type store struct {
 	name           string
 	workload       workload.Spec
-	pressure       machine.Pressure
+	pressures      map[string]machine.Pressure // by the key of the disk
 	program        target.Program
 	unavailableErr error // why it cannot run on this machine, or nil
 }
@@ -53,7 +53,7 @@ func (s store) unavailableRun() *result.Run {
 
 // label records that run is the one of s on a disk in a block.
 func (s store) label(run *result.Run, d result.Disk, block int) {
-	run.Config, run.Disk, run.Block = s.name, d.Name, block
+	run.Config, run.Disk, run.Condition, run.Block = s.name, d.Name, d.Condition.Name, block
 }
 
 // newRunner validates a plan, asks for permission to load any running broker, builds the stores,
@@ -105,11 +105,14 @@ func (r *runner) decodeStores() error {
 		return err
 	}
 	for i, c := range r.plan.Configs {
-		pressure, err := machine.ParsePressure(r.plan.PressureOf(c.Name))
-		if err != nil {
-			return err
+		s := store{name: c.Name, workload: workloads[i], pressures: map[string]machine.Pressure{}}
+		for _, d := range r.plan.Disks {
+			onDisk := r.plan.On(d)
+			if s.pressures[d.Key()], err = machine.ParsePressure(onDisk.PressureOf(c.Name)); err != nil {
+				return err
+			}
 		}
-		r.stores = append(r.stores, store{name: c.Name, workload: workloads[i], pressure: pressure})
+		r.stores = append(r.stores, s)
 	}
 	return nil
 }
@@ -254,7 +257,7 @@ func (r *runner) measure(ctx context.Context, s store, d result.Disk, block int,
 		s.label(run, d, block)
 		return run, dir.Save(run)
 	}
-	recording, err := dir.Record(s.name, d.Name, block)
+	recording, err := dir.Record(s.name, d.Key(), block)
 	if err != nil {
 		return nil, err
 	}
@@ -269,7 +272,7 @@ func (r *runner) measure(ctx context.Context, s store, d result.Disk, block int,
 		}
 	}
 	run, err := r.execute(ctx, s, d, block, func(p generator.Plan) *result.Run {
-		p.StderrPath = filepath.Join(dir.RunDir(s.name, d.Name, block), logFile)
+		p.StderrPath = filepath.Join(dir.RunDir(s.name, d.Key(), block), logFile)
 		p.MinHoldTime = r.plan.HoldDuration // if above 0, the run searches for the highest rate
 		p.Record = recordPeriod
 		return generator.Run(ctx, p)
@@ -339,7 +342,7 @@ func (r *runner) execute(ctx context.Context, s store, d result.Disk, block int,
 		Workload:  s.workload,
 		Seed:      r.plan.Seed + uint64(block), // all runs of a block get the same messages
 		Program:   s.program,
-		Pressure:  s.pressure,
+		Pressure:  s.pressures[d.Key()],
 		Objective: r.plan.Objective,
 		Steps:     d.Steps,
 		Progress:  func(doing string) { r.setActivity(name, doing) },

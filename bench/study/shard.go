@@ -59,7 +59,7 @@ func (s Shard) hasBlock(block int) bool { return s.Count == 0 || (block-1)%s.Cou
 // ladderPath returns the path of the file in which the shards of a plan share their rates for a
 // disk. The name starts with a dot, so that the pattern OUT/* matches only results.
 func ladderPath(out string, plan result.Study, d result.Disk) string {
-	sum := sha256.Sum256([]byte(planIdentity(plan) + d.Name))
+	sum := sha256.Sum256([]byte(planIdentity(plan) + d.Key()))
 	return filepath.Join(out, fmt.Sprintf(".ladder-%s-%x.json", plan.Name, sum[:8]))
 }
 

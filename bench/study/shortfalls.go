@@ -46,7 +46,7 @@ func MemoryLimit(w workload.Spec, v host.Volume, canEvict bool) (limit int64, ev
 // checkStaleCache returns an error if a store is to start with a stale cache, and will have no
 // cgroup. The pages would then fill the memory of the whole machine.
 func (r *runner) checkStaleCache(s store) error {
-	if !s.pressure.StaleCache {
+	if !slices.ContainsFunc(r.plan.Disks, func(d result.Disk) bool { return s.pressures[d.Key()].StaleCache }) {
 		return nil
 	}
 	if s.workload.Memory == 0 {

@@ -35,8 +35,9 @@ type Spec struct {
 	// Latencies lists metrics whose p99 is compared in addition to the usual latencies.
 	Latencies []result.Metric
 
-	rates            workload.Rates // of the study itself, not of its workload; may be empty
-	unfittedWorkload *workload.Spec // the workload of a study file that has fitDisks, or nil
+	pressures        []machine.Pressure // if set, each replaces Pressure in a condition of its own
+	rates            workload.Rates     // of the study itself, not of its workload; may be empty
+	unfittedWorkload *workload.Spec     // the workload of a study file that has fitDisks, or nil
 }
 
 // CheckBlocks returns an error unless a study can have n blocks.

@@ -39,7 +39,7 @@ func (c Config) checkTarget() error {
 // already running. It fails without asking if r.ConfirmLoad is nil, or if the plan needs control
 // over the broker's machine, as an emulated disk does.
 func (r *runner) confirmBrokerLoad() error {
-	hasOtherDisks := slices.ContainsFunc(r.plan.Disks, func(d result.Disk) bool { return !isRealDisk(d) })
+	hasOtherDisks := slices.ContainsFunc(r.plan.Disks, func(d result.Disk) bool { return !isRealDisk(d) || d.HasCondition() })
 	for _, c := range r.plan.Configs {
 		switch {
 		case c.Target == "": // not a running broker

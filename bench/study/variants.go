@@ -38,30 +38,36 @@ func (s *Spec) Vary(settings []string) error {
 	return nil
 }
 
-// SetPressure sets the pressure of s if there is one text. With several, it replaces the only
-// configuration of s with a copy for each pressure.
-func (s *Spec) SetPressure(texts []string) (err error) {
-	if len(texts) == 1 {
-		s.Pressure, err = machine.ParsePressure(texts[0])
-		return err
-	}
-	if len(s.Configs) != 1 {
-		return fmt.Errorf("to compare pressures, choose one configuration with --config; got %d", len(s.Configs))
-	}
-	var variants []Config
+// SetPressure sets the pressure of s if there is one text. With several, each gets a table, as each
+// disk does. If s has only one configuration, each gets a copy of that instead.
+func (s *Spec) SetPressure(texts []string) error {
+	var pressures []machine.Pressure
 	for _, text := range texts {
 		pressure, err := machine.ParsePressure(text)
 		if err != nil {
 			return err
 		}
-		c := s.Configs[0]
-		if pressure != (machine.Pressure{}) {
-			c = c.renamed(safeName(c.Name + "+" + strings.NewReplacer("/s", "", ",", "+").Replace(text)))
+		if slices.Contains(pressures, pressure) {
+			return fmt.Errorf("the pressure %s is listed twice", text)
 		}
-		c.Pressure = &text
-		variants = append(variants, c)
+		pressures = append(pressures, pressure)
 	}
-	s.Configs, s.Pressure = variants, machine.Pressure{}
+	s.Pressure, s.pressures = machine.Pressure{}, nil
+	switch {
+	case len(pressures) == 1:
+		s.Pressure = pressures[0]
+	case len(s.Configs) != 1:
+		s.pressures = pressures
+	default:
+		s.Configs = slices.Repeat(s.Configs, len(texts))
+		for i, text := range texts {
+			c := &s.Configs[i]
+			if pressures[i] != (machine.Pressure{}) {
+				*c = c.renamed(safeName(c.Name + "+" + strings.NewReplacer("/s", "", ",", "+").Replace(text)))
+			}
+			c.Pressure = &text
+		}
+	}
 	return nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"commitlab/bench/machine/host"
 	"commitlab/bench/target"
 	"commitlab/bench/workload"
 )
@@ -93,13 +94,13 @@ configs:
 		t.Fatal(err)
 	}
 	first, second := r.stores[0], r.stores[1]
-	if w := first.workload; w.Sync || w.Producers != 1 || w.Groups[0].Topics != 16 || first.pressure.CPUHogs != 1 {
+	if w := first.workload; w.Sync || w.Producers != 1 || w.Groups[0].Topics != 16 || first.pressures[""].CPUHogs != 1 {
 		t.Errorf("the first configuration has changed: %+v", first)
 	}
 	// The producers and the topics of the first group were defaults, which follow the changed fields.
 	w := second.workload
 	if !w.Sync || w.Producers != workload.SyncProducers || w.Groups[0].Topics != 32 || w.Groups[1].Topics != 4 ||
-		w.LookupRate != first.workload.LookupRate || second.pressure.CPUHogs != 0 {
+		w.LookupRate != first.workload.LookupRate || second.pressures[""].CPUHogs != 0 {
 		t.Errorf("got %+v", second)
 	}
 }
@@ -114,5 +115,39 @@ func TestConfig_CannotChangeTheRates(t *testing.T) {
 		if _, _, err := s.Configs[0].resolve(s.Workload); err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s: got %v", fields, err)
 		}
+	}
+}
+
+func TestSetPressure_CombinesEachPressureWithEachDisk(t *testing.T) {
+	s, err := parse([]byte(`{workload: quick, rate: 5k, disks: [real, gp3], pressure: cpu-hog=2,
+  configs: [{name: plain}, {name: own, base: plain, pressure: cpu-hog=3}]}`), ".")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Name = "both"
+	if err := s.SetPressure([]string{"cpu-hog=1", " cpu-hog=1"}); err == nil {
+		t.Error("the same pressure was accepted twice")
+	}
+	if err := s.SetPressure([]string{"none", "cpu-hog=1"}); err != nil {
+		t.Fatal(err)
+	}
+	r := new(runner)
+	if r.plan, err = s.plan(host.Facts{}, Options{}); err != nil {
+		t.Fatal(err)
+	}
+	if err := r.decodeStores(); err != nil {
+		t.Fatal(err)
+	}
+	wantHogs := map[string]int{"real": 0, "real+cpu-hog=1": 1, "gp3": 0, "gp3+cpu-hog=1": 1}
+	for _, d := range r.plan.Disks {
+		want, ok := wantHogs[d.Key()]
+		if plain, own := r.stores[0].pressures[d.Key()], r.stores[1].pressures[d.Key()]; !ok ||
+			plain.CPUHogs != want || own.CPUHogs != 3 {
+			t.Errorf("%s: got the pressures %v and %v", d.Key(), plain, own)
+		}
+		delete(wantHogs, d.Key())
+	}
+	if len(wantHogs) > 0 {
+		t.Errorf("the plan is missing %v", wantHogs)
 	}
 }

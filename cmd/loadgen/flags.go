@@ -22,7 +22,7 @@ type planFlags struct {
 	Rate      string             `placeholder:"RATES" help:"The append rates of the steps, such as 5k, 5k,10k,20k or 50MB/s. One rate compares latencies. Only max searches for the highest rate. Default: the workload's, or the study's."`
 	Duration  *workload.Duration `placeholder:"TIME" help:"The duration of each step, except the holds of a search. Default: the workload's, or 1.5s."`
 	Objective string             `placeholder:"LIMITS" help:"The p99 latencies that a step must meet. Default: the study's, or append=50ms,end-to-end=200ms."`
-	Pressure  []string           `sep:"none" placeholder:"KINDS" help:"Interference during the runs, such as held-readers=8,page-writer=200MB/s, or none; see loadgen list. With one configuration, repeat it to compare pressures."`
+	Pressure  []string           `sep:"none" placeholder:"KINDS" help:"Interference during the runs, such as held-readers=8,page-writer=200MB/s, or none; see loadgen list. May be repeated: each gets a table, or with one configuration a column."`
 	Name      string             `placeholder:"NAME" help:"The name of the result, which report compare shows. Default: the study's."`
 	Seed      *uint64            `placeholder:"N" help:"Seed for the messages and the order of the runs."`
 

@@ -93,6 +93,33 @@ func TestStudy_ComparesPressuresUnderItsName(t *testing.T) {
 	}
 }
 
+func TestStudy_GivesEachPressureATable(t *testing.T) {
+	skipIfShort(t)
+	t.Parallel()
+	out := t.TempDir()
+	args := []string{"study", writeStudy(t, "blocks: 1", targettest.Store{}), "--config", "a,a", "--out", out,
+		"--pressure", "none", "--pressure", "held-readers=1/10ms"}
+	stdout, stderr, code := call(t, time.Hour, args...)
+	r := readResult(t, out)
+	if code != exitOK || len(r.Runs) != 4 {
+		t.Fatalf("exit code %d with %d runs:\n%s%s", code, len(r.Runs), stdout, stderr)
+	}
+	for i, run := range r.Runs { // a run notes what its pressure did
+		if got := strings.Contains(strings.Join(run.Notes, " "), "reader"); got != (i >= 2) {
+			t.Errorf("%s in %s has the notes %q", run.Config, run.Condition, run.Notes)
+		}
+	}
+	for _, condition := range []string{" without pressure", " under held-readers=1/10ms"} {
+		if !strings.Contains(stdout, "a-2 vs a"+condition) || !strings.Contains(stdout, "appends/s"+condition) {
+			t.Errorf("no conclusion or no table%s:\n%s", condition, stdout)
+		}
+	}
+	_, stderr, code = call(t, time.Hour, append(args, "--resume")...)
+	if resumed := readResult(t, out); code != exitOK || !resumed.Runs[3].Started.Equal(r.Runs[3].Started) {
+		t.Errorf("exit code %d, want the finished study to be resumed without a run:\n%s", code, stderr)
+	}
+}
+
 func TestStudy_MeasuresTheOthersIfAStoreIsUnavailable(t *testing.T) {
 	skipIfShort(t)
 	hideJava(t)
