@@ -57,22 +57,21 @@ func (s *Store) DeleteOldest(limit int64) (start int64, err error) {
 }
 
 // DeleteTopic deletes all queues of a topic. Afterwards Get reports [NoMessageInQueue] for them,
-// and never returns a message that was put before the call. Results that readers still hold remain
-// valid. Deleting an unknown topic is not an error.
+// and no read of a queue or a key finds a message that was put before the call. Consumers skip those
+// messages without an error. Results that readers still hold remain valid. Deleting an unknown
+// topic is not an error.
 //
 // Removing thousands of queues takes seconds. If a message is put to the topic meanwhile, that
 // message and all later ones, of any topic, become readable only afterwards.
 //
 // Delayed messages that wait for the topic are never delivered.
 //
-// The messages stay in the commit log until retention deletes their files, and until then At and
-// Query still find them. The deletion is saved in the store directory, so recovery does not bring
-// the queues back.
+// The messages stay in the commit log until retention deletes their files, and until then At still
+// finds them.
 //
 // Putting a message to the topic later creates its queue again. Queue offsets continue where they
-// left off, so that no offset is used twice. This holds as long as the store stays open or the
-// commit log still reaches back to the deletion. Otherwise they may restart at 0, so a consumer
-// should check its saved offset as README.md shows.
+// left off, so that no offset is used twice. For that, the store keeps the next offsets of all
+// deleted topics in one file, which each call rewrites.
 //
 // The error is [ErrIllegalMessage] for a system topic, or [ErrClosing]. If files
 // cannot be removed, DeleteTopic returns that error and may be called again; the store also retries

@@ -31,8 +31,8 @@
 //   - When a shortage of descriptors or disk space ends, the store resumes all its work. Only a
 //     failed sync, a truncated log or [ErrDispatchStopped] is permanent. Each appears in
 //     Snapshot.Failures and in the log.
-//   - The queue offset of a message that has been flushed is never assigned again, unless its topic
-//     was deleted.
+//   - The queue offset of a message that has been flushed is never assigned again, even if its
+//     topic was deleted.
 //   - Under an overload, puts wait, so that acknowledged messages soon become readable and durable.
 //     [Store.PutContext] lets the caller decide for how long.
 //

@@ -5,6 +5,8 @@ import (
 	"fmt"
 
 	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/storedir"
+	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 )
 
@@ -114,7 +116,7 @@ func (s *Store) Get(r *GetResult, topic string, queueID int32, offset int64, lim
 	}
 	switch {
 	case r.Max == 0: // the queue does not exist, or has never had a message
-		r.Status, r.Next = NoMessageInQueue, s.waiters.DeletedBefore(topic, queueID)
+		r.Status, r.Next = NoMessageInQueue, s.dispatch.DeletedBefore(topic, queueID)
 	case offset < r.Min:
 		s.skipDeleted(r, q)
 	case offset == r.Max:
@@ -123,7 +125,11 @@ func (s *Store) Get(r *GetResult, topic string, queueID int32, offset int64, lim
 		r.Status, r.Next = OffsetOverflowBadly, r.Max
 	default:
 		queue := consumequeue.NamedQueue{Topic: topic, ID: queueID, Queue: q}
-		return s.readQueue(r, &getRequest{queue: queue, startOffset: offset, maxMessages: limit, filter: filter})
+		req := getRequest{queue: queue, startOffset: offset, maxMessages: limit, filter: filter}
+		if topic == message.ScheduleTopic { // no other queue has entries for a deleted topic
+			req.deleted = s.dispatch.Deleted()
+		}
+		return s.readQueue(r, &req)
 	}
 	return nil
 }
@@ -151,7 +157,13 @@ type getRequest struct {
 	queue       consumequeue.NamedQueue
 	startOffset int64 // queue offset
 	maxMessages int
-	filter      Filter // may be nil
+	filter      Filter                 // may be nil
+	deleted     storedir.DeletedTopics // nil unless the queue may have their messages
+}
+
+// rejects reports whether a record that has been read must be left out of the result.
+func (req *getRequest) rejects(rec *message.Record) bool {
+	return req.deleted != nil && req.deleted.Hides(rec) || req.filter != nil && !req.filter.MatchRecord(rec)
 }
 
 // readQueue reads the requested messages into r, and sets r.Status and r.Next. It stays within one

@@ -41,7 +41,7 @@ func (s *recordSource) addMessage(
 	m.bytes = span.Read(&m.Record, logOffset)
 	alreadyHeld := m.bytes != nil && isMessageAt(&m.Record, req.queue.Topic, req.queue.ID, queueOffset)
 	if alreadyHeld {
-		if req.filter != nil && !req.filter.MatchRecord(&m.Record) {
+		if req.rejects(&m.Record) {
 			m.dropBytes()
 			return false, nil
 		}
@@ -56,7 +56,7 @@ func (s *recordSource) addMessage(
 		return false, err
 	}
 	m.setBytes(&view)
-	if req.filter != nil && !req.filter.MatchRecord(&m.Record) {
+	if req.rejects(&m.Record) {
 		discard(m, view)
 		return false, nil
 	}

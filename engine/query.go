@@ -54,8 +54,7 @@ const queryGroupSize = 16
 // single query never returns a message twice.
 //
 // Every match in the index is checked against the message itself, so a hash collision never returns
-// a wrong message. Messages that retention has deleted are skipped. Those of a deleted topic are
-// found until then.
+// a wrong message. Messages that were deleted, by retention or with their topic, are not found.
 //
 // If a possible match or a part of the index is corrupt, the error is a [*CorruptionError] for the
 // first such place, and r holds all intact matches that were found. Use them to skip the
@@ -176,8 +175,13 @@ func (s *Store) indexCursor(q *Query) index.Cursor {
 func (s *Store) addMatches(r *Result, cursor *index.Cursor, q *Query, queryIndex int, firstCorruption *error) error {
 	firstMatch := len(r.Messages)
 	lowestOffset := int64(math.MaxInt64) // lowest log offset among the matches
+	deleted := s.dispatch.Deleted()
+	topicDeletedAt := deleted[q.Topic].Before
 	for len(r.Messages)-firstMatch < q.Limit && cursor.Next() {
 		if q.Before != nil && cursor.Physical() >= *q.Before {
+			continue
+		}
+		if at := cursor.Physical(); 0 <= at && at < topicDeletedAt { // saves reading the record
 			continue
 		}
 		m := r.nextSlot()
@@ -189,7 +193,7 @@ func (s *Store) addMatches(r *Result, cursor *index.Cursor, q *Query, queryIndex
 			s.reportIfCorrupt(cursor, q, err, firstCorruption)
 			continue
 		}
-		if !q.matches(m) {
+		if !q.matches(m) || deleted.Hides(&m.Record) {
 			// A mismatch is normal if the record has a key with the same hash, or if its file was
 			// deleted and now reads as zeros (revoked). Otherwise the index item is wrong.
 			hasHash := index.HasHash(&m.Record, message.KeyHash(q.Topic, q.Key))

@@ -9,7 +9,7 @@
 #   - each store can continue a directory that the other closed cleanly or left after a kill, also
 #     with different delay levels;
 #   - after every step both stores read the same data, including every acknowledged message,
-#     except that RocketMQ may lose keys when it is killed;
+#     except that RocketMQ may lose keys when it is killed, and finds the keys of deleted topics;
 #   - Go finds every acknowledged message under exactly the keys that were put;
 #   - Go rebuilds the queues that Java deleted and did not write to again;
 #   - after topics were deleted and recreated, `loadgen store repair` rebuilds the same queues as

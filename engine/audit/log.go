@@ -289,7 +289,7 @@ func checkRecordCRC(b []byte, rec *message.Record, options message.CheckOptions)
 func (l *logWalk) checkQueueOffset(rec *message.Record) {
 	logOffset := rec.PhysicalOffset
 	queued := message.TransactionOf(rec.SysFlag).Queued()
-	deleted := l.report.State.deletedWithTopic(rec)
+	deleted := l.report.State.DeletedTopics.Covers(rec)
 	mayBePastLogEnd := logOffset > l.firstFaultOffset // recovery may truncate the log at that fault
 	if !queued || deleted || mayBePastLogEnd {
 		return

@@ -1,13 +1,16 @@
 package audit
 
-import "commitlab/engine/message"
+import (
+	"commitlab/engine/internal/storedir"
+	"commitlab/engine/message"
+)
 
 // A Query finds the messages of one topic through the consume queues or the key index. It may be
 // used on a store that is read-only, or that another process has open. Each method calls a function
 // once for each message. If that function returns an error, the method stops and returns the error.
 //
-// Messages that were deleted or lie in a skipped range are omitted. In place of any other message
-// that is corrupt or lost, the function gets a [FaultLine].
+// Messages that were deleted, by retention or with their topic, or lie in a skipped range are
+// omitted. In place of any other message that is corrupt or lost, the function gets a [FaultLine].
 //
 // A Query sees only the queue entries and keys that are in the files. In a store that is open or
 // has crashed, those of the newest messages can be missing.
@@ -45,6 +48,16 @@ func (l *logWalk) intactRecordAt(offset int64) (rec message.Record, foundInstead
 		return rec, "a record whose body does not match its checksum", nil
 	}
 	return rec, "", nil
+}
+
+// openLogForQuery is like openLog, but also loads the list of deleted topics.
+func openLogForQuery(dir string) (*logWalk, error) {
+	l, err := openLog(dir)
+	if err != nil {
+		return nil, err
+	}
+	l.report.State.DeletedTopics, err = storedir.Layout(dir).LoadDeletedTopics()
+	return l, err
 }
 
 // isOmitted reports whether queries silently omit the record at a log offset, because it is in a

@@ -16,7 +16,7 @@ import (
 func (q Query) ByKey(ctx context.Context, path, key string, line func(fmt.Stringer) error) error {
 	dir, unpin := pin(path)
 	defer unpin()
-	log, err := openLog(dir)
+	log, err := openLogForQuery(dir)
 	if err != nil {
 		return err
 	}
@@ -149,7 +149,7 @@ func (s *keySearch) showMatch(item index.Item) (fault string, err error) {
 		return fmt.Sprintf("points to log offset %d, which holds %s", item.Physical, foundInstead), nil
 	case !index.HasHash(&rec, item.Hash):
 		return fmt.Sprintf("points to log offset %d, whose record has no such key", item.Physical), nil
-	case rec.Topic.Is(s.query.Topic) && rec.Properties.HasKey(s.key):
+	case rec.Topic.Is(s.query.Topic) && rec.Properties.HasKey(s.key) && !s.log.report.State.DeletedTopics.Hides(&rec):
 		return "", s.showRecord(s.query.recordLine(&rec))
 	}
 	return "", nil // another key has the same hash

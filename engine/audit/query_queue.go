@@ -50,7 +50,7 @@ func (reached queueStart) search(log *logWalk, q *queue) (int64, error) {
 
 // list passes the messages of a queue to the line function, from the given start on.
 func (q Query) list(ctx context.Context, dir string, id int32, reached queueStart, line lineFunc) error {
-	log, err := openLog(dir)
+	log, err := openLogForQuery(dir)
 	if err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func (q Query) list(ctx context.Context, dir string, id int32, reached queueStar
 			return nil
 		case fault != "":
 			return line(queue.faultLineAt(offset, "the entry at queue offset %d %s", offset, fault))
-		case rec.Size == 0: // the message is deleted or skipped
+		case rec.Size == 0, log.report.State.DeletedTopics.Hides(&rec): // deleted or skipped
 			return nil
 		}
 		shownAny = true

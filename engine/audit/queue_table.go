@@ -150,8 +150,7 @@ func (t *queueTable) checkRecord(rec *message.Record) error {
 		return nil
 	}
 	topic := string(rec.Topic)
-	deletedBefore := t.report.State.DeletedTopics[topic].BeforeIn(rec.QueueID)
-	if rec.PhysicalOffset < deletedBefore {
+	if t.report.State.DeletedTopics.Covers(rec) {
 		return nil
 	}
 	// engine.Open repairs only the entries that the checkpoint does not record as durable.

@@ -181,7 +181,7 @@ func (s *Stat) scanTail(ctx context.Context, l *logWalk, from int64) error {
 	l.files = l.files[i:]
 	l.startPosition = from - l.files[0].base
 	l.visit = func(rec *message.Record) error {
-		deleted := l.report.State.deletedWithTopic(rec)
+		deleted := l.report.State.DeletedTopics.Covers(rec)
 		if message.TransactionOf(rec.SysFlag).Queued() && !deleted {
 			s.countLag(rec)
 		}

@@ -299,11 +299,6 @@ func (s *State) isConfirmed(rec *message.Record) bool {
 	return rec.PhysicalOffset+int64(rec.Size) <= c.ConfirmOffset
 }
 
-// deletedWithTopic reports whether the record's topic was deleted after the record was written.
-func (s *State) deletedWithTopic(rec *message.Record) bool {
-	return rec.PhysicalOffset < s.DeletedTopics[string(rec.Topic)].BeforeIn(rec.QueueID)
-}
-
 // needsEntry reports whether a record must have an entry in the consume queue files.
 func (s *State) needsEntry(rec *message.Record) bool {
 	unsupportedQueues := s.uses(storedir.BatchQueues) || s.uses(storedir.RocksDBQueues)

@@ -22,7 +22,8 @@ var errLost = errors.New("acknowledged message lost or changed")
 // CheckAcknowledged checks that a store dump contains every message that was acknowledged while the
 // test script s ran. The parameter "results" supplies the put results that this engine or RocketMQ
 // printed, as JSON lines. Each message must be at its acknowledged offset, with the fields and body
-// checksum that the script specifies. Queries must find it under exactly the keys in the script.
+// checksum that the script specifies. Queries must find it under exactly the keys in the script, and
+// under none if its topic was deleted.
 //
 // It returns the number of messages checked. The error identifies the first message that is missing
 // or different.
@@ -68,7 +69,11 @@ func checkPut(messages []Message, result Result, contents dumpContents) (intact 
 			return i, fmt.Errorf("%w: message %d of operation %d, record at offset %d (-want +got):\n%s",
 				errLost, i, result.OperationNumber, offset, diff)
 		}
-		if found, keys := contents.keys[offset], indexedKeys(&messages[i], want.Topic); !slices.Equal(found, keys) {
+		keys := indexedKeys(&messages[i], want.Topic)
+		if contents.deleted[offset] {
+			keys = nil
+		}
+		if found := contents.keys[offset]; !slices.Equal(found, keys) {
 			return i, fmt.Errorf("%w: message %d of operation %d, record at offset %d: found under the keys %q, want %q",
 				errLost, i, result.OperationNumber, offset, found, keys)
 		}
@@ -97,10 +102,11 @@ func indexedKeys(m *Message, topic string) (keys []topicKey) {
 type dumpContents struct {
 	records map[int64]recordLine
 	keys    map[int64][]topicKey // the queries that returned the record, in sorted order
+	deleted deletedRecords
 }
 
 func readDump(dump io.Reader) (dumpContents, error) {
-	contents := dumpContents{make(map[int64]recordLine), make(map[int64][]topicKey)}
+	contents := dumpContents{make(map[int64]recordLine), make(map[int64][]topicKey), make(deletedRecords)}
 	s := newScanner(dump)
 	for s.Scan() {
 		var record recordLine
@@ -108,6 +114,7 @@ func readDump(dump io.Reader) (dumpContents, error) {
 		if err := errors.Join(json.Unmarshal(s.Bytes(), &record), json.Unmarshal(s.Bytes(), &query)); err != nil {
 			return contents, fmt.Errorf("decode the store dump: %w", err)
 		}
+		contents.deleted.observe(s.Bytes())
 		switch record.Kind {
 		case "record":
 			contents.records[record.Offset] = record

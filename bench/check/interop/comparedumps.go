@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -27,11 +28,13 @@ type DumpComparison struct {
 // CompareDumps compares two store dumps line by line and fails at the first difference. Lines are
 // compared as text, because the Go and Java programs write fields in the same order.
 //
-// One difference is accepted for RocketMQ 4, and counted in the result's MissingDeliveryTimes
-// field. When that release rebuilds the queue entries of delayed messages after a crash, it omits
-// their delivery time.
+// Key queries may differ in the messages of deleted topics, which only RocketMQ finds.
+//
+// One more difference is accepted for RocketMQ 4, and counted in MissingDeliveryTimes. When that
+// release rebuilds the queue entries of delayed messages after a crash, it omits their delivery time.
 func CompareDumps(a, b io.Reader, r Release) (c DumpComparison, err error) {
 	left, right := newScanner(a), newScanner(b)
+	deleted := make(deletedRecords)
 	for {
 		hasLeft, hasRight := left.Scan(), right.Scan()
 		if err := errors.Join(left.Err(), right.Err()); err != nil {
@@ -42,6 +45,7 @@ func CompareDumps(a, b io.Reader, r Release) (c DumpComparison, err error) {
 		case !hasLeft && !hasRight:
 			return c, nil
 		case hasBoth && bytes.Equal(left.Bytes(), right.Bytes()): // the lines match
+		case hasBoth && deleted.explain(left.Bytes(), right.Bytes()):
 		case hasBoth && r == V4 && differOnlyInDeliveryTime(left.Bytes(), right.Bytes()):
 			c.MissingDeliveryTimes++
 		default:
@@ -49,8 +53,38 @@ func CompareDumps(a, b io.Reader, r Release) (c DumpComparison, err error) {
 			return c, fmt.Errorf("%w in line %d (-first +second):\n%s",
 				errDiffers, c.Lines+1, cmp.Diff(left.Text(), right.Text()))
 		}
+		deleted.observe(left.Bytes())
 		c.Lines++
 	}
+}
+
+// deletedRecords holds the log offsets of a dump's records that were deleted with their topic: they
+// belong in a queue, but no queue has them. It is complete when the dump's key queries begin.
+type deletedRecords map[int64]bool
+
+// observe takes note of the next line of the dump.
+func (d deletedRecords) observe(line []byte) {
+	var record recordLine // a message line has the same fields for its kind and offset
+	if json.Unmarshal(line, &record) != nil {
+		return
+	}
+	switch record.Kind {
+	case "record":
+		d[record.Offset] = message.TransactionOf(record.SysFlag).Queued()
+	case "message":
+		delete(d, record.Offset)
+	}
+}
+
+// explain reports whether two dump lines are key queries that differ only in deleted records.
+func (d deletedRecords) explain(a, b []byte) bool {
+	var x, y keyLine
+	if err := errors.Join(json.Unmarshal(a, &x), json.Unmarshal(b, &y)); err != nil {
+		return false
+	}
+	isDeleted := func(offset int64) bool { return d[offset] }
+	x.Offsets, y.Offsets = slices.DeleteFunc(x.Offsets, isDeleted), slices.DeleteFunc(y.Offsets, isDeleted)
+	return x.Kind == "key" && cmp.Equal(x, y)
 }
 
 // differOnlyInDeliveryTime reports whether two dump lines describe the same queue entry of a

@@ -24,6 +24,13 @@ func (f *fence) blocks(rec *message.Record) bool {
 	return f != nil && rec.PhysicalOffset >= f.from && rec.Topic.Is(f.topic)
 }
 
+// Deleted returns the list of deleted topics, which the caller must not change.
+func (d *Dispatcher) Deleted() storedir.DeletedTopics { return *d.deletedTopics.Load() }
+
+// DeletedBefore returns the queue offset below which the messages of a queue were deleted with
+// their topic, or 0.
+func (d *Dispatcher) DeletedBefore(topic string, id int32) int64 { return d.Deleted()[topic].Next[id] }
+
 // DeleteTopic records on disk that a topic is deleted, and hides its consume queues. If it
 // succeeds, the caller must call RemoveQueues. Until that call ends, dispatch waits at the first
 // new record of the topic.
@@ -47,27 +54,22 @@ func (d *Dispatcher) DeleteTopic(topic string) error {
 	}
 	d.queueCache.DropTopic(topic)
 	d.queues.Detach(topic)
-	for id, offset := range nextOffsets {
-		d.waiters.markDeleted(topic, id, offset)
+	for id := range nextOffsets {
+		d.waiters.notify([]byte(topic), id)
 	}
 	return nil
 }
 
-// recordDeletion durably adds a topic to the list of deleted topics. The caller holds deletedMu.
+// recordDeletion durably adds a topic to the list of deleted topics. Even a topic without queues is
+// added, because it may have delayed or prepared messages. The caller holds deletedMu.
 func (d *Dispatcher) recordDeletion(topic string, deletion storedir.DeletedTopic) error {
-	_, delayQueueOffsets := d.log.QueueOffsets(message.ScheduleTopic)
-	topicHasQueues := len(deletion.Next) > 0
-	mayHaveDelayedMessages := len(delayQueueOffsets) > 0
-	if !topicHasQueues && !mayHaveDelayedMessages {
-		return nil // neither recovery nor a delayed message can bring the topic back
-	}
 	// The deletion hides the topic's records below deletion.Before, so the log must
 	// be durable up to there. Otherwise a power failure could shorten the log, and new records of
 	// the topic would be written below that offset and be hidden too.
 	if err := d.log.Flush(); err != nil {
 		return err
 	}
-	deletedTopics := d.deletedTopics.Clone()
+	deletedTopics := d.Deleted().Clone()
 	deletedTopics[topic] = deletion
 	return d.saveDeletions(deletedTopics)
 }
@@ -80,21 +82,18 @@ func (d *Dispatcher) RemoveQueues(topic string) error {
 	return err
 }
 
-// PruneDeletions forgets the deleted topics that have neither records in the log nor queue files.
-// It also saves any deletions that Open could not save.
+// PruneDeletions forgets the deleted topics that have no queue offsets to continue, no records in
+// the log and no queue files. It also saves any changes that Open has not saved.
 func (d *Dispatcher) PruneDeletions() error {
 	d.deletedMu.Lock()
 	defer d.deletedMu.Unlock()
 	logMin := d.log.MinOffset()
 	topicsWithFiles := d.queues.Detached()
-	remaining := maps.Clone(d.deletedTopics)
-	for topic, deletion := range remaining {
-		recordsExpired := deletion.Last() <= logMin
-		if recordsExpired && !slices.Contains(topicsWithFiles, topic) {
-			delete(remaining, topic)
-		}
-	}
-	if len(remaining) == len(d.deletedTopics) && !d.deletionsUnsaved {
+	remaining := maps.Clone(d.Deleted())
+	maps.DeleteFunc(remaining, func(topic string, deletion storedir.DeletedTopic) bool {
+		return len(deletion.Next) == 0 && deletion.Last() <= logMin && !slices.Contains(topicsWithFiles, topic)
+	})
+	if len(remaining) == len(d.Deleted()) && !d.deletionsUnsaved {
 		return nil
 	}
 	return d.saveDeletions(remaining)
@@ -128,28 +127,29 @@ func truncateDeletions(dir storedir.Layout, deleted storedir.DeletedTopics, end 
 func (d *Dispatcher) WithDeletions(f func(storedir.DeletedTopics) error) error {
 	d.deletedMu.Lock()
 	defer d.deletedMu.Unlock()
-	return f(d.deletedTopics)
+	return f(d.Deleted())
 }
 
 // saveDeletions writes a new list of deleted topics to disk and then makes it the current list. The
-// caller holds deletedMu, but not mu.
+// caller holds deletedMu.
 func (d *Dispatcher) saveDeletions(deleted storedir.DeletedTopics) error {
 	if err := d.dir.SaveDeletedTopics(deleted); err != nil {
 		return err
 	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.deletedTopics, d.deletionsUnsaved = deleted, false
+	d.deletedTopics.Store(&deleted)
+	d.deletionsUnsaved = false
 	return nil
 }
 
-// recoverDeletions completes topic deletions that a crash interrupted. It removes the queues of
-// each deleted topic that has received no message since.
-func (d *Dispatcher) recoverDeletions() (err error) {
-	if d.deletedTopics, err = truncateDeletions(d.dir, d.deletedTopics, d.log.Committed()); err != nil {
+// recoverDeletions sets the list of deleted topics, and completes the deletions that a crash
+// interrupted. It removes the queues of each deleted topic that has received no message since.
+func (d *Dispatcher) recoverDeletions(deleted storedir.DeletedTopics) error {
+	deleted, err := truncateDeletions(d.dir, deleted, d.log.Committed())
+	if err != nil {
 		return err
 	}
-	if len(d.deletedTopics) == 0 {
+	d.deletedTopics.Store(&deleted)
+	if len(deleted) == 0 {
 		return nil
 	}
 	topicEnds := make(map[string]int64) // by topic, the log offset after its last queued record
@@ -157,18 +157,10 @@ func (d *Dispatcher) recoverDeletions() (err error) {
 		topicEnds[q.Topic] = max(topicEnds[q.Topic], q.MaxPhysical())
 	}
 	var errs []error
-	for topic, deletion := range d.deletedTopics {
+	for topic, deletion := range deleted {
 		if topicEnd, ok := topicEnds[topic]; ok && topicEnd <= deletion.Before {
 			errs = append(errs, d.queues.Delete(topic, time.Now()))
 		}
 	}
 	return errors.Join(errs...)
-}
-
-// isDeleted reports whether a record was written before its topic was deleted.
-func (d *Dispatcher) isDeleted(rec *message.Record) bool {
-	if len(d.deletedTopics) == 0 {
-		return false
-	}
-	return rec.PhysicalOffset < d.deletedTopics[string(rec.Topic)].BeforeIn(rec.QueueID)
 }

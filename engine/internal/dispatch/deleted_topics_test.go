@@ -8,7 +8,7 @@ func TestDeleteTopic_KeepsOldRecordsOutEvenAfterARebuild(t *testing.T) {
 	other := f.put("b")
 	f.step()
 	f.put("a") // not dispatched yet
-	wantWoken := f.startReader("a", func() bool { return f.waiters.DeletedBefore("a", 0) == 2 })
+	wantWoken := f.startReader("a", func() bool { return f.DeletedBefore("a", 0) == 2 })
 	f.must(f.DeleteTopic("a"))
 	f.must(f.RemoveQueues("a"))
 	wantWoken()
@@ -19,7 +19,7 @@ func TestDeleteTopic_KeepsOldRecordsOutEvenAfterARebuild(t *testing.T) {
 	f.restart(Plan{})
 	f.wantQueue("a")
 	f.wantQueue("b", other)
-	f.wantNumber("DeletedBefore", f.waiters.DeletedBefore("a", 0), 2)
+	f.wantNumber("DeletedBefore", f.DeletedBefore("a", 0), 2)
 }
 
 func TestDeleteTopic_HoldsNewRecordsUntilTheFilesAreRemoved(t *testing.T) {

@@ -92,17 +92,16 @@ type Dispatcher struct {
 	queuedEndAtOpen int64
 	entriesPerFile  int64 // capacity of a consume queue file
 
-	// deletedMu keeps deletedTopics unchanged without stopping dispatch. After recovery, changing
-	// that list needs deletedMu and then mu, and reading it needs either.
-	deletedMu sync.Mutex
+	// deletedMu is held while the list of deleted topics is replaced. It does not stop dispatch.
+	deletedMu        sync.Mutex
+	deletedTopics    atomic.Pointer[storedir.DeletedTopics] // see Deleted
+	deletionsUnsaved bool                                   // guarded by deletedMu
 
 	// mu is held while records are dispatched and while a topic's queues are detached, so that no
 	// record is written to a deleted queue. Other goroutines never hold it during I/O.
-	mu               sync.Mutex
-	deletedTopics    storedir.DeletedTopics // see deletedMu
-	deletionsUnsaved bool                   // guarded like deletedTopics
-	deletionFence    *fence                 // guarded by mu; nil unless a deletion is being saved
-	batch            *batch                 // guarded by mu; reused by each Step
+	mu            sync.Mutex
+	deletionFence *fence // guarded by mu; nil unless a deletion is being saved
+	batch         *batch // guarded by mu; reused by each Step
 
 	// These count the records that were dispatched while the store was opening, and those that were
 	// left undispatched. Neither changes afterward.

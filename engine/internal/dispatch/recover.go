@@ -38,8 +38,8 @@ type Plan struct {
 func Recover(c Config, p Plan) (d *Dispatcher, unrestored []storedir.QueueEnd, err error) {
 	d = newDispatcher(c)
 	d.queuedEndAtOpen = p.QueuedEnd
-	d.deletedTopics, d.deletionsUnsaved = p.Deleted, p.DeletedUnsaved
-	if err := d.recoverDeletions(); err != nil {
+	d.deletionsUnsaved = p.DeletedUnsaved
+	if err := d.recoverDeletions(p.Deleted); err != nil {
 		return nil, nil, err
 	}
 	for _, end := range p.ExpiredEnds {

@@ -16,16 +16,20 @@ func (d *Dispatcher) resumeQueueOffsets() {
 	for _, q := range d.queues.All() {
 		d.log.RaiseQueueOffset(q.Topic, q.ID, q.Max())
 	}
-	for topic, deletion := range d.deletedTopics {
+	deleted := d.Deleted().Clone()
+	for topic, deletion := range deleted {
 		for id, nextOffset := range deletion.Next {
 			q := d.queues.Get(topic, id)
-			hasNewMessages := q != nil && q.MaxPhysical() != 0
-			if !hasNewMessages {
+			if hasNewMessages := q != nil && q.MaxPhysical() != 0; !hasNewMessages {
 				d.log.RaiseQueueOffset(topic, id, nextOffset)
-				d.waiters.markDeleted(topic, id, nextOffset)
+			} else if q.Min() < nextOffset {
+				// RocketMQ has restarted the queue, so the lower offsets belong to new messages.
+				delete(deletion.Next, id)
+				d.deletionsUnsaved = true
 			}
 		}
 	}
+	d.deletedTopics.Store(&deleted)
 }
 
 // countBacklog counts the records that Open could not dispatch in d.backlogAtOpen, for Lag.
@@ -49,7 +53,7 @@ func (d *Dispatcher) restoreExpired(end storedir.QueueEnd) error {
 	// The deleted record is never read. Only its end matters, so a size of one byte is enough.
 	e := consumequeue.Entry{PhysicalOffset: end.LogEnd - 1, Size: 1}
 	offset := end.NextOffset - 1
-	if e.PhysicalOffset < d.deletedTopics[end.Topic].BeforeIn(end.ID) {
+	if e.PhysicalOffset < d.Deleted()[end.Topic].BeforeIn(end.ID) {
 		return nil // deleted with its topic
 	}
 	q, err := d.queues.GetOrCreate(end.Topic, end.ID)

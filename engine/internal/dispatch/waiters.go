@@ -15,8 +15,6 @@ type Waiters struct {
 
 	mu     sync.Mutex
 	queues map[commitlog.QueueKey]*waiterGroup // guarded by mu; only queues with readers
-	// deleted holds the next offset that each queue had when its topic was deleted; guarded by mu.
-	deleted commitlog.QueueMap[int64]
 }
 
 // A waiterGroup is shared by all readers that are blocked on one queue. It is discarded when they
@@ -48,24 +46,6 @@ func (w *Waiters) notifyAll() {
 		close(group.ready)
 	}
 	clear(w.queues)
-}
-
-// markDeleted records that the messages of a queue below the offset next were deleted with their
-// topic, and wakes the queue's readers.
-func (w *Waiters) markDeleted(topic string, id int32, next int64) {
-	w.mu.Lock()
-	deletedBefore := w.deleted.GetOrAdd(topic, id)
-	*deletedBefore = max(*deletedBefore, next)
-	w.mu.Unlock()
-	w.notify([]byte(topic), id)
-}
-
-// DeletedBefore returns the queue offset below which the messages of a queue were deleted with
-// their topic, or 0. Waiting for those messages would never end.
-func (w *Waiters) DeletedBefore(topic string, id int32) int64 {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.deleted.Get(topic, id)
 }
 
 // join registers a reader that is about to wait for a queue.

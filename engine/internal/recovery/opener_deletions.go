@@ -59,7 +59,8 @@ func (o *Opener) discardDeleted(deleted storedir.DeletedTopics) {
 	for _, q := range o.Queues.All() {
 		deletedBefore := deleted[q.Topic].BeforeIn(q.ID)
 		hasEntries := q.MaxPhysical() > 0
-		if hasEntries && q.FirstPhysical() < deletedBefore {
+		// Expired entries do no harm, and may be the only record of the queue's next offset.
+		if hasEntries && max(q.FirstPhysical(), o.Log.MinOffset()) < deletedBefore {
 			q.MarkForRebuild()
 			rebuildFrom := Clamp(o.Log.MinOffset(), deletedBefore, o.End.Offset)
 			o.start.QueuesFrom = min(o.start.QueuesFrom, rebuildFrom)

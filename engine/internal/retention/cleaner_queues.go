@@ -74,8 +74,8 @@ func (c *Cleaner) cleanQueues(now time.Time) error {
 	return errors.Join(errs...)
 }
 
-// finishTopicDeletions forgets deleted topics that have no records left in the log, and retries
-// failed topic deletions. DeleteExpired does not call it, so a topic that cannot be removed never
+// finishTopicDeletions forgets the topic deletions that no longer matter, and retries the failed
+// ones. DeleteExpired does not call it, so a topic that cannot be removed never
 // makes DeleteExpired fail. The caller holds the lock.
 func (c *Cleaner) finishTopicDeletions(now time.Time) error {
 	if c.closing() {
@@ -86,8 +86,7 @@ func (c *Cleaner) finishTopicDeletions(now time.Time) error {
 	return errors.Join(forgetErr, retryErr)
 }
 
-// forgetDeletedTopics forgets the deleted topics that have no records left in the log. The caller
-// holds the lock.
+// forgetDeletedTopics forgets the topic deletions that no longer matter. The caller holds the lock.
 func (c *Cleaner) forgetDeletedTopics() error {
 	// First remove the queues of deleted topics from c.queueEnds. Once a deletion is forgotten,
 	// recovery would recreate any of the topic's queues that c.queueEnds still lists.

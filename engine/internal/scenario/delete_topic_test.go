@@ -5,12 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"os"
+	"slices"
 	"sync"
 	"testing"
 	"time"
 
 	. "commitlab/engine"
+	"commitlab/engine/audit"
 	"commitlab/engine/internal/recovery"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
@@ -36,6 +39,52 @@ func queueBodies(t testing.TB, s *Store, topic string, id int32) (first int64, b
 		r.Release()
 	}
 	return first, bodies
+}
+
+// waysToReopen are the events after which a store must behave as before. Each returns an open store.
+var waysToReopen = map[string]func(*testing.T, *Store) *Store{
+	"open": func(_ *testing.T, s *Store) *Store { return s },
+	"closed": func(t *testing.T, s *Store) *Store {
+		noErrors(t, s.Close())
+		return openStore(t, dirOf(s), s.Options())
+	},
+	"killed": func(t *testing.T, s *Store) *Store {
+		dispatched(t, s)
+		return openStore(t, kill(t, s), s.Options())
+	},
+	"repaired": func(t *testing.T, s *Store) *Store {
+		noErrors(t, s.Close())
+		_, err := Repair(t.Context(), dirOf(s), s.Options())
+		noErrors(t, err)
+		return openStore(t, dirOf(s), s.Options())
+	},
+}
+
+// putMany puts n messages with the tag "paid" into queue 0 of a topic, and waits for their dispatch.
+func putMany(t testing.TB, s *Store, topic string, n int) {
+	t.Helper()
+	for i := range n {
+		m := newMessage(topic, 0, body(i))
+		m.Properties = message.Properties("TAGS\x01paid\x02")
+		put(t, s, m)
+	}
+	dispatched(t, s)
+}
+
+// expireAll makes retention delete all messages that have been put so far.
+func expireAll(t testing.TB, s *Store) {
+	t.Helper()
+	end := logOf(s).LastFileEnd()
+	for logOf(s).Appended() <= end {
+		put(t, s, newMessage("filler", 0, text("filler", 4000)))
+	}
+	dispatched(t, s)
+	eventually(t, "the log files are deleted", func() bool {
+		start, err := s.DeleteOldest(math.MaxInt64)
+		noErrors(t, err, s.Flush())
+		return start >= end
+	})
+	pass(t, s, time.Now())
 }
 
 // A deleted topic stays empty after a restart or a kill, although the log still has its records. It
@@ -145,32 +194,83 @@ func TestDeleteTopic_IsFinishedByOpenAfterACrash(t *testing.T) {
 	}
 }
 
-// The record of a topic's deletion is dropped when the topic's last log record expires.
-func TestDeleteTopic_IsForgottenWithTheLastRecord(t *testing.T) {
+// The offsets continue however long ago the topic was deleted. Only a deletion without offsets is
+// forgotten.
+func TestDeleteTopic_KeepsTheOffsetsAfterItsRecordsHaveExpired(t *testing.T) {
 	t.Parallel()
-	const size = 16 << 10
-	o := small(Options{
-		CommitLogFileBytes: size,
-		MaxLogBytes:        2 * size,
-		DeleteFileInterval: time.Millisecond,
-		CleanInterval:      10 * time.Millisecond,
-	})
-	s := openStore(t, scratch(t), o)
-	put(t, s, newMessage("gone", 0, "x"))
-	if err := s.DeleteTopic("gone"); err != nil {
-		t.Fatal(err)
+	for name, reopen := range waysToReopen {
+		t.Run(name, func(t *testing.T) {
+			s := openStore(t, scratch(t), small(Options{}))
+			putMany(t, s, "t", 100)
+			noErrors(t, s.DeleteTopic("t"), s.DeleteTopic("unknown"))
+			expireAll(t, s)
+			if got, err := layoutOf(s).LoadDeletedTopics(); err != nil || len(got) != 1 {
+				t.Errorf("recorded deletions: %v, %v; want only t", got, err)
+			}
+			s = reopen(t, reopen(t, s))
+			putMany(t, s, "t", 150)
+			if first, bodies := queueBodies(t, s, "t", 0); first != 100 || len(bodies) != 150 {
+				t.Errorf("the topic has %d messages from offset %d, want 150 from 100", len(bodies), first)
+			}
+		})
 	}
-	got, err := layoutOf(s).LoadDeletedTopics()
-	if err != nil || got["gone"].Before == 0 || got["gone"].Before > logOf(s).Flushed() {
-		t.Fatalf("recorded deletions: %v, %v; the log is durable up to %d", got, err, logOf(s).Flushed())
+}
+
+func TestDeleteTopic_HidesItsMessagesFromEveryRead(t *testing.T) {
+	t.Parallel()
+	withKey := func(body, properties string) *message.Message {
+		m := newMessage("t", 0, body)
+		m.Properties = message.Properties("KEYS\x01k\x02" + properties)
+		return m
 	}
-	for i := range 200 {
-		put(t, s, newMessage("other", 0, text(body(i), 500)))
+	prepared := withKey("deleted", "")
+	prepared.SysFlag = 4
+	for kind, deleted := range map[string]*message.Message{
+		"ordinary": withKey("deleted", ""), "delayed": withKey("deleted", "DELAY\x011\x02"), "prepared": prepared,
+	} {
+		for name, reopen := range waysToReopen {
+			t.Run(kind+" "+name, func(t *testing.T) {
+				s := openStore(t, scratch(t), small(Options{DelayLevels: "1h"}))
+				put(t, s, deleted)
+				noErrors(t, s.DeleteTopic("t"))
+				put(t, s, withKey("new", ""))
+				s = reopen(t, s)
+				dispatched(t, s)
+				for topic, want := range map[string]string{"t": "[new new]", message.ScheduleTopic: "[]"} {
+					found, err := tryQuery(s, Query{Topic: topic, Key: "k", Limit: 10})
+					got, getErr := tryGet(s, topic, 0, 0, 10, nil)
+					if len(got.Messages) == 0 && getErr == nil {
+						got, getErr = tryGet(s, topic, 0, got.Next, 10, nil)
+					}
+					noErrors(t, err, getErr)
+					var bodies []string
+					for _, m := range slices.Concat(found.Messages, got.Messages) {
+						bodies = append(bodies, string(m.Body))
+					}
+					found.Release()
+					got.Release()
+					if fmt.Sprint(bodies) != want {
+						t.Errorf("%s: Query and Get found %v, want %s", topic, bodies, want)
+					}
+				}
+				noErrors(t, s.Close())
+				var bodies []string
+				collect := func(line fmt.Stringer) error {
+					bodies = append(bodies, string(line.(audit.RecordLine).Body))
+					return nil
+				}
+				for _, q := range s.Queues() {
+					query := audit.Query{Topic: q.Topic, Body: true}
+					noErrors(t, query.ByKey(t.Context(), dirOf(s), "k", collect),
+						query.ByOffset(t.Context(), dirOf(s), q.ID, 0, collect),
+						query.ByTime(t.Context(), dirOf(s), q.ID, 0, collect))
+				}
+				if fmt.Sprint(bodies) != "[new new new]" {
+					t.Errorf("package audit found %v, want the new message three times", bodies)
+				}
+			})
+		}
 	}
-	eventually(t, "the topic is forgotten", func() bool {
-		got, err := layoutOf(s).LoadDeletedTopics()
-		return err == nil && len(got) == 0
-	})
 }
 
 // If a power cut loses the end of the log, offsets before a recorded deletion are assigned again,
@@ -232,15 +332,7 @@ func TestDeleteTopic_DoesNotMakeOpenReadMore(t *testing.T) {
 			eventually(t, "the queues are durable up to the last file", func() bool {
 				return file(checkpointNow(t, s).Positions.QueuesDurable) == file(logOf(s).Appended())
 			})
-			if err := s.DeleteTopic("unknown"); err != nil {
-				t.Fatal(err)
-			}
-			if got, err := layoutOf(s).LoadDeletedTopics(); err != nil || len(got) != 0 {
-				t.Errorf("the deletion of an unknown topic was recorded: %v, %v", got, err)
-			}
-			if err := s.DeleteTopic("gone"); err != nil {
-				t.Fatal(err)
-			}
+			noErrors(t, s.DeleteTopic("unknown"), s.DeleteTopic("gone"))
 			dir := dirOf(s)
 			if killed {
 				eventually(t, "the checkpoint covers the remaining queues", func() bool {

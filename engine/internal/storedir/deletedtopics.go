@@ -1,18 +1,23 @@
 package storedir
 
-import "maps"
+import (
+	"maps"
 
-// DeletedTopics holds, by name, the deleted topics that may still have records in the commit log.
-// It includes deletions made by this engine and queues that RocketMQ deleted and created again.
-// RocketMQ does not read this list, so its recovery may put those records back into queues.
+	"commitlab/engine/message"
+)
+
+// DeletedTopics holds the deleted topics by name. A topic stays in it after its records have
+// expired, so that its queue offsets continue. It includes deletions made by this engine and queues
+// that RocketMQ deleted and created again. RocketMQ does not read this list, so its recovery may
+// put those records back into queues.
 type DeletedTopics map[string]DeletedTopic
 
 // A DeletedTopic records the position in the commit log at which a topic was deleted.
 type DeletedTopic struct {
 	// Before is the log offset below which the topic's records no longer belong to any queue.
 	Before int64 `json:"before"`
-	// Next maps each queue id to the queue's next offset at the time of the deletion. It lets the
-	// offsets continue after the queue files have been removed.
+	// Next maps each queue id to the queue's next offset at the time of the deletion. The offsets
+	// continue from there, and a consumer that skips the lower ones has missed nothing.
 	Next map[int32]int64 `json:"next"`
 	// QueueBefore maps a queue id to the log offset below which that queue's records are deleted.
 	// Recovery sets it when the offsets of a queue restart at 0 in the log.
@@ -32,6 +37,21 @@ func (t DeletedTopic) Last() int64 {
 		highest = max(highest, before)
 	}
 	return highest
+}
+
+// Covers reports whether a record was written before its topic was deleted.
+func (d DeletedTopics) Covers(rec *message.Record) bool {
+	return len(d) > 0 && rec.PhysicalOffset < d[string(rec.Topic)].BeforeIn(rec.QueueID)
+}
+
+// Hides reports whether readers must not find a record. Unlike Covers, it includes the delayed
+// messages that waited for a topic when it was deleted. Those keep their entries in a delay queue.
+func (d DeletedTopics) Hides(rec *message.Record) bool {
+	if len(d) > 0 && rec.Topic.Is(message.ScheduleTopic) {
+		destination, _ := rec.Properties.Get(message.PropertyRealTopic)
+		return rec.PhysicalOffset < d[string(destination)].Before
+	}
+	return d.Covers(rec)
 }
 
 // Clone returns a deep copy, which is never nil.
@@ -71,7 +91,7 @@ func (l Layout) DeletedTopicsPath() string { return l.configFile("deletedTopics.
 func (l Layout) LoadDeletedTopics() (DeletedTopics, error) {
 	var f deletedTopicsFile
 	if err := loadJSON(l.DeletedTopicsPath(), &f); err != nil {
-		return nil, withRemedy(err, "the messages of deleted topics may reappear")
+		return nil, withRemedy(err, "the messages of deleted topics may reappear, and their queue offsets may be used again")
 	}
 	return f.Topics, nil
 }
