@@ -42,7 +42,7 @@ func Unpack(t testing.TB, path string) string {
 	}
 }
 
-// UnpackStore extracts an archive with one top directory, which holds a store that RocketMQ wrote.
+// UnpackStore extracts an archive with one top directory, which holds a store.
 // It returns the store's directory, and the content of the file expect.jsonl next to it.
 func UnpackStore(t testing.TB, path string) (dir string, expect []byte) {
 	t.Helper()
