@@ -27,6 +27,8 @@ type Comparison struct {
 
 	Sides []Side // the first is the baseline
 	Rows  []LatencyRow
+
+	doubts []Doubt // only in a comparison of Sources
 }
 
 // ByTag reports whether c compares logs by their tags. It then has no load and no counters.
@@ -126,7 +128,8 @@ func (c *Comparison) newRow(statistic Statistic) LatencyRow {
 func (s Side) newCell(load result.Load, statistic Statistic) Cell {
 	samples, count := s.samples(load, statistic)
 	if count == 0 { // the cell can only say why it has no value
-		return Cell{Unmeasured: s.unmeasured(statistic.Metric), Unsupported: !s.Supports(statistic.Metric)}
+		unmeasured := s.unmeasured(statistic.Metric) || s.Lacks(statistic.Percentile)
+		return Cell{Unmeasured: unmeasured, Unsupported: !s.Supports(statistic.Metric)}
 	}
 	cell := Cell{Count: count, Value: median(samples)}
 	if statistic.IsMax() {

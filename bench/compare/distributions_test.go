@@ -57,7 +57,7 @@ func TestGate_JudgesTheWholeDistributionOfLogs(t *testing.T) {
 		"equal":      {base, nil},
 		"median":     {writeLists(t, n, scaled(0, 900, 5)), ErrWorse},
 		"p99.9":      {writeLists(t, n, scaled(995, n, 100)), ErrWorse},
-		"only a max": {writeLists(t, n, scaled(999, n, 100)), nil},
+		"only a max": {writeLists(t, n, scaled(999, n, 100)), ErrUndecided},
 	} {
 		if err := (Gate{50}).CheckSources(loadLogs(t, base, c.other)).Err(); !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
@@ -90,6 +90,7 @@ func TestGate_RarelyFailsEqualDistributions(t *testing.T) {
 		if err := s.compareTags(make([]Source, 2), [][]log{logs(), logs()}); err != nil {
 			t.Fatal(err)
 		}
+		s.Comparisons[0].findDoubts()
 		if (Gate{50}).CheckSources(s).Err() != nil {
 			failures++
 		}

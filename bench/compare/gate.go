@@ -67,10 +67,11 @@ func (g Gate) CheckStudy(tables []*Table) *Findings {
 // CheckSources checks the latencies of results or logs. It does not check their highest rates. If
 // the baseline searched for its highest rate, it adds a caveat about that omission.
 func (g Gate) CheckSources(s *Sources) *Findings {
-	f := &Findings{gate: g, undecided: slices.Clone(s.missingData)}
+	f := &Findings{gate: g, undecided: slices.Clone(s.missingData), Caveats: slices.Clone(s.surplus)}
 	for _, c := range s.Comparisons {
 		f.checkLatencies(c)
 		f.checkHigherLoads(c)
+		f.checkDoubts(c)
 		if slices.ContainsFunc(c.Sides[0].runs, hasHolds) {
 			f.Caveats = result.AppendNew(f.Caveats, "highest rate: compared only within one study")
 		}
@@ -130,8 +131,15 @@ func (f *Findings) addUndecided(name, reason string) {
 // exceedsLimit reports whether a slowdown by factor is more than the gate allows.
 func (f *Findings) exceedsLimit(factor float64) bool { return factor > 1+f.gate.Percent/100 }
 
+func (f *Findings) isClearlyWorse(slowdown Ratio) bool {
+	return slowdown.Low > 1 && slowdown.runsValue > 1+leastDifference && f.exceedsLimit(slowdown.runsValue)
+}
+
 // label returns the name of a side together with the subject and the disk of the comparison.
 func (c *Comparison) label(side Side) string {
+	if c.Subject == Untagged {
+		return side.Name
+	}
 	return strings.TrimSpace(side.Name+" "+c.Subject) + c.Disk.LabelSuffix()
 }
 
@@ -146,10 +154,28 @@ func (f *Findings) checkLatencies(c *Comparison) {
 		}
 		for _, row := range c.Rows {
 			if !row.IsMax() {
-				// The metric is empty if logs are compared by tag, which leaves a leading space.
-				statistic := strings.TrimSpace(fmt.Sprintf("%s p%v", row.Metric, row.Percentile))
-				f.checkCell(c.label(side)+", "+statistic, row.Cells[0], row.Cells[i])
+				f.checkCell(c.label(side)+", "+row.name(), row.Cells[0], row.Cells[i])
 			}
+		}
+	}
+}
+
+// checkDoubts records each doubt about a possible loss as undecided, or else as a caveat.
+func (f *Findings) checkDoubts(c *Comparison) {
+	for _, d := range c.doubts {
+		if d.Kind == NoRatio || d.To < d.From { // checkCell records the former
+			continue
+		}
+		side := c.Sides[d.Side]
+		factor := float64(d.To) / side.atLeastResolution(float64(d.From))
+		reason := fmt.Sprintf("the %s is %.1f× that of the baseline", d.name(), factor)
+		if d.Kind == RunsDisagree {
+			reason = fmt.Sprintf("the runs disagree by %.1f× in the %s", factor, d.name())
+		}
+		if d.stopsGate && f.exceedsLimit(factor) {
+			f.addUndecided(c.label(side), reason)
+		} else {
+			f.Caveats = append(f.Caveats, c.label(side)+": "+reason)
 		}
 	}
 }
@@ -191,14 +217,20 @@ func (f *Findings) checkCell(name string, baseline, cell Cell) {
 	switch {
 	case baseline.unavailable() || cell.unavailable() || baseline.Count+cell.Count == 0:
 		f.Caveats = append(f.Caveats, name+": not compared")
+	case cell.Verdict == NotCompared && cell.Value == 0 && baseline.Value == 0:
+		f.Caveats = append(f.Caveats, name+": 0 on both sides, so not compared")
 	case cell.Verdict == TooFewValues:
 		f.Caveats = append(f.Caveats, name+": too few values")
 	case cell.Verdict == UnequalSpeed:
 		f.addUndecided("the machine's speed differed", "measure both sides in one study")
 	case cell.Ratio == nil:
 		f.addUndecided(name, "one side has no values")
-	case cell.Value == 0 && cell.Verdict == Inconclusive: // a latency of 0 cannot be slower
+	case cell.Value == 0 && (cell.Verdict == Inconclusive || cell.Verdict == NotCompared): // a latency of 0 cannot be slower
 		f.Passed++
+	case cell.Verdict == NotCompared:
+		f.addUndecided(name, "the values give no ratio")
+	case cell.Ratio.Bound == AtLeast && cell.Verdict.Decided() && !f.isClearlyWorse(*cell.Ratio):
+		f.addUndecided(name, "the ratio is only a lower bound")
 	default:
 		f.checkSlowdown(name, *cell.Ratio, cell.Verdict)
 	}
@@ -237,7 +269,7 @@ func (f *Findings) checkSlowdown(name string, slowdown Ratio, verdict Verdict) {
 		f.addUndecided(name, string(verdict)) // a reason, such as "too few runs"
 	case slowdown.Bound == Unknown:
 		f.addUndecided(name, "the values give no ratio")
-	case slowdown.Low > 1 && slowdown.runsValue > 1+leastDifference && f.exceedsLimit(slowdown.runsValue):
+	case f.isClearlyWorse(slowdown):
 		f.worse = append(f.worse, fmt.Sprintf("%s: %.2f× worse, run against run", name, slowdown.runsValue))
 	default:
 		f.Passed++

@@ -51,6 +51,7 @@ func (s *Sources) compareLogs(sources []Source) error {
 
 // compareTags compares each tag that the logs of all sources have.
 func (s *Sources) compareTags(sources []Source, logsBySource [][]log) error {
+	s.separateOperations(logsBySource)
 	var groups []map[string]group
 	for i, logs := range logsBySource {
 		tags, err := s.groupByTag(sources[i], logs)
@@ -140,7 +141,7 @@ func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error
 		for tag, intervals := range l.intervalsByTag {
 			run := &result.Run{Config: filepath.Base(l.path), Steps: []result.Step{{MetObjective: true}}}
 			addIntervals(run, 0, tagMetric, intervals)
-			tag = l.tagPrefix + tag
+			tag = strings.TrimSuffix(l.tagPrefix+tag, "/"+Untagged)
 			prefixByTag[tag] = l.tagPrefix
 			g := groups[tag]
 			g.runs = append(g.runs, run)

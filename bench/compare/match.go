@@ -49,6 +49,11 @@ func (s *Sources) compareMatching(
 			names := strings.Join(sortedKeys(unmatched), ", ")
 			s.addNote("Not compared, because not all have the %s: %s in %s.", by.noun, names, s.Names[i])
 		}
+		for _, name := range sortedKeys(unmatched) {
+			if _, inBaseline := groupsBySource[0][name]; !inBaseline {
+				s.surplus = append(s.surplus, fmt.Sprintf("%s: %s has it, but the baseline does not", name, s.Names[i]))
+			}
+		}
 	}
 	return nil
 }

@@ -129,22 +129,32 @@ func ratioByBlock(a, b []sample) *Ratio {
 
 // unpairedRatio estimates the ratio b/a from runs that were not made in common blocks. The samples
 // come from histograms, which round their values, so the confidence interval is widened by the
-// largest rounding error. The ratio is Unknown if any sample is 0 or beyond the histograms' range.
+// largest rounding error. A sample of 0 or beyond the histograms' range gives at most a bound.
 func unpairedRatio(a, b []sample, resolution hist.Resolution) *Ratio {
-	n := min(len(a), len(b))
-	var logarithms [2][]float64
-	roundingFactor := 1.0 // 1.01 for an error of 1 %
+	var lows, highs [2][]float64 // logarithms
+	roundingFactor := 1.0        // 1.01 for an error of 1 %
 	for side, samples := range [][]sample{a, b} {
 		for _, s := range samples {
-			if s.ns == 0 || s.ns > hist.HighestNs {
-				return &Ratio{Value: 1, Bound: Unknown, High: math.Inf(1), SampleCount: n}
+			known := span{s.ns, s.ns}
+			switch {
+			case s.ns == 0 && resolution.SmallestNs == 0: // in a run of the lab
+				known.high = math.Inf(1)
+			case s.ns == 0:
+				known.high = resolution.SmallestNs
+			case s.ns > hist.HighestNs:
+				known = span{hist.HighestNs, math.Inf(1)}
+			default:
+				roundingFactor = max(roundingFactor, 1+resolution.RelativeErrorAt(s.ns))
 			}
-			logarithms[side] = append(logarithms[side], math.Log(s.ns))
-			roundingFactor = max(roundingFactor, 1+resolution.RelativeErrorAt(s.ns))
+			lows[side] = append(lows[side], math.Log(known.low))
+			highs[side] = append(highs[side], math.Log(known.high))
 		}
 	}
-	estimate := stat.RankSum(logarithms[0], logarithms[1], Confidence)
-	r := newRatio(estimate, estimate, n) // equal lower and upper estimates give an Exact ratio
+	n := min(len(a), len(b))
+	r := newRatio(stat.RankSum(highs[0], lows[1], Confidence), stat.RankSum(lows[0], highs[1], Confidence), n)
+	if r.Bound == AtLeast && r.Value <= 1+sameTolerance || r.Bound == Below && r.Value >= 1-sameTolerance {
+		return &Ratio{Value: 1, Bound: Unknown, High: math.Inf(1), SampleCount: n} // such a bound says nothing
+	}
 	r.Low /= roundingFactor
 	r.High *= roundingFactor
 	return r

@@ -27,6 +27,13 @@ type Side struct {
 	runs             []*result.Run // valid ones
 	resolution       hist.Resolution
 	missingTechnique bool // see Table.missedRequiredFeature
+
+	missingPercentiles []float64
+}
+
+// Lacks reports whether a file of s has a table of percentiles that does not determine this one.
+func (s Side) Lacks(percentile float64) bool {
+	return slices.Contains(s.missingPercentiles, percentile)
 }
 
 // Supports reports whether the store has all operations that a metric needs.
@@ -155,7 +162,7 @@ type sample struct {
 func (s Side) samples(load result.Load, statistic Statistic) (samples []sample, operations int64) {
 	for _, run := range s.runs {
 		summary := run.Steps[stepIndex(run, load)].Latency[statistic.Metric]
-		if summary.Count > 0 {
+		if summary.Count > 0 && !s.Lacks(statistic.Percentile) {
 			samples = append(samples, sample{run.Block, float64(summary.Percentile(statistic.Percentile))})
 			operations += summary.Count
 		}

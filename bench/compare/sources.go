@@ -3,8 +3,6 @@ package compare
 import (
 	"fmt"
 	"os"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -49,7 +47,11 @@ type Sources struct {
 	Notes []string
 
 	missingData []string // failed runs and missing measurements, with which no Gate passes
+	surplus     []string // what only a later source has; a Gate passes with a caveat
 }
+
+// Omissions lists what could not be compared, such as a failed run or a tag that only one side has.
+func (s *Sources) Omissions() []string { return slices.Concat(s.missingData, s.surplus) }
 
 func (s *Sources) addNote(format string, args ...any) {
 	s.Notes = result.AppendNew(s.Notes, fmt.Sprintf(format, args...))
@@ -82,60 +84,17 @@ func Compare(sources ...Source) (*Sources, error) {
 			asLogs = true
 		}
 	}
-	s.Names = distinctNames(s.Paths)
+	s.Names = distinctNames(sources)
+	var err error
 	if asLogs {
-		return s, s.compareLogs(sources)
+		err = s.compareLogs(sources)
+	} else {
+		err = s.compareResults()
 	}
-	return s, s.compareResults()
-}
-
-// distinctNames returns a name for each path. It prefers the name of a whole result's study, and the
-// base name of anything else. It falls back on letters if the names are equal or too long for a table.
-func distinctNames(paths []string) []string {
-	const maxNameLength = 24
-	studyOrBase := func(path string) string {
-		if result.IsWhole(path) {
-			return studyName(path)
-		}
-		return baseName(path)
+	for _, c := range s.Comparisons {
+		c.findDoubts()
 	}
-	for _, nameOf := range []func(path string) string{studyOrBase, baseName, studyName} {
-		var names []string
-		for _, path := range paths {
-			if name := nameOf(path); name != "" && len(name) <= maxNameLength {
-				names = result.AppendNew(names, name)
-			}
-		}
-		if len(names) == len(paths) {
-			return names
-		}
-	}
-	return letterNames(len(paths))
-}
-
-// baseName returns the last element of a path, without the extension of a log or a list.
-func baseName(path string) string { return logExtension.ReplaceAllString(filepath.Base(path), "") }
-
-var logExtension = regexp.MustCompile(`\.(hlog|hdr|log|txt)(\.gz)?$`)
-
-// studyName returns the name of the study to which a path belongs, or "" if there is none.
-func studyName(path string) string {
-	root, _, ok := result.Locate(path)
-	if !ok {
-		return ""
-	}
-	study, _ := result.ReadStudy(root) // reading the runs reports an error
-	return study.Name
-}
-
-// letterNames returns n names: A to Z, then AA, BB and so on.
-func letterNames(n int) (names []string) {
-	const letters = 26
-	for i := range n {
-		letter := string(rune('A' + i%letters))
-		names = append(names, strings.Repeat(letter, 1+i/letters))
-	}
-	return names
+	return s, err
 }
 
 // readResult analyzes the i-th source, which must be a result directory or a part of one. It

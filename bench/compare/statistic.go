@@ -1,7 +1,9 @@
 package compare
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 
 	"commitlab/bench/result"
 	"commitlab/bench/result/hist"
@@ -64,6 +66,14 @@ func statisticsWith(metrics ...result.Metric) []Statistic {
 		}
 	}
 	return statistics
+}
+
+// name returns words such as "append p99". The statistics of a tag have no metric.
+func (s Statistic) name() string {
+	if s.IsMax() {
+		return strings.TrimSpace(string(s.Metric) + " maximum")
+	}
+	return strings.TrimSpace(fmt.Sprintf("%s p%v", s.Metric, s.Percentile))
 }
 
 // MinValues returns how many values an estimate needs.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"commitlab/bench/compare/internal/stat"
+	"commitlab/bench/result/hist"
 )
 
 // A Verdict says how a configuration compares with the baseline.
@@ -18,6 +19,7 @@ const (
 	TooFewValues Verdict = "too few values" // fewer than Statistic.MinValues, so there is none either
 	NoVerdict    Verdict = "no verdict"     // a side ran without the technique that defines it
 	UnequalSpeed Verdict = "unequal speed"  // of the machine in separate studies, so there is none
+	NotCompared  Verdict = "not compared"   // the values of logs are 0 or out of range, and give no ratio
 )
 
 // Decided reports whether v is a conclusion, and not a reason why there is none.
@@ -81,12 +83,15 @@ func (c *Comparison) compareLatency(side Side, statistic Statistic) (*Ratio, Ver
 		return nil, ""
 	}
 	verdict := ratio.verdict(Worse, Better) // a ratio above 1 is worse
-	if a, b := median(baselineSamples), median(samples); a > 0 && b > 0 && ratio.Bound != Unknown {
+	a, b := median(baselineSamples), median(samples)
+	if a > 0 && b > 0 && ratio.Bound != Unknown && (c.Paired || max(a, b) <= hist.HighestNs) {
 		verdict = ratio.useQuotient(float64(b)/float64(a), verdict)
 	}
 	switch {
 	case side.missingTechnique || baseline.missingTechnique:
 		return ratio, NoVerdict
+	case c.ByTag() && ratio.Bound == Unknown:
+		return ratio, NotCompared
 	case min(count, baselineCount) < statistic.MinValues():
 		return ratio, TooFewValues
 	}

@@ -93,6 +93,9 @@ func sideConclusion(c *compare.Comparison, side int) string {
 		if anyCell(c.Rows, func(v compare.Cell) bool { return v.Verdict == compare.NoVerdict }) {
 			return "not compared, because one ran without its technique or without a fair memory limit; see below."
 		}
+		if doubts := reservations(c, side, true); len(doubts) > 0 {
+			return "no conclusion. " + strings.Join(doubts, " ")
+		}
 		return "not compared, because their runs have no latency in common."
 	}
 	estimates := !anyCell(c.Rows, hasVerdict)
@@ -103,11 +106,14 @@ func sideConclusion(c *compare.Comparison, side int) string {
 	store, client := storeAndClientRows(c)
 	inStore := gainAndLoss(store, side, estimates, storePhrase)
 	forClient := gainAndLoss(client, side, estimates, clientPhrase)
+	doubts := strings.Join(reservations(c, side, estimates), " ")
 	switch {
-	case c.ByTag():
-		return text + cmp.Or(inStore, nothing) + "." + unprovenLoss(store, side, estimates)
+	case inStore == "" && forClient == "" && doubts != "":
+		return "no conclusion. " + doubts
 	case inStore == "" && forClient == "":
 		return text + nothing + "."
+	case c.ByTag():
+		return strings.TrimSpace(text + inStore + ". " + doubts)
 	case inStore == "" || forClient != "" && len(c.Sides) > maxDetailedSides:
 		text += "clients see " + forClient + "."
 		if _, loss := compare.Extremes(store, side, estimates); loss != nil {
@@ -118,21 +124,13 @@ func sideConclusion(c *compare.Comparison, side int) string {
 	default:
 		text += "inside the store, " + inStore + "."
 	}
+	if doubts != "" {
+		return text + " " + doubts
+	}
 	if !estimates && !anyCell(c.Rows, func(v compare.Cell) bool { return v.Verdict == compare.Worse }) {
 		text += " Nothing is clearly slower."
 	}
 	return text
-}
-
-// unprovenLoss returns a sentence if a percentile has too few values for a verdict, but looks at least
-// twice as slow. It returns "" if the conclusion already gives the estimates.
-func unprovenLoss(rows []compare.LatencyRow, side int, estimates bool) string {
-	for _, row := range rows {
-		if v := row.Cells[side]; !estimates && v.Verdict == compare.TooFewValues && v.Ratio.Value >= 2 {
-			return " With too few values for a verdict, " + storePhrase(row.Statistic, latencyScale.formatEstimate(v.Ratio)) + "."
-		}
-	}
-	return ""
 }
 
 // gainAndLoss describes the largest gain and the largest loss among the rows. It returns "" if there

@@ -14,7 +14,7 @@ import (
 func (out Terminal) SourcesText(w io.Writer, s *compare.Sources) error {
 	a := &answer{Terminal: out}
 	a.addProse(append(separationNotes(s), differences(s)...)...)
-	a.addProse(latencyConclusion(s.Comparisons, withoutRate)...)
+	a.addProse(sourcesConclusion(s)...)
 	a.addProse(sourceList(s)...)
 	for _, c := range s.Comparisons {
 		notes := a.addLatencies(c)
@@ -40,6 +40,7 @@ func SourcesJSON(w io.Writer, s *compare.Sources) error {
 		notes = append(notes, latencyNotes(c)...)
 	}
 	return writeJSON(w, map[string]any{
+		"conclusion":  append([]string{}, sourcesConclusion(s)...),
 		"names":       s.Names,
 		"paths":       s.Paths,
 		"differences": prefixed("", slices.Concat(s.Differences, s.MinorDifferences)),
@@ -54,7 +55,7 @@ func WriteSourcesHTML(path string, s *compare.Sources) error {
 	p := page{
 		Name:       "Comparison of " + strings.Join(s.Names, ", "),
 		Caveats:    append(separationNotes(s), differences(s)...),
-		Conclusion: latencyConclusion(s.Comparisons, withoutRate),
+		Conclusion: sourcesConclusion(s),
 		Before:     sourceList(s),
 		Warnings:   s.Notes,
 	}

@@ -1,8 +1,8 @@
 package stat
 
 // RankSum estimates how much the values in b are shifted relative to those in a, with the exact
-// Mann–Whitney interval at a confidence level such as 0.95. Neither may be empty, and the values
-// must be finite.
+// Mann–Whitney interval at a confidence level such as 0.95. Neither may be empty, and no
+// difference may be NaN.
 func RankSum(a, b []float64, confidence float64) Estimate {
 	var differences []float64
 	for _, x := range a {

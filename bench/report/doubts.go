@@ -1,0 +1,80 @@
+package report
+
+import (
+	"fmt"
+	"strings"
+
+	"commitlab/bench/compare"
+	"commitlab/bench/result/hist"
+)
+
+// sourcesConclusion returns the paragraphs that open a comparison of results or logs.
+func sourcesConclusion(s *compare.Sources) []string {
+	const mostOmissions = 3 // the notes have them all
+	paragraphs := latencyConclusion(s.Comparisons, withoutRate)
+	omissions := s.Omissions()
+	if len(omissions) == 0 {
+		return paragraphs
+	}
+	if more := len(omissions) - mostOmissions; more > 0 {
+		omissions = append(omissions[:mostOmissions], fmt.Sprintf("and %d more", more))
+	}
+	return append(paragraphs, oneLine("Not everything was compared. "+strings.Join(omissions, "; ")+"."))
+}
+
+// reservations returns a sentence for each reason why the verdicts of a side may hide a difference.
+func reservations(c *compare.Comparison, side int, estimates bool) (sentences []string) {
+	if sentence := unprovenLoss(c, side); sentence != "" && !estimates {
+		sentences = append(sentences, sentence)
+	}
+	var withoutRatio []string
+	var why string
+	for _, d := range c.DoubtsAbout(side) {
+		name, from, to := statisticName(d.Statistic), formatDuration(d.From), formatDuration(d.To)
+		switch d.Kind {
+		case compare.RunsDisagree:
+			sentences = append(sentences, fmt.Sprintf("The runs of %s disagree: their %s ranges from %s to %s.",
+				sideName(c.Sides[d.Side]), name, from, to))
+		case compare.MaxDiffers:
+			operation := "operation"
+			if d.Metric != "" {
+				operation = metricName(d.Metric)
+			}
+			sentences = append(sentences, fmt.Sprintf("The longest %s took %s, against %s.", operation, to, from))
+		case compare.SlowerBetweenRows:
+			sentences = append(sentences, fmt.Sprintf("The %s is at least %s, against %s.", name, to, from))
+		case compare.NoRatio:
+			withoutRatio, why = append(withoutRatio, name), whyNoRatio(c, side, d)
+		}
+	}
+	if len(withoutRatio) > 0 {
+		sentences = append(sentences, fmt.Sprintf("Not compared: %s (%s).", strings.Join(withoutRatio, ", "), why))
+	}
+	return sentences
+}
+
+func whyNoRatio(c *compare.Comparison, side int, d compare.Doubt) string {
+	switch {
+	case max(d.From, d.To) > hist.HighestNs:
+		return "out of range; check the unit"
+	case c.Sides[0].Lacks(d.Percentile) || c.Sides[side].Lacks(d.Percentile):
+		return "missing from a file"
+	}
+	return "a latency of 0 gives no factor"
+}
+
+// unprovenLoss returns a sentence if a percentile of a log has no clear verdict, but looks far slower.
+func unprovenLoss(c *compare.Comparison, side int) string {
+	const farSlower = 1.5
+	reasons := map[compare.Verdict]string{
+		compare.TooFewValues: "With too few values for a verdict, ",
+		compare.Inconclusive: "The runs vary too much for a verdict, but ",
+	}
+	for _, row := range c.Rows {
+		v := row.Cells[side]
+		if reason := reasons[v.Verdict]; c.ByTag() && reason != "" && v.Ratio.Value >= farSlower {
+			return reason + storePhrase(row.Statistic, latencyScale.formatEstimate(v.Ratio)) + "."
+		}
+	}
+	return ""
+}
