@@ -98,8 +98,8 @@ func (o Options) logOptions(optionalCalls *segment.OptionalCalls, reaper *segmen
 // consume queues and the index.
 //
 // Incremental allocation reserves disk blocks shortly before they are written. That wastes little
-// space, and a full disk causes an error instead of SIGBUS. AdviseRandom turns read-ahead off while
-// a file is being written, so the writer never waits for it.
+// space, and makes memory faults on a full disk rare. AdviseRandom turns read-ahead off while a file
+// is being written, so the writer never waits for it.
 func (o Options) derivedFileOptions(optionalCalls *segment.OptionalCalls, reaper *segment.Reaper) segment.Options {
 	return segment.Options{
 		Allocate:          segment.Incremental,

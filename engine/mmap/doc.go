@@ -28,8 +28,9 @@
 //
 // # Faults
 //
-// Accessing a page that storage cannot provide raises SIGBUS. This happens for a hole in a file on
-// a full disk, a file that another process truncated, or an unreadable block. Allocate the file's
+// Accessing a page that storage cannot provide raises SIGBUS. This happens for a file that another
+// process truncated, for an unreadable block, and on a full disk. There, a write needs blocks for
+// the whole folio (a group of cached pages), and on Btrfs it needs new ones. Allocate the file's
 // blocks before mapping it to keep such faults rare, and wrap accesses in [Guard] or [Recover],
 // which convert the fault into a [FaultError].
 //

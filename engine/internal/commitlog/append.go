@@ -1,7 +1,6 @@
 package commitlog
 
 import (
-	"errors"
 	"fmt"
 	"sync/atomic"
 	"time"
@@ -44,7 +43,7 @@ func (l *Log) Append(m *message.Message, plan *message.Plan, d *putwait.Deadline
 	defer l.unlockAndWake() // deferred because encoding panics if m no longer matches plan
 	pos, err = l.append(m, plan, d)
 	if err != nil {
-		return pos, l.explainFault(err, int64(plan.Size))
+		return pos, l.explainFault(err)
 	}
 	return pos, nil
 }
@@ -103,6 +102,7 @@ func (l *Log) append(m *message.Message, plan *message.Plan, d *putwait.Deadline
 	if queued {
 		pos.QueueOffset = *nextQueueOffset
 	}
+	l.beginEncoding(size)
 	plan.Encode(dst, m, pos.QueueOffset, pos.PhysicalOffset, pos.StoreTimestamp)
 	tail.Publish(size)
 	if queued {
@@ -149,20 +149,25 @@ func (l *Log) allocate(tail *segment.File, size int64, d *putwait.Deadline) erro
 	}
 }
 
-// explainFault adds the underlying cause to the error if an append failed with a memory fault. The
-// cause is a full disk or a file that another process truncated. size is the length of the append
-// in bytes. Other errors are returned unchanged.
-func (l *Log) explainFault(err error, size int64) error {
-	var fault *mmap.FaultError
-	if !errors.As(err, &fault) {
-		return err
+// explainFault adds the cause to the error of an append that failed with a memory fault.
+func (l *Log) explainFault(err error) error {
+	if tail := l.files.Last(); tail != nil {
+		return tail.ExplainFault(err)
 	}
-	touchedBytes := max(size, message.BlankBytes) // the append may have been writing a blank record
-	return errors.Join(err, l.files.Last().DiagnoseFault(touchedBytes))
+	return err
+}
+
+// beginEncoding notes that the next size bytes of the log are about to be written. Without transient
+// buffers, a failure leaves a part of them in the file, and the next append must erase it.
+func (l *Log) beginEncoding(size int64) {
+	if l.transientPool == nil {
+		l.unfinishedBytes = size
+	}
 }
 
 // finishAppend updates the counters and the last store time after an append of size bytes in total.
 func (l *Log) finishAppend(tail *segment.File, recordCount, size, storeMs int64) {
+	l.unfinishedBytes = 0
 	firstInFile := tail.WritePosition() == size
 	if firstInFile { // retention needs the first store time of each file
 		l.retired.firstMs.Store(tail.Base(), storeMs)

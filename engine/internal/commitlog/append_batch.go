@@ -27,7 +27,7 @@ func (l *Log) AppendBatch(batch []message.Message, plans []message.Plan, out []P
 			ErrRecordTooLarge, totalBytes, l.opt.TransientBufferBytes)
 	}
 	if err := l.appendBatch(batch, plans, out, totalBytes, d); err != nil {
-		return l.explainFault(err, totalBytes)
+		return l.explainFault(err)
 	}
 	return nil
 }
@@ -46,11 +46,7 @@ func (l *Log) appendBatch(
 	if err != nil {
 		return err
 	}
-	// Without transient buffers, a failure below leaves records in the file. unfinishedBatchBytes
-	// then stays set, so that the next append erases them.
-	if l.transientPool == nil {
-		l.unfinishedBatchBytes = totalBytes
-	}
+	l.beginEncoding(totalBytes)
 	offset := tail.Base() + tail.WritePosition()
 	nowMs := time.Now().UnixMilli()
 	nextQueueOffset := l.nextQueueOffsets.GetOrAdd(batch[0].Topic, batch[0].QueueID)
@@ -62,7 +58,6 @@ func (l *Log) appendBatch(
 	}
 	encodeBatch(dst, batch, plans, out)
 	tail.PublishBatch(totalBytes)
-	l.unfinishedBatchBytes = 0
 	*nextQueueOffset += int64(len(batch))
 	l.finishAppend(tail, int64(len(batch)), totalBytes, nowMs)
 	return nil
@@ -82,21 +77,21 @@ func encodeBatch(dst []byte, batch []message.Message, plans []message.Plan, posi
 	encode(0)
 }
 
-// eraseUnfinishedBatch durably erases what a failed batch has left after the end of the log.
-// Recovery would accept those records if a later append ended where one of them begins. The caller
-// holds the append lock.
-func (l *Log) eraseUnfinishedBatch() error {
+// eraseUnfinished durably erases what a failed append has left after the end of the log.
+// Recovery would accept the records of a batch if a later append ended where one of them begins.
+// The caller holds the append lock.
+func (l *Log) eraseUnfinished() error {
 	tail := l.files.Last()
-	if err := tail.EraseUnpublished(l.unfinishedBatchBytes); err != nil {
-		return fmt.Errorf("erase the records of a failed batch: %w", err)
+	if err := tail.EraseUnpublished(l.unfinishedBytes); err != nil {
+		return fmt.Errorf("erase the rest of a failed append: %w", err)
 	}
 	// The kernel reports a lost write only once. If this sync gets that report, a concurrent flush
 	// would wrongly succeed, so keep flushes out.
 	l.syncMu.Lock()
 	defer l.syncMu.Unlock()
-	if err := tail.SyncTo(tail.WritePosition() + l.unfinishedBatchBytes); err != nil {
+	if err := tail.SyncTo(tail.WritePosition() + l.unfinishedBytes); err != nil {
 		return l.handleSyncError(err)
 	}
-	l.unfinishedBatchBytes = 0
+	l.unfinishedBytes = 0
 	return nil
 }

@@ -54,9 +54,9 @@ type Log struct {
 
 	lock appendLock
 	// The append lock guards the following three fields.
-	nextQueueOffsets     QueueMap[int64]
-	allocationDone       chan error // see allocate; nil if no allocation is in progress
-	unfinishedBatchBytes int64      // see eraseUnfinishedBatch
+	nextQueueOffsets QueueMap[int64]
+	allocationDone   chan error // see allocate; nil if no allocation is in progress
+	unfinishedBytes  int64      // see eraseUnfinished
 
 	counts      appendCounts // written under lock
 	lastStoreMs atomic.Int64 // store time of the last published append; written under lock
@@ -235,7 +235,7 @@ func (l *Log) StopPrealloc() error { return l.prealloc.Stop() }
 
 // Finish flushes the log, and ends all waits for a flush. The log remains readable until Close. If
 // the flush fails, the error describes the data that is not durable. Otherwise Finish also erases
-// the records of a failed batch.
+// what a failed append has left.
 func (l *Log) Finish() error {
 	err := l.Flush()
 	l.group.close(err) // the waiting appends get the result, whether success or failure
@@ -244,8 +244,8 @@ func (l *Log) Finish() error {
 	}
 	l.lock.Lock()
 	defer l.lock.Unlock()
-	if l.unfinishedBatchBytes > 0 { // recovery after a clean shutdown might not erase a failed batch
-		return l.eraseUnfinishedBatch()
+	if l.unfinishedBytes > 0 { // recovery after a clean shutdown might not erase it
+		return l.eraseUnfinished()
 	}
 	return nil
 }

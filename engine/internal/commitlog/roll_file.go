@@ -13,7 +13,7 @@ import (
 
 // fileWithRoom returns the file in which to append a record of the given size. It rolls over to the
 // next file if the current one cannot hold both the record and the end-of-file marker. Before that,
-// it checks that appends are accepted, and erases the records of a failed batch.
+// it checks that appends are accepted, and erases what a failed append has left.
 func (l *Log) fileWithRoom(size int64, d *putwait.Deadline) (*segment.File, error) {
 	if rejection := l.rejectErr.Load(); rejection != nil {
 		return nil, *rejection
@@ -22,8 +22,8 @@ func (l *Log) fileWithRoom(size int64, d *putwait.Deadline) (*segment.File, erro
 		return nil, fmt.Errorf("%w: %d bytes; the file size allows at most %d",
 			ErrRecordTooLarge, size, l.maxAppendBytes)
 	}
-	if l.unfinishedBatchBytes > 0 {
-		if err := l.eraseUnfinishedBatch(); err != nil {
+	if l.unfinishedBytes > 0 {
+		if err := l.eraseUnfinished(); err != nil {
 			return nil, err
 		}
 	}

@@ -187,7 +187,7 @@ func (x *extFiles) store(f *segment.File, n int64, encode func([]byte)) error {
 		return nil
 	})
 	if err != nil {
-		return fmt.Errorf("put to consume queue extension %s: %w", x.files.Dir(), errors.Join(err, f.DiagnoseFault(n)))
+		return fmt.Errorf("put to consume queue extension %s: %w", x.files.Dir(), f.ExplainFault(err))
 	}
 	f.Publish(n)
 	return nil

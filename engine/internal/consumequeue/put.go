@@ -287,7 +287,7 @@ func (q *Queue) store(f *segment.File, e Entry, n int64) error {
 		return err
 	}
 	if err := encodeCopies(b, e); err != nil {
-		return fmt.Errorf("put to consume queue %s: %w", q.dir, errors.Join(err, f.DiagnoseFault(n*EntryBytes)))
+		return fmt.Errorf("put to consume queue %s: %w", q.dir, f.ExplainFault(err))
 	}
 	f.Publish(n * EntryBytes)
 	return nil

@@ -35,6 +35,9 @@ type File struct {
 	full atomic.Bool
 
 	usedSlots int32 // number of non-empty slots; used only by the writer and recovery
+	// writeErr is the fault that interrupted the last item, or nil. The header in the file may then
+	// count that item. Only the writer and Sync use it.
+	writeErr error
 
 	// coldBefore is the position in the file before which items are probably not in the page cache.
 	coldBefore atomic.Int64
@@ -94,7 +97,7 @@ func (f *File) Len() int { return int(f.nextItem.Load()) - 1 }
 // put adds an item for one key of the record at the log offset physical. The file must not be full.
 // previousFileEndMs is the last store time in the previous index file, or 0 if there is none.
 //
-// put is safe to retry after a memory fault, because no hash slot leads to a partly added item.
+// After an error no item has been added, and the call may be retried.
 func (f *File) put(hash int32, physical, storeMs, previousFileEndMs int64) (err error) {
 	n := int(f.nextItem.Load())
 	position := f.layout.itemPosition(n)
@@ -114,9 +117,12 @@ func (f *File) put(hash int32, physical, storeMs, previousFileEndMs int64) (err 
 	if err != nil {
 		return err
 	}
-	defer mmap.Recover(&err, mmap.GuardFaults())
-	f.writeItem(f.mapped[position:], Item{Hash: hash, Physical: physical}, storeMs)
-	return nil
+	f.writeErr = f.writeItem(f.mapped[position:], Item{Hash: hash, Physical: physical}, storeMs)
+	if f.writeErr != nil {
+		f.nextItem.Store(int32(n)) // no slot leads to the item, so the next one can replace it
+		f.writeErr = f.seg.ExplainFault(f.writeErr)
+	}
+	return f.writeErr
 }
 
 // loadSlotsFor prepares the in-memory copy of the hash slots for adding a key with the given hash.
@@ -132,8 +138,10 @@ func (f *File) loadSlotsFor(hash int32) error {
 	return f.slotTable.Load().reserveBlocks(f, f.layout.SlotOf(hash))
 }
 
-// writeItem encodes a new item into dst, links it into its hash chain and updates the header.
-func (f *File) writeItem(dst []byte, item Item, storeMs int64) {
+// writeItem encodes a new item into dst, updates the header and links the item into its hash chain.
+// Any write to the mapping may fault, so the slot is written last.
+func (f *File) writeItem(dst []byte, item Item, storeMs int64) (err error) {
+	defer mmap.Recover(&err, mmap.GuardFaults())
 	n := f.nextItem.Load()
 	slot := f.layout.SlotOf(item.Hash)
 	table := f.slotTable.Load() // nil if the slots are in the file
@@ -157,33 +165,34 @@ func (f *File) writeItem(dst []byte, item Item, storeMs int64) {
 			f.timesOrdered.Store(false) // the clock was set back
 		}
 	}
+	usedSlots := f.usedSlots
+	if item.Previous == noItem { // the slot was empty
+		usedSlots++
+	}
 	encodeItem(dst, item)
 	binary.BigEndian.PutUint32(f.mapped[countAt:], uint32(n+1))
-	f.nextItem.Store(n + 1) // must precede the slot update, in case the process is killed
+	binary.BigEndian.PutUint32(f.mapped[usedSlotsAt:], uint32(usedSlots))
+	binary.BigEndian.PutUint64(f.mapped[endPhysicalAt:], uint64(item.Physical))
+	binary.BigEndian.PutUint64(f.mapped[endTimeAt:], uint64(storeMs))
+	f.nextItem.Store(n + 1) // a search must not find a slot that leads past the last item
 	if table != nil {
 		table.set(slot, n)
 	} else {
 		mmap.StoreUint32BE(f.mapped, f.layout.slotPosition(slot), uint32(n))
 	}
-	f.advanceHeader(n, item, storeMs)
+	f.usedSlots = usedSlots
+	f.cacheEnd(n, item.Physical, storeMs)
+	return nil
 }
 
-// advanceHeader updates the header's used slots, end offset and end time for item n, which has just
-// been linked. It marks the file as full if no further item fits.
-func (f *File) advanceHeader(n int32, item Item, storeMs int64) {
-	if item.Previous == noItem { // the slot was empty
-		f.usedSlots++
-		binary.BigEndian.PutUint32(f.mapped[usedSlotsAt:], uint32(f.usedSlots))
+// cacheEnd caches the end offset and the end time of the header for item n, which has just been
+// linked. It marks the file as full if no further item fits.
+func (f *File) cacheEnd(n int32, physical, storeMs int64) {
+	if f.endPhysical.Load() != physical { // an atomic load is cheaper than a store
+		f.endPhysical.Store(physical)
 	}
-	// The first item always writes both end fields. A later item writes only a changed value.
-	isFirst := n == 1
-	if f.endPhysical.Load() != item.Physical || isFirst {
-		f.endPhysical.Store(item.Physical)
-		binary.BigEndian.PutUint64(f.mapped[endPhysicalAt:], uint64(item.Physical))
-	}
-	if f.endMs.Load() != storeMs || isFirst {
+	if f.endMs.Load() != storeMs {
 		f.endMs.Store(storeMs)
-		binary.BigEndian.PutUint64(f.mapped[endTimeAt:], uint64(storeMs))
 	}
 	if int(n) == f.layout.capacity() {
 		f.full.Store(true)

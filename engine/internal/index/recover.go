@@ -247,7 +247,7 @@ func (s *Set) repair(f *File, keepItems int) error {
 	nextItem := keepItems + 1 // items are numbered from 1
 	h, changed, err := f.rebuild(nextItem)
 	if err != nil {
-		return fmt.Errorf("index: repair %s: %w", f.Path(), err)
+		return fmt.Errorf("index: repair %s: %w", f.Path(), f.seg.ExplainFault(err))
 	}
 	itemsEnd := int64(f.layout.itemPosition(int(h.Count)))
 	if err := f.seg.Erase(itemsEnd, checkWholeRange, &s.opt.Files); err != nil {
@@ -275,6 +275,9 @@ const prefetchDistance = 16
 
 // rebuild recomputes the hash slots, the item links and the header of an index file, keeping the
 // items 1 to nextItem-1. It returns the new header and reports whether anything changed.
+//
+// The slots and the header are written with system calls, which need less free space than a write
+// fault does.
 func (f *File) rebuild(nextItem int) (h Header, changed bool, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	oldHeader := DecodeHeader(f.mapped)
@@ -292,8 +295,12 @@ func (f *File) rebuild(nextItem int) (h Header, changed bool, err error) {
 	}
 	h = f.shortenedHeader(oldHeader, nextItem)
 	h.UsedSlots = usedSlots
-	encodeHeader(f.mapped, h)
-	return h, itemsChanged || slotsChanged || h != oldHeader, nil
+	if h == oldHeader {
+		return h, itemsChanged || slotsChanged, nil
+	}
+	encoded := make([]byte, HeaderBytes)
+	encodeHeader(encoded, h)
+	return h, true, f.seg.Write(encoded, 0)
 }
 
 // relink adds the items numbered [1, to) to their hash chains. Each item becomes the head of its

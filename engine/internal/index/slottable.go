@@ -76,7 +76,8 @@ func (t *slotTable) reserveBlocks(f *File, slot int) error {
 }
 
 // storeDifferences updates the hash slots of f to match the table, and reports whether any slot
-// changed. It compares them page by page and writes only the differences, so the file stays sparse.
+// changed. It compares them page by page and writes only those that differ, so the file stays
+// sparse. No search may be running.
 func (t *slotTable) storeDifferences(f *File) (changed bool, err error) {
 	fileExtents, err := f.seg.DataExtents(HeaderBytes, HeaderBytes+int64(len(t.encoded)))
 	if err != nil {
@@ -103,21 +104,11 @@ func (t *slotTable) storeDifferences(f *File) (changed bool, err error) {
 			continue
 		}
 		changed = true
-		t.storeRangeTo(f, tableFrom, tableTo)
-	}
-	return changed, nil
-}
-
-// storeRangeTo stores the slots in the table's bytes [from, to) in the mapping of f, where they
-// differ. It may cause a memory fault.
-func (t *slotTable) storeRangeTo(f *File, from, to int) {
-	for at := from; at < to; at += SlotBytes {
-		slot := at / SlotBytes
-		want := binary.BigEndian.Uint32(t.encoded[at:])
-		if f.layout.Slot(f.mapped, slot) != int32(want) {
-			mmap.StoreUint32BE(f.mapped, f.layout.slotPosition(slot), want)
+		if err := f.seg.Write(t.encoded[tableFrom:tableTo], fileFrom); err != nil {
+			return changed, err
 		}
 	}
+	return changed, nil
 }
 
 // readFrom copies the slots of f into an empty table, and drops them from the page cache.

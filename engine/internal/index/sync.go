@@ -45,6 +45,9 @@ func (s *Set) Sync() error {
 			return err
 		}
 	}
+	if files := s.Files(); len(files) > 0 && files[len(files)-1].writeErr != nil {
+		return fmt.Errorf("index: the last item is incomplete: %w", files[len(files)-1].writeErr)
+	}
 	return s.SyncItems()
 }
 

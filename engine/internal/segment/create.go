@@ -94,7 +94,7 @@ func Open(path string, base int64, o *Options) (*File, error) {
 func (f *File) warm(o *Options) error {
 	if o.WarmUp {
 		if err := f.touchPages(o); err != nil {
-			return fmt.Errorf("warm up %s: %w", f.Path(), errors.Join(err, f.DiagnoseFault(f.size)))
+			return fmt.Errorf("warm up %s: %w", f.Path(), f.ExplainFault(err))
 		}
 	}
 	if o.MemoryLock {

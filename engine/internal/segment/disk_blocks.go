@@ -113,8 +113,9 @@ func (f *File) logReserveBytes(end int64) int64 {
 // space for the file's holes; see gapTooLarge.
 func (f *File) ZeroFills() bool { return f.zeroFills.Load() }
 
-// Allocate allocates disk blocks for [pos, end), so that writes there cannot fault on a full disk.
-// The file must hold no data from pos on. Only the appender may call it.
+// Allocate allocates disk blocks for [pos, end), so that a full disk is reported before the write.
+// That can still fault; see ExplainFault. The file must hold no data from pos on. Only the appender
+// may call it.
 //
 // It normally uses fallocate, which also allocates all bytes before pos. If it writes zeros instead
 // (see ZeroFills), holes before pos remain.

@@ -280,23 +280,6 @@ func (f *File) Commit() (int64, error) {
 	return f.committedPos.Load() - before, err // a failed commit may have written a part
 }
 
-// DiagnoseFault finds out why an append of n bytes through the mapping caused a memory fault. It
-// checks whether the file was truncated. It then writes a zero byte to each affected page with
-// pwrite, which reports a full disk as an error. It returns nil if it finds no problem. Only the
-// appending goroutine may call it.
-func (f *File) DiagnoseFault(n int64) error {
-	if err := f.CheckLength(); err != nil {
-		return err
-	}
-	pos := f.writePos.Load()
-	for at := pos; at < min(pos+n, f.size); at = nextPage(at) {
-		if _, err := f.region.WriteAt([]byte{0}, at); err != nil {
-			return fmt.Errorf("write at byte %d of %s: %w", at, f.Path(), fsutil.WithFreeSpace(f.Path(), err))
-		}
-	}
-	return nil
-}
-
 // setPositions marks the file as written, committed and flushed up to byte pos. It is used only
 // while a file is being opened or recovered.
 func (f *File) setPositions(pos int64) {

@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 
+	"commitlab/engine/fsutil"
+	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
 )
 
@@ -178,25 +180,27 @@ func TestSync_FailsOnATruncatedFile(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "truncated by another process") || f.FlushedPosition() != 0 {
 		t.Errorf("got %v, flushed %d", err, f.FlushedPosition())
 	}
-	if err := f.DiagnoseFault(1); err == nil || !strings.Contains(err.Error(), "expected 16384") {
-		t.Errorf("DiagnoseFault: got %v", err)
+	fault := &mmap.FaultError{File: f.Path(), Offset: 1000}
+	if err := f.ExplainFault(fault); !errors.Is(err, ErrTruncated) || fsutil.IsDiskFull(err) {
+		t.Errorf("ExplainFault: got %v", err)
 	}
 }
 
-// A fault can occur on any page of a record, not only the first.
-func TestDiagnoseFault_ChecksEveryPage(t *testing.T) {
-	o, heap := newOptions()
+// The body of a message may lie in another mapping, and the header of an index file holds data.
+func TestExplainFault_ChangesNothingAndBlamesNoOtherFile(t *testing.T) {
+	o, _ := newOptions()
 	f := newFileAt(t, o, 0)
 	appendBytes(t, f, 4000, 1)
-	before := count(heap, mmaptest.OpWrite)
-	if err := f.DiagnoseFault(5000); err != nil { // pages 0, 1 and 2
-		t.Fatal(err)
+	before := bytes.Clone(f.data)
+	if err := f.ExplainFault(&mmap.FaultError{File: f.Path(), Offset: 100}); !fsutil.IsDiskFull(err) {
+		t.Errorf("got %v, want a full disk", err)
 	}
-	if n := count(heap, mmaptest.OpWrite) - before; n != 3 {
-		t.Errorf("checked %d pages, want 3", n)
+	if !bytes.Equal(f.data, before) {
+		t.Error("the file has changed")
 	}
-	if err := f.DiagnoseFault(1 << 40); err != nil {
-		t.Errorf("beyond the file: %v", err)
+	other := &mmap.FaultError{File: "other", Offset: 100}
+	if err := f.ExplainFault(other); err != error(other) {
+		t.Errorf("a fault in another file: got %v", err)
 	}
 }
 
