@@ -11,8 +11,8 @@ import (
 )
 
 func TestAnswer_OpensWithTheLargestClearGainsAndLosses(t *testing.T) {
-	// With many configurations, only the gain inside the store is left to the overview.
-	for count, want := range map[int]string{2: "3.0× 5.0× 1.5× 1.6×", 8: "1.5× 1.6× 5.0×"} {
+	const want = "3.0× 5.0× 1.5× 1.6×"
+	for _, count := range []int{2, 8} {
 		tables := analyze(t, oneLoad(6, eightStores()[:count]...))
 		rows := tables[0].Comparison.Rows
 		for i, ratio := range []float64{1 / 2.0, 1 / 3.0, 1 / 9.0, 5, 4, 8, 1 / 1.5, 1.6} { // the last two are a client's

@@ -22,10 +22,18 @@ import (
 
 var screenshots = flag.String("screenshots", "", "directory in which to save screenshots")
 
-// On wide and narrow screens and in both themes, no text may overlap or be clipped, and the page
-// may neither log an error nor request another resource. The test needs Chromium and -tags browser.
+// paperWidth is that of A4 between its margins, in pixels.
+const paperWidth = 703
+
+// On wide and narrow screens, in both themes and on paper, no text may overlap or be clipped, each
+// chart must have a link that saves it, and the page may neither log an error nor request another
+// resource. The test needs Chromium and -tags browser.
 func TestHTML_RendersInBrowser(t *testing.T) {
-	browser, cancel := chromedp.NewContext(t.Context())
+	allocator, cancel := chromedp.NewExecAllocator(t.Context(), append(chromedp.DefaultExecAllocatorOptions[:],
+		chromedp.NoSandbox, chromedp.DisableGPU,
+		chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true))...)
+	defer cancel()
+	browser, cancel := chromedp.NewContext(allocator)
 	defer cancel()
 	must(t, chromedp.Run(browser))
 	dir, _ := saveLongRun(t, 30*time.Minute, 17*time.Minute)
@@ -54,7 +62,7 @@ func TestHTML_RendersInBrowser(t *testing.T) {
 		pages[name] = filepath.Join(dir, PageFile)
 	}
 	for name, path := range pages {
-		for width, scheme := range map[int64]string{1280: "light", 400: "dark"} {
+		for width, scheme := range map[int64]string{1280: "light", 400: "dark", paperWidth: "print"} {
 			t.Run(fmt.Sprintf("%s-%d-%s", name, width, scheme), func(t *testing.T) {
 				tab, cancel := chromedp.NewContext(browser)
 				defer cancel()
@@ -69,8 +77,12 @@ func TestHTML_RendersInBrowser(t *testing.T) {
 					}
 				})
 				var found []string
+				media := "screen"
+				if width == paperWidth {
+					media = "print"
+				}
 				must(t, chromedp.Run(tab, chromedp.EmulateViewport(width, 900),
-					emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{
+					emulation.SetEmulatedMedia().WithMedia(media).WithFeatures([]*emulation.MediaFeature{
 						{Name: "prefers-color-scheme", Value: scheme},
 					}),
 					chromedp.Navigate("file://"+path), chromedp.Evaluate(readFile(t, "testdata/measure.js"), &found)))

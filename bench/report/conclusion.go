@@ -77,10 +77,6 @@ func versus(c *compare.Comparison, side int) string {
 	return sideName(c.Sides[side]) + " vs " + sideName(c.Sides[0])
 }
 
-// maxDetailedSides is the most sides for which a conclusion gives the gain inside the store next to
-// that of a client. With more, it would push the overview off the screen.
-const maxDetailedSides = 4
-
 // sideConclusion gives the largest gain and the largest loss of a side, first inside the store and
 // then for a client. If no row has a verdict, it gives the estimates.
 func sideConclusion(c *compare.Comparison, side int) string {
@@ -114,11 +110,8 @@ func sideConclusion(c *compare.Comparison, side int) string {
 		return text + nothing + "."
 	case c.ByTag():
 		return strings.TrimSpace(text + inStore + ". " + doubts)
-	case inStore == "" || forClient != "" && len(c.Sides) > maxDetailedSides:
+	case inStore == "":
 		text += "clients see " + forClient + "."
-		if _, loss := compare.Extremes(store, side, estimates); loss != nil {
-			text += " Inside the store, " + storePhrase(loss.Statistic, latencyScale.formatEstimate(loss.Cells[side].Ratio)) + "."
-		}
 	case anyCell(client, counts):
 		text += "inside the store, " + inStore + ". Clients see " + cmp.Or(forClient, nothing) + "."
 	default:

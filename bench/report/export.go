@@ -3,10 +3,10 @@ package report
 import (
 	"encoding/csv"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"math"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -191,7 +191,7 @@ func csvRecords(d result.Disk, row compare.Row) (records [][]string) {
 				continue
 			}
 			record := []string{
-				row.Config, d.Label(), highest, string(row.HighestRate.Bound), strconv.Itoa(i + 1),
+				spreadsheetText(row.Config), spreadsheetText(d.Label()), highest, string(row.HighestRate.Bound), strconv.Itoa(i + 1),
 				plainNumber(s.Offered), plainNumber(s.Achieved),
 				plainNumber(s.CatchUpOffered), plainNumber(s.CatchUpAchieved),
 				strconv.Itoa(s.RunsReached), strconv.Itoa(s.RunsMet),
@@ -206,6 +206,15 @@ func csvRecords(d result.Disk, row compare.Row) (records [][]string) {
 	return records
 }
 
+// formulaStart matches what a spreadsheet would run as a formula. In some languages, it splits a line
+// at semicolons.
+var formulaStart = regexp.MustCompile(`(^|;)( *"*[-+=@])`)
+
+// spreadsheetText returns a name with an apostrophe before any formula, which makes it text.
+func spreadsheetText(name string) string {
+	return formulaStart.ReplaceAllString(oneLine(name), "$1'$2")
+}
+
 // plainNumber formats a rate for programs, with at most one decimal.
 func plainNumber(v float64) string {
 	return strings.TrimSuffix(strconv.FormatFloat(v, 'f', 1, 64), ".0")
@@ -214,7 +223,7 @@ func plainNumber(v float64) string {
 // exportBench writes lines such as these, which benchstat -col /config compares:
 //
 //	disk: gp3
-//	BenchmarkHighestRate/config=tuned 1 81234.5 msgs/s
+//	BenchmarkHighestRate/config=tuned/offered=max 1 81234.5 msgs/s
 //	BenchmarkStep/config=tuned/step=1/offered=5000 1 4999.3 msgs/s 913407 append-p99-ns/op …
 //
 // A highest rate may be only a bound, such as "at least 5000". The format cannot express that, so a
@@ -245,7 +254,8 @@ func writeBenchmarks(b *strings.Builder, row compare.Row) {
 			if bound != compare.Exact {
 				fmt.Fprintf(b, "# the next rate is a bound (%s)\n", bound)
 			}
-			fmt.Fprintf(b, "BenchmarkHighestRate/config=%s 1 %s msgs/s\n", config, plainNumber(r.HighestRate.Value))
+			// The configuration must not come last, where the -4 of rocketmq-4 would mean GOMAXPROCS.
+			fmt.Fprintf(b, "BenchmarkHighestRate/config=%s/offered=max 1 %s msgs/s\n", config, plainNumber(r.HighestRate.Value))
 		}
 		for i, s := range r.Run.Steps {
 			if s.IsHold { // the remaining steps belong to the search for the highest rate
@@ -280,7 +290,7 @@ func exportSVG(w io.Writer, tables []*compare.Table) error {
 		if fileTitle == "" {
 			fileTitle = latencyTitle(c)
 		}
-		for _, f := range latencyFigures(c, sideColors(tables)) {
+		for _, f := range latencyFigures(c, sideColors(tables), "") {
 			if latencyTitle(c) != fileTitle {
 				f.Title = latencyTitle(c) + ". " + f.Title
 			}
@@ -289,31 +299,12 @@ func exportSVG(w io.Writer, tables []*compare.Table) error {
 	}
 	for _, t := range tables {
 		if t.HasSeveralSteps() && !t.WithoutLogs {
-			f := loadFigure(t)
-			f.Title = ratesTitle(t)
-			figures = append(figures, f)
+			figures = append(figures, chart.Figure{Title: ratesTitle(t), Panels: drawAll(loadPlots(t), "")})
 		}
 	}
 	if len(figures) == 0 {
-		return errors.New("the result has no latencies to plot")
+		return errNoCharts
 	}
-	_, err := io.WriteString(w, chart.Standalone(fileTitle, setup+"\n"+latencyCaption, figures...))
+	_, err := io.WriteString(w, chart.Sheet(fileTitle, setup+"\n"+latencyCaption, figures...))
 	return err
-}
-
-// loadFigure returns the main chart of a disk, with any highest rates in its legend.
-func loadFigure(t *compare.Table) (f chart.Figure) {
-	f.Panels = loadPlots(t)
-	f.AlignPanels()
-	for _, row := range t.Rows {
-		suffix := ""
-		if len(row.Runs) == 0 {
-			suffix = ": no valid run"
-		} else if t.HasRateSearch() {
-			suffix = ": " + formatHighestRate(row.HighestRate)
-		}
-		name := withDiskName(row.Config, t) + suffix
-		f.Legend = append(f.Legend, chart.Key{Name: name, Class: configColors(t)[row.Config]})
-	}
-	return f
 }

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -72,17 +71,26 @@ func percentileFiles(t *compare.Table) (files []percentileFile) {
 var errNoHistograms = errors.New("this format needs the histograms of every run (latency.hlog), " +
 	"which the result does not have; use the format json, bench or svg")
 
-// writePercentileTable writes d as an .hgrm file. The hdrhistogram package prints the table, so d
-// is first converted by encoding and decoding it.
+// writePercentileTable writes d as an .hgrm file. The hdrhistogram package selects the percentiles,
+// so d is first converted by encoding and decoding it. The package's own table has three decimals,
+// which would round a value below 500 ns to 0.
 func writePercentileTable(path string, d *hist.Dist) error {
 	const linesPerHalving = 5 // as in HdrHistogram's own tools
-	var text bytes.Buffer
+	const ms = float64(time.Millisecond)
 	h, err := hdrhistogram.Decode(new(hist.Encoder).Encode(d))
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
-	if _, err := h.PercentilesPrint(&text, linesPerHalving, float64(time.Millisecond)); err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
+	text := fmt.Appendf(nil, "%12s %12s %12s %s\n\n", "Value", "Percentile", "TotalCount", "1/(1-Percentile)")
+	for _, line := range h.CumulativeDistributionWithTicks(linesPerHalving) {
+		share := line.Quantile / 100
+		text = fmt.Appendf(text, "%12.6f %12.10f %12d", float64(line.ValueAt)/ms, share, line.Count)
+		if share < 1 {
+			text = fmt.Appendf(text, " %12.2f", 1/(1-share))
+		}
+		text = append(text, '\n')
 	}
-	return writeFile(path, text.Bytes())
+	text = fmt.Appendf(text, "#[Mean    = %12.6f, StdDeviation   = %12.6f]\n#[Max     = %12.6f, Total count    = %12d]\n",
+		h.Mean()/ms, h.StdDev()/ms, float64(h.Max())/ms, h.TotalCount())
+	return writeFile(path, text)
 }

@@ -26,11 +26,15 @@ func metricsOf(rows []compare.LatencyRow) (metrics []result.Metric) {
 // histograms returns a chart for each metric of rows that has values.
 func histograms(c *compare.Comparison, rows []compare.LatencyRow, colors map[string]string) (all []chart.Histogram) {
 	for _, m := range metricsOf(rows) {
-		h := chart.Histogram{Title: plotTitle(c, m)}
+		h := chart.Histogram{Title: chartTitle(c, m)}
 		for i, side := range c.Sides {
 			if values := c.Distribution(i, m); values.Count() > 0 {
-				row := chart.Distribution{Name: Shorten(sideName(side), 48), Class: colors[side.Name], Values: values.Clone()}
-				h.Rows = append(h.Rows, row)
+				h.Rows = append(h.Rows, chart.Distribution{
+					Name:   Shorten(sideName(side), widestChartName),
+					Class:  colors[side.Name],
+					Values: values.Clone(),
+					Marks:  percentileMarks(c, c.Curve(i, m), values),
+				})
 			}
 		}
 		if len(h.Rows) > 0 {
@@ -40,7 +44,24 @@ func histograms(c *compare.Comparison, rows []compare.LatencyRow, colors map[str
 	return all
 }
 
-const histogramCaption = "A histogram has all runs together. The percentages give the share between two grid lines. " +
+// percentileMarks returns the p50, p99 and p99.9 of a curve, if they have enough values. If the runs
+// of a study are too short to give one of them, it comes from the values of all runs together.
+func percentileMarks(c *compare.Comparison, curve []compare.CurvePoint, all *hist.Dist) (marks []chart.PercentileMark) {
+	for _, percent := range []float64{50, 99, 99.9} {
+		i := slices.IndexFunc(curve, func(p compare.CurvePoint) bool { return p.Percentile == percent })
+		if i >= 0 && !curve[i].TooFewValues {
+			marks = append(marks, chart.PercentileMark{Percent: percent, Value: curve[i].Value})
+		} else if !c.ByTag() && all.Count() >= hist.MinValues(percent) {
+			ns, _ := all.Percentile(percent)
+			marks = append(marks, chart.PercentileMark{Percent: percent, Value: float64(ns)})
+		}
+	}
+	return marks
+}
+
+const histogramCaption = "A histogram has all runs together. " +
+	"Its percentiles are medians of the runs, as in the table, unless single runs are too short. " +
+	"The percentages give the share between two grid lines. " +
 	"Heights are square roots, which makes rare latencies visible. A latency of 0 is drawn at the left edge."
 
 // These are the marks of a text histogram. rareMark stands for a share below rareShare.
@@ -79,16 +100,20 @@ func (out Terminal) histogramLines(c *compare.Comparison) []string {
 	g.gap = 1
 	var dists []*hist.Dist // one for each row that is not a heading
 	add := func(heading string, rows []compare.LatencyRow) {
-		for i, h := range histograms(c, rows, nil) {
-			metric := "  " + strings.ToLower(h.Title)
-			if c.ByTag() {
-				metric = ""
-			} else if i == 0 {
-				g.addHeading(heading)
-			}
-			for _, row := range h.Rows {
-				g.addRow(metric, Shorten(row.Name, widestName))
-				metric, dists = "", append(dists, row.Values)
+		for _, m := range metricsOf(rows) {
+			metric := "  " + strings.ToLower(plotTitle(c, m))
+			for i, side := range c.Sides {
+				values := c.Distribution(i, m)
+				if values.Count() == 0 {
+					continue
+				}
+				if c.ByTag() {
+					metric = ""
+				} else if heading != "" {
+					g.addHeading(heading)
+				}
+				g.addRow(metric, Shorten(sideName(side), widestName))
+				heading, metric, dists = "", "", append(dists, values.Clone())
 			}
 		}
 	}

@@ -24,8 +24,8 @@ func humps() *hist.Dist {
 }
 
 func TestHistogram_ShowsTheHumpsAndARareTail(t *testing.T) {
-	svg := chart.Histogram{Rows: []chart.Distribution{{Values: humps()}}}.SVG()
-	if bars := strings.Count(svg, "<rect"); bars != 3 || strings.Contains(svg, `height="0`) {
+	svg := chart.Histogram{Rows: []chart.Distribution{{Values: humps()}}}.Draw().SVG()
+	if bars := strings.Count(svg, `<rect class="fill`); bars != 3 || strings.Contains(svg, `height="0`) {
 		t.Errorf("want three visible bars:\n%s", svg)
 	}
 	if shares := regexp.MustCompile(`[\d.]+%`).FindAllString(svg, -1); !slices.Equal(shares, []string{"70%", "30%", "0.1%"}) {

@@ -26,20 +26,21 @@ var (
 
 	pageTemplate = template.Must(template.New("page").Funcs(template.FuncMap{
 		// SVG escapes its text.
-		"svg": func(c panel) template.HTML { return template.HTML(c.SVG()) },
-		"css": func() template.CSS { return template.CSS(chart.CSS + pageCSS) },
+		"svg":      func(d chart.Drawing) template.HTML { return template.HTML(d.SVG()) },
+		"fileName": chartFileName,
+		"css":      func() template.CSS { return template.CSS(chart.CSS + pageCSS) },
 	}).Parse(pageHTML))
 )
 
 // A page holds what page.html shows.
 type page struct {
 	Name       string
-	Caveats    []string // follow the title
+	Warnings   []string // follow the title
 	Conclusion []string
 	Configs    []fact   // follow the conclusion
 	Before     []string // the conditions, which follow the configurations
-	Warnings   []string // follow the first table
 	Latencies  []latencySection
+	OverTime   string // follows them: how to see other heat maps, or why there are none
 	Disks      []diskSection
 	Partial    []partialSection
 	Stalls     *stallsPage
@@ -49,28 +50,11 @@ type page struct {
 // A latencySection shows one comparison of latencies.
 type latencySection struct {
 	Title, Method string
-	Factors       []chart.Factors
+	Factors       []chart.Drawing
 	Grid          *grid
 	Legend        []fact
 	Notes         []string
 	Plots         []figure
-}
-
-// A figure is a set of charts with their legend and caption. One without panels is not shown.
-type figure struct {
-	Title, Caption string
-	Legend         []chart.Key
-	Panels         []panel
-}
-
-// A panel is any chart.
-type panel interface{ SVG() string }
-
-func asPanels[T panel](charts []T) (panels []panel) {
-	for _, c := range charts {
-		panels = append(panels, c)
-	}
-	return panels
 }
 
 // A diskSection holds the part of a page that is repeated for each disk.
@@ -94,7 +78,7 @@ func (p *page) addLatencies(c *compare.Comparison, colors map[string]string) {
 	p.Latencies = append(p.Latencies, latencySection{
 		Title:   bindUnitsToNumbers(latencyTitle(c)),
 		Method:  howCompared(c),
-		Factors: factorCharts(c, colors),
+		Factors: drawAll(factorCharts(c, colors), chartNote(c)),
 		Grid:    g.stacked(),
 		Legend:  g.Legend(),
 		Notes:   latencyNotes(c),
@@ -102,47 +86,15 @@ func (p *page) addLatencies(c *compare.Comparison, colors map[string]string) {
 	})
 }
 
-// distributionFigures returns the histograms of a comparison, and then its percentile plots.
-func distributionFigures(c *compare.Comparison, colors map[string]string) []figure {
-	store, client := storeAndClientRows(c)
-	figures := []figure{
-		{Title: "Histograms " + storeHeading, Caption: histogramCaption, Panels: asPanels(histograms(c, store, colors))},
-		{Title: "Histograms " + clientHeading, Caption: histogramCaption, Panels: asPanels(histograms(c, client, colors))},
-	}
-	for _, f := range latencyFigures(c, colors) {
-		if c.ByTag() { // each kind of chart has only one panel, so they share a figure
-			panels := append(figures[0].Panels, asPanels(f.Panels)...)
-			return []figure{{"Histogram and percentiles", histogramCaption + " " + latencyCaption, f.Legend, panels}}
-		}
-		figures = append(figures, figure{"Percentiles " + strings.ToLower(f.Title), latencyCaption, f.Legend, asPanels(f.Panels)})
-	}
-	return figures
-}
-
-// timeFigures returns the heat maps of a comparison. Each metric has its own figure, unless there is
-// only one side.
-func timeFigures(c *compare.Comparison, colors map[string]string) (figures []figure) {
-	caption := heatMapCaption
-	if !c.ByTag() {
-		caption += " Appends and lookups include queueing."
-	}
-	together := figure{Title: "Latency over time", Caption: caption}
-	for _, m := range heatMapMetrics(c) {
-		panels := heatMaps(c, m, colors)
-		if len(c.Sides) == 1 || c.ByTag() {
-			together.Panels = append(together.Panels, panels...)
-		} else {
-			figures = append(figures, figure{Title: metricTitles[m] + " over time", Caption: caption, Panels: panels})
-		}
-	}
-	return append(figures, together)
-}
-
 // WriteHTML writes the report as one page that needs no other file. If that fails, an existing file
 // is unchanged. If tables is empty, the page shows only the partial runs.
 func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) error {
+	return studyPage(tables, partial).write(path)
+}
+
+func studyPage(tables []*compare.Table, partial []*result.Run) page {
 	if len(tables) == 0 {
-		return page{Name: "Partial result", Partial: partialSections(partial)}.write(path)
+		return page{Name: "Partial result", Partial: partialSections(partial)}
 	}
 	first := tables[0]
 	setup := append(describeWorkloads(tables), describeMethod(tables), describeMachine(tables))
@@ -151,6 +103,7 @@ func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) err
 		Before:   append(setup, describeEviction(tables)...),
 		Warnings: append(shortfallLines(tables), warnings(tables)...),
 		Configs:  describeConfigs(tables),
+		OverTime: heatMapAdvice(compare.Comparisons(tables)),
 		Partial:  partialSections(partial),
 		Facts:    studyFacts(first),
 
@@ -170,7 +123,7 @@ func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) err
 		}
 		p.Disks = append(p.Disks, s)
 	}
-	return p.write(path)
+	return p
 }
 
 // newRatesSection returns the part of the page that shows how much load each configuration
@@ -192,8 +145,7 @@ func newRatesSection(t *compare.Table) *ratesSection {
 	}
 	hasRuns := slices.ContainsFunc(t.Rows, func(row compare.Row) bool { return len(row.Runs) > 0 })
 	if hasRuns && !t.WithoutLogs {
-		f := loadFigure(t)
-		s.Figure.Legend, s.Figure.Panels = f.Legend, asPanels(f.Panels)
+		s.Figure.Panels = drawAll(loadPlots(t), ratesTitle(t))
 	}
 	return s
 }

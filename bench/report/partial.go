@@ -40,7 +40,7 @@ func partialSections(runs []*result.Run) (sections []partialSection) {
 			if h := newHeatMap(run, m); len(h.Slices) > 0 {
 				h.Title, h.Class = metricTitles[m], colorsOf([]string{run.Config})[run.Config]
 				chart.AlignHeatMaps(h)
-				overTime.Panels = append(overTime.Panels, h)
+				overTime.Panels = append(overTime.Panels, h.Draw().WithNote(partialTitle(run)))
 			}
 		}
 		sections = append(sections, partialSection{partialTitle(run), partialNote(run), partialGrid(run), overTime})

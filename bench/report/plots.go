@@ -22,10 +22,12 @@ func loadPlots(t *compare.Table) []chart.Plot {
 			deliveryMetric = result.EndToEnd
 		}
 	}
-	return []chart.Plot{
+	plots := []chart.Plot{
 		loadPlot(t, "Append p99", result.Append, t.Study.Objective.PutP99),
 		loadPlot(t, metricTitles[deliveryMetric]+" p99", deliveryMetric, t.Study.Objective.EndToEndP99),
 	}
+	chart.AlignPlots(plots)
+	return plots
 }
 
 var metricTitles = map[result.Metric]string{
@@ -53,9 +55,15 @@ func loadPlot(t *compare.Table, title string, m result.Metric, objective time.Du
 	return p
 }
 
-// loadSeries returns a configuration's p99 in each step, with a mark at its highest rate.
+// loadSeries returns a configuration's p99 in each step, with a mark at its highest rate, which its
+// name also gives.
 func loadSeries(t *compare.Table, row compare.Row, m result.Metric) chart.Series {
-	series := chart.Series{Class: configColors(t)[row.Config]}
+	series := chart.Series{Name: Shorten(oneLine(row.Config), widestChartName), Class: configColors(t)[row.Config]}
+	if len(row.Runs) == 0 {
+		series.Name += ": no valid run"
+	} else if t.HasRateSearch() {
+		series.Name += ": " + formatHighestRate(row.HighestRate)
+	}
 	if row.HighestRate.Bound != compare.Below { // Below means that no rate was held
 		series.Mark = chart.Mark{
 			X:       row.HighestRate.Value,
@@ -82,23 +90,19 @@ func loadSeries(t *compare.Table, row compare.Row, m result.Metric) chart.Series
 	return series
 }
 
-// latencyFigures returns the percentile plots of a comparison. Each part of
-// the answer has one figure, unless it has no values. colors maps the name of a side to its CSS
-// class.
-func latencyFigures(c *compare.Comparison, colors map[string]string) (figures []chart.Figure) {
-	var legend []chart.Key
-	for _, s := range c.Sides {
-		legend = append(legend, chart.Key{Name: s.Name, Class: colors[s.Name]})
-	}
+// widestChartName is the length to which a name in a chart is shortened.
+const widestChartName = 44
+
+// latencyFigures returns the percentile plots of a comparison, with a note below each. Each part of
+// the answer has one figure, unless it has no values. colors maps the name of a side to its class.
+func latencyFigures(c *compare.Comparison, colors map[string]string, note string) (figures []chart.Figure) {
 	add := func(title string, metrics ...result.Metric) {
-		f := chart.Figure{Title: title, Legend: legend}
+		f := chart.Figure{Title: title}
 		for _, m := range metrics {
-			plot, ok := dotPlot(c, m, colors)
-			if !ok {
-				plot = percentilePlot(c, m, colors)
-			}
-			if len(plot.Series) > 0 {
-				f.Panels = append(f.Panels, plot)
+			if dots := dotPlot(c, m, colors); len(dots.Rows) > 0 {
+				f.Panels = append(f.Panels, dots.Draw().WithNote(note))
+			} else if plot := percentilePlot(c, m, colors); len(plot.Series) > 0 {
+				f.Panels = append(f.Panels, plot.Draw().WithNote(note))
 			}
 		}
 		if len(f.Panels) > 0 {
@@ -119,9 +123,9 @@ const latencyCaption = "Curves are medians of the runs, and any bands span all r
 
 // percentilePlot plots a metric against the percentile, with a curve for each side that has values.
 func percentilePlot(c *compare.Comparison, m result.Metric, colors map[string]string) chart.Plot {
-	plot := chart.Plot{Title: plotTitle(c, m), Axis: chart.Percentile, XLabel: "percentile"}
+	plot := chart.Plot{Title: chartTitle(c, m), Axis: chart.Percentile, XLabel: "percentile"}
 	for i, side := range c.Sides {
-		series := chart.Series{Class: colors[side.Name]}
+		series := chart.Series{Name: Shorten(sideName(side), widestChartName), Class: colors[side.Name]}
 		for _, p := range c.Curve(i, m) {
 			point := chart.Point{X: p.OneIn, Y: p.Value, Uncertain: p.TooFewValues || p.Percentile == 100}
 			if len(c.Sides) <= maxSideBySide { // more bands would hide the curves
@@ -147,25 +151,33 @@ func plotTitle(c *compare.Comparison, m result.Metric) string {
 	return cmp.Or(metricTitles[m], metricName(m), Shorten(subjectOf(c), 40), "Latency")
 }
 
-// dotPlot draws a dot for each value of a metric, in a column for each side. ok is false unless the
+// chartTitle is like plotTitle, but also says where a study measured the latency.
+func chartTitle(c *compare.Comparison, m result.Metric) string {
+	switch {
+	case c.ByTag():
+		return plotTitle(c, m)
+	case compare.Statistic{Metric: m}.IsResponseTime():
+		return plotTitle(c, m) + ", for a client"
+	}
+	return plotTitle(c, m) + ", " + storeHeading
+}
+
+// dotPlot has a dot for each value of a metric, in a row for each side. It has no rows unless the
 // values are few and all known.
-func dotPlot(c *compare.Comparison, m result.Metric, colors map[string]string) (plot chart.Plot, ok bool) {
+func dotPlot(c *compare.Comparison, m result.Metric, colors map[string]string) chart.Dots {
 	const maxDots = 100
-	plot = chart.Plot{Title: plotTitle(c, m), Axis: chart.Columns, XLabel: "one dot for each operation"}
+	dots := chart.Dots{Title: chartTitle(c, m)}
 	for i, side := range c.Sides {
 		values, ok := c.Values(i, m, maxDots)
 		if !ok {
-			return plot, false
-		}
-		series := chart.Series{Name: Shorten(side.Name, max(42/len(c.Sides), 1)), Class: colors[side.Name]}
-		for _, ns := range values {
-			series.Points = append(series.Points, chart.Point{Y: ns, Tip: side.Name + ": " + chart.Duration(ns)})
+			return chart.Dots{}
 		}
 		if len(values) > 0 {
-			plot.Series = append(plot.Series, series)
+			row := chart.DotRow{Name: Shorten(sideName(side), widestChartName), Class: colors[side.Name], Values: values}
+			dots.Rows = append(dots.Rows, row)
 		}
 	}
-	return plot, true
+	return dots
 }
 
 // factorCharts returns a panel of factors for each side except the baseline, all on one scale.

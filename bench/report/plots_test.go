@@ -29,13 +29,12 @@ func TestPlots_MarkTheValuesOfTheTable(t *testing.T) {
 func TestPlots_DrawFewValuesAsOneDotEach(t *testing.T) {
 	r := oneLoad(3, threeStores[0])
 	c := analyze(t, r)[0].Comparison
-	if _, ok := dotPlot(c, result.Append, nil); ok {
+	if len(dotPlot(c, result.Append, nil).Rows) > 0 {
 		t.Error("thousands of appends are drawn as dots")
 	}
 	var got, want []time.Duration
-	plot, _ := dotPlot(c, result.Destroy, nil)
-	for _, p := range plot.Series[0].Points {
-		got = append(got, time.Duration(p.Y))
+	for _, ns := range dotPlot(c, result.Destroy, nil).Rows[0].Values {
+		got = append(got, time.Duration(ns))
 	}
 	for _, run := range r.Runs {
 		both := run.Steps[0].Latency[result.Destroy]

@@ -5,9 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -245,28 +243,9 @@ func (c findingChart) factors(t *testing.T) []chart.Factors {
 	return panels
 }
 
-var svgSize = regexp.MustCompile(`width="([0-9.]+)" height="([0-9.]+)"`)
-
 // svg returns the chart as a file.
 func (c findingChart) svg(t *testing.T) string {
-	const margin, top = 24.0, 56.0
-	var body strings.Builder
-	var right, bottom float64
-	for i, panel := range c.factors(t) {
-		svg := panel.SVG()
-		size := svgSize.FindStringSubmatch(svg)
-		width, _ := strconv.ParseFloat(size[1], 64)
-		height, _ := strconv.ParseFloat(size[2], 64)
-		x, y := margin+float64(i%2)*(width+margin), top+float64(i/2)*(height+margin)
-		fmt.Fprintf(&body, "<g transform=\"translate(%v %v)\">%s</g>\n", x, y, svg)
-		right, bottom = max(right, x+width), y+height+margin
-	}
-	return fmt.Sprintf(`<svg class="chart standalone" viewBox="0 0 %v %v" xmlns="http://www.w3.org/2000/svg">
-<style>%s svg { overflow: visible; }</style>
-<rect class="background" width="100%%" height="100%%"/>
-<text class="heading" x="%v" y="32" style="font-size: 1.3em">%s</text>
-%s</svg>
-`, right+margin, bottom, chart.CSS, margin, c.title, &body)
+	return chart.Sheet(c.title, "", chart.Figure{Panels: drawAll(c.factors(t), "")})
 }
 
 // wantPart is like wantFile, for the lines between <!-- MARKER --> and the next <!-- end -->.

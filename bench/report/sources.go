@@ -51,13 +51,15 @@ func SourcesJSON(w io.Writer, s *compare.Sources) error {
 
 // WriteSourcesHTML writes a comparison of results or logs as a page, with plots of the
 // distributions. After an error, an existing file is unchanged.
-func WriteSourcesHTML(path string, s *compare.Sources) error {
+func WriteSourcesHTML(path string, s *compare.Sources) error { return sourcesPage(s).write(path) }
+
+func sourcesPage(s *compare.Sources) page {
 	p := page{
 		Name:       "Comparison of " + strings.Join(s.Names, ", "),
-		Caveats:    append(separationNotes(s), differences(s)...),
+		Warnings:   slices.Concat(separationNotes(s), differences(s), s.Notes),
 		Conclusion: sourcesConclusion(s),
 		Before:     sourceList(s),
-		Warnings:   s.Notes,
+		OverTime:   heatMapAdvice(s.Comparisons),
 	}
 	for _, d := range s.MinorDifferences {
 		p.Facts = append(p.Facts, fact{d.Condition, d.Values()})
@@ -65,7 +67,7 @@ func WriteSourcesHTML(path string, s *compare.Sources) error {
 	for _, c := range s.Comparisons {
 		p.addLatencies(c, colorsOf(s.Names))
 	}
-	return p.write(path)
+	return p
 }
 
 // separationNotes says that the sources were measured separately, and whether the machine's speed

@@ -60,7 +60,7 @@ func (a *answer) addProcessCauses(rows []causeRow) {
 
 func (a *answer) addStudyCauses(traced []Traced, groups []causeGroup) {
 	if len(groups) > 0 {
-		a.addProse(causesTitle)
+		a.addTitle(causesTitle)
 		a.addTable(causesGrid(traced, groups))
 	}
 	for _, t := range traced {
@@ -168,6 +168,11 @@ func longestFirst(stalls []explain.Stall) []explain.Stall {
 // addLongestStalls adds a list with the time, operation, length and cause of each stall.
 func (a *answer) addLongestStalls(t Traced, stalls []explain.Stall) {
 	if len(stalls) == 0 {
+		return
+	}
+	if a.Markdown {
+		a.addTitle(t.longestTitle())
+		a.addTable(stallsGrid(t, stalls, stalls))
 		return
 	}
 	// A grid with empty headings aligns everything that precedes the cause.

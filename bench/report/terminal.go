@@ -12,9 +12,10 @@ import (
 
 // A Terminal says how the short answer is laid out.
 type Terminal struct {
-	Columns       int  // must be positive; only a single word, such as a path, can exceed it
+	Columns       int  // must be positive for text; only a single word, such as a path, can exceed it
 	Color         bool // highlight the verdicts with ANSI escape sequences
 	ShowIntervals bool // the confidence intervals of the ratios
+	Markdown      bool // print Markdown for a pull request, which has no width and no colors
 }
 
 // TerminalOf returns the layout that suits w. A file or pipe gets no color, and the width in
@@ -39,6 +40,9 @@ func TerminalOf(w io.Writer) Terminal {
 // wrapSentences wraps sentences to the terminal's width. Each starts a new line; empty ones are
 // skipped.
 func (out Terminal) wrapSentences(sentences ...string) (lines []string) {
+	if out.Markdown {
+		return markdownParagraphs(sentences)
+	}
 	for _, s := range sentences {
 		if s != "" {
 			lines = append(lines, strings.Split(wrap(oneLine(s), out.Columns), "\n")...)
@@ -50,6 +54,9 @@ func (out Terminal) wrapSentences(sentences ...string) (lines []string) {
 // definitionLines returns a list of terms, with their meanings aligned in a second column. If the
 // names would take more than a third of the width, each term is written as "name: meaning" instead.
 func (out Terminal) definitionLines(terms []fact) (lines []string) {
+	if out.Markdown {
+		return markdownDefinitions(terms)
+	}
 	nameWidth := 0
 	for _, f := range terms {
 		nameWidth = max(nameWidth, textWidth(f.Name))
@@ -70,7 +77,7 @@ func (out Terminal) definitionLines(terms []fact) (lines []string) {
 // tables. If those are still too wide, their cells are folded. As a last resort, each row becomes a
 // list.
 func (out Terminal) tableLines(g *grid) []string {
-	if g.width() <= out.Columns {
+	if out.Markdown || g.width() <= out.Columns {
 		return out.alignedLines(g)
 	}
 	for cellWidth := out.Columns; cellWidth >= narrowestCell; cellWidth-- {
@@ -89,6 +96,9 @@ func (out Terminal) tableLines(g *grid) []string {
 
 // alignedLines returns the header and the rows of a grid, however wide they are.
 func (out Terminal) alignedLines(g *grid) (lines []string) {
+	if out.Markdown {
+		return markdownTable(g)
+	}
 	widths := g.widths()
 	for _, row := range g.lines() {
 		if isHeading(row) {

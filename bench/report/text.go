@@ -21,6 +21,15 @@ func (a *answer) addProse(sentences ...string) {
 	a.sections = append(a.sections, a.wrapSentences(sentences...))
 }
 
+// addTitle adds the heading of a table.
+func (a *answer) addTitle(title string) {
+	if a.Markdown {
+		a.sections = append(a.sections, []string{"### " + escapeMarkdown(title)})
+	} else {
+		a.addProse(title)
+	}
+}
+
 func (a *answer) addTable(g *grid) {
 	a.sections = append(a.sections, a.tableLines(g))
 	a.legend = result.AppendNew(a.legend, g.Legend()...)
@@ -33,10 +42,10 @@ func (a *answer) addDefinitions(terms []fact) {
 // addLatencies adds the values and factors of a comparison, or only an overview if it has many sides.
 // It returns the notes that belong below.
 func (a *answer) addLatencies(c *compare.Comparison) (notes []string) {
-	if len(c.Sides) > maxSideBySide && !a.ShowIntervals && !c.ByTag() && a.addOverview(c) {
+	if len(c.Sides) > maxSideBySide && !a.ShowIntervals && !a.Markdown && !c.ByTag() && a.addOverview(c) {
 		return sideNotes(c)
 	}
-	a.addProse(latencyTitle(c))
+	a.addTitle(latencyTitle(c))
 	a.addTable(latencyGrid(c, a.ShowIntervals))
 	return latencyNotes(c)
 }
@@ -58,7 +67,7 @@ func (out Terminal) Text(w io.Writer, tables []*compare.Table) error {
 func (a *answer) addDisks(tables []*compare.Table) (setup []string) {
 	var inTitle []string
 	if tables[0].HasSeveralSteps() {
-		a.addProse(ratesTitle(tables[0]))
+		a.addTitle(ratesTitle(tables[0]))
 	}
 	addComparison := func(c *compare.Comparison) {
 		if c != nil {
@@ -99,7 +108,7 @@ func (a *answer) addRates(t *compare.Table) {
 		a.addTable(stepOutcomesGrid(t))
 	}
 	if g := latenciesByRateGrid(t, a.ShowIntervals); g != nil {
-		a.addProse(byRateTitle)
+		a.addTitle(byRateTitle)
 		a.addTable(g)
 	}
 	if !showStepDetails {
@@ -170,7 +179,7 @@ func (a *answer) addSteps(t *compare.Table, row compare.Row) {
 		g.Rows = g.Rows[omitted:]
 		title += fmt.Sprintf(" (the HTML report has %d more)", omitted)
 	}
-	a.addProse(title)
+	a.addTitle(title)
 	a.addTable(g)
 	if slices.ContainsFunc(slices.Concat(g.Rows...), cell.hasTooFewValues) {
 		a.addProse(tooFewNote)

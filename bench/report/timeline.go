@@ -22,43 +22,107 @@ func heatMapMetrics(c *compare.Comparison) []result.Metric {
 	return []result.Metric{result.Append, result.Lookup, delivery}
 }
 
-// heatMaps draws a metric over time for each side, on common scales. Each map shows the run with the
+// heatMaps returns a metric over time for each side, on common scales. Each map shows the run with the
 // longest such operation.
-func heatMaps(c *compare.Comparison, m result.Metric, colors map[string]string) (panels []panel) {
-	var maps []*chart.HeatMap
+func heatMaps(c *compare.Comparison, m result.Metric, colors map[string]string) (maps []*chart.HeatMap) {
 	for i, side := range c.Sides {
 		run := c.WorstRun(i, m)
 		if run == nil {
 			continue
 		}
 		h := newHeatMap(run, m)
-		h.Title, h.Class = fmt.Sprintf("%s, run %d", Shorten(sideName(side), 24), run.Block), colors[side.Name]
+		h.Class = colors[side.Name]
+		h.Title = fmt.Sprintf("%s: %s, run %d", plotTitle(c, m), Shorten(sideName(side), 34), run.Block)
 		if run.Block == 0 { // a log
-			h.Title = Shorten(sideName(side), 16) + ", " + Shorten(oneLine(run.Config), 14)
+			h.Title = Shorten(sideName(side), 28) + ", " + Shorten(oneLine(run.Config), 24)
 		}
 		if c.ByTag() {
 			h.Events = chart.Events{} // the log has no load
-		} else if len(c.Sides) == 1 {
-			h.Title = fmt.Sprintf("%s, run %d", metricTitles[m], max(run.Block, 1))
+		} else if run.Block == 0 {
+			h.Title = plotTitle(c, m) + ": " + Shorten(h.Title, 42)
 		}
-		maps, panels = append(maps, h), append(panels, h)
+		maps = append(maps, h)
 	}
 	chart.AlignHeatMaps(maps...)
-	return panels
+	return maps
+}
+
+// heatMapAdvice says why the comparisons have no heat maps, or else how to see those of the other
+// runs of a study.
+func heatMapAdvice(comparisons []*compare.Comparison) string {
+	if len(comparisons) == 0 {
+		return ""
+	}
+	for _, c := range comparisons {
+		for _, m := range heatMapMetrics(c) {
+			for i, side := range c.Sides {
+				switch run := c.WorstRun(i, m); {
+				case run == nil:
+				case run.Block > 0 && side.RunCount > 1:
+					return "To see another run over time, use: report RESULT/runs/NAME/NUMBER --html FILE"
+				default:
+					return ""
+				}
+			}
+		}
+	}
+	return "There are no heat maps, because these files do not record how the latencies changed over time."
 }
 
 // newHeatMap returns the intervals of one metric of a run, without a title.
 func newHeatMap(run *result.Run, m result.Metric) *chart.HeatMap {
 	h := &chart.HeatMap{Events: eventsOf(run)}
+	var longest result.Interval
 	for _, in := range run.Intervals {
 		if in.Metric == m && in.Values.Count() > 0 {
-			h.Slices = append(h.Slices, chart.Slice{From: in.Start, To: in.End, MaxAt: in.MaxAt(), Values: in.Values})
+			h.Slices = append(h.Slices, chart.Slice{From: in.Start, To: in.End, Values: in.Values})
+			if longest.Values == nil || in.Values.Max() > longest.Values.Max() {
+				longest = in
+			}
 		}
 	}
+	if longest.Values == nil {
+		return h
+	}
+	h.Longest.Span = chart.Span{From: longest.Start, To: longest.End, Value: float64(longest.Values.Max())}
+	if at := longest.MergedMaxAt; at != 0 { // more exact than the merged period
+		h.Longest.From, h.Longest.To = at, at
+	}
+	h.Longest.Remark = deletionRemark(run, longest)
 	return h
 }
 
-const heatMapCaption = "Stronger colors mean more operations, and the ring marks the longest. " +
+// duringDeletion maps a metric to the one that has its operations that overlapped a deletion.
+var duringDeletion = map[result.Metric]result.Metric{
+	result.Append: result.AppendDeleting,
+	result.Lookup: result.LookupDeleting,
+}
+
+// deletionRemark says whether a file was being deleted during the longest operation of an interval.
+// It returns "" if the run deleted none.
+func deletionRemark(run *result.Run, longest result.Interval) string {
+	const during, notDuring = "during a deletion", "not during a deletion"
+	if len(run.Deletions) == 0 {
+		return ""
+	}
+	subset, hasSubset := duringDeletion[longest.Metric]
+	recorded := false // whether the run has sorted its operations by that question
+	for _, in := range run.Intervals {
+		recorded = recorded || hasSubset && compare.Statistic{Metric: in.Metric}.IsSubset()
+		sameTime := in.Start < longest.End && longest.Start < in.End
+		if hasSubset && in.Metric == subset && sameTime && in.Values.Max() == longest.Values.Max() {
+			return during
+		}
+	}
+	earliestStart := longest.Start - time.Duration(longest.Values.Max())
+	overlaps := func(s chart.Span) bool { return s.From <= longest.End && earliestStart <= s.To }
+	if !recorded && slices.ContainsFunc(deletionSpans(run), overlaps) {
+		return "possibly " + during
+	}
+	return notDuring
+}
+
+const heatMapCaption = "Stronger colors mean more operations, and the ring marks the interval of the longest. " +
 	"An operation is drawn where it ended. Each map shows the run with the longest operation."
 
 // eventsOf returns the steps, rolls and deletions of a run.

@@ -63,7 +63,7 @@ func TestTimeline_SaysWhyAnOperationHasNoValues(t *testing.T) {
 	}})
 	chart.AlignTimelines(timeline)
 	for _, reason := range []string{notSupported, notMeasured} {
-		if !strings.Contains(timeline.SVG(), reason) {
+		if !strings.Contains(timeline.Draw().SVG(), reason) {
 			t.Errorf("no lane says %q", reason)
 		}
 	}

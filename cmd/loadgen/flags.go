@@ -146,7 +146,7 @@ type outputFlags struct {
 	commandline.AnswerFlags
 	Dir    string `placeholder:"DIR" help:"Directory for the temporary stores, on the disk to be measured. Default: --out."`
 	Out    string `default:"results" placeholder:"DIR" help:"Parent of the result directory, which is named <utc>-<name>. Default: results."`
-	Format string `default:"text" enum:"text,json" help:"Output format: text or json."`
+	Format string `default:"text" enum:"text,markdown,json" help:"Output format: text, markdown or json."`
 	Quiet  bool   `short:"q" help:"Show neither progress nor notes on standard error."`
 	Yes    bool   `help:"Load a running broker without asking for confirmation."`
 }

@@ -168,6 +168,9 @@ func (m measurement) saveAndPrint(r *result.Result) error {
 	if m.Format == "json" {
 		return errors.Join(pageErr, report.Export(m.stdout, "json", tables))
 	}
+	if m.Format == "markdown" {
+		return errors.Join(pageErr, report.Terminal{Markdown: true, ShowIntervals: m.Intervals}.Text(m.stdout, tables))
+	}
 	printErr := m.Terminal(m.stdout).Text(m.stdout, tables)
 	if err := errors.Join(pageErr, printErr); err != nil {
 		return err

@@ -17,11 +17,10 @@ import (
 type compareCommand struct {
 	commandline.AnswerFlags
 	commandline.GateFlags
-	histogramFlag
-	Format string `default:"text" enum:"text,json" help:"Output format: text or json."`
+	outputFlags
+	Format string `default:"text" enum:"text,markdown,json" help:"Output format: text, markdown or json."`
 
 	Paths []string      `arg:"" name:"path" help:"What to compare, baseline first: results, directories of configurations within results, HdrHistogram logs, text files with one latency per line, or directories with one such file for each run."`
-	HTML  string        `name:"html" placeholder:"FILE" help:"Also plot the distributions in this file."`
 	Unit  []string      `placeholder:"UNIT" help:"Unit of the values in the logs of other tools, or one for each path: ns, us, ms or s. Without it, the report warns that it assumes ns."`
 	Tag   []string      `placeholder:"TAG" help:"Compare only this tag of the logs, or one tag for each path. Lines without a tag are called untagged."`
 	From  time.Duration `placeholder:"DURATION" help:"Skip this much at the start of each log, such as a warm-up of 30s."`
@@ -43,8 +42,8 @@ func (c *compareCommand) Run(stdout io.Writer, parsed *kong.Context) error {
 	if err := errors.Join(unitErr, tagErr); err != nil {
 		return usageError{err}
 	}
-	if c.Histogram && c.Format == "json" {
-		return usageError{errors.New("--histogram is text, so it cannot be combined with --format json")}
+	if err := c.checkFormat(c.Format); err != nil {
+		return err
 	}
 	emptyRange := c.To != 0 && c.To <= c.From // without --to, c.To is 0
 	if c.From < 0 || emptyRange {
@@ -71,29 +70,22 @@ func (c *compareCommand) Run(stdout io.Writer, parsed *kong.Context) error {
 	return c.FailIfWorse.ReportOutcome(parsed.Stderr, c.FailIfWorse.CheckSources(comparison))
 }
 
-// printAndSave prints the comparison. With --html, it also writes the HTML report, and prints the
-// report's path unless the output is JSON.
+// printAndSave prints the comparison, and saves the files that the flags ask for.
 func (c *compareCommand) printAndSave(stdout io.Writer, comparison *compare.Sources) error {
-	write := c.Terminal(stdout).SourcesText
+	out := c.Terminal(stdout)
+	out.Markdown = c.Format == "markdown"
+	write := out.SourcesText
 	if c.Format == "json" {
 		write = report.SourcesJSON
 	} else if c.Histogram {
-		write = c.Terminal(stdout).SourcesHistograms
+		write = out.SourcesHistograms
 	}
 	if err := write(stdout, comparison); err != nil {
 		return err
 	}
-	if c.HTML == "" {
-		return nil
-	}
-	if err := report.WriteSourcesHTML(c.HTML, comparison); err != nil {
-		return err
-	}
-	if c.Format == "json" {
-		return nil
-	}
-	_, err := fmt.Fprintf(stdout, "\nreport: %s\n", c.HTML)
-	return err
+	return c.save(stdout, c.Format,
+		func(path string) error { return report.WriteSourcesHTML(path, comparison) },
+		func(dir string) ([]string, error) { return report.SaveSourcesCharts(dir, comparison) })
 }
 
 // valuePerPath returns the value of a flag for each path. Without the flag, all values are empty. A

@@ -2,6 +2,8 @@
 //
 //	report RESULT... [--html FILE]         print the short answer, and write the HTML report
 //	report RESULT... --histogram           print the histogram of each latency
+//	report RESULT... --format markdown     print the answer for a pull request
+//	report RESULT... --svg DIR             save each chart as a file
 //	report export --format csv RESULT...   export as csv, json, bench, svg or hgrm
 //	report compare A B... [--html FILE]    compare results, or HdrHistogram logs of any tool
 //	report profile A [B]                   show a profile, or the difference of two

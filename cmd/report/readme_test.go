@@ -45,6 +45,8 @@ func TestReadme_CommandsWork(t *testing.T) {
 				args[i] = "../../" + arg
 			case strings.HasSuffix(arg, ".hlog"), args[0] == "compare" && strings.Contains(arg, "/"):
 				args[i] = javaLog("tagged.hlog")
+			case i > 0 && args[i-1] == "--svg":
+				args[i] = t.TempDir()
 			case strings.HasSuffix(arg, ".html"):
 				args[i] = filepath.Join(t.TempDir(), "page.html")
 			case args[0] != "profile" && strings.Contains(arg, "/"):

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 
 	"commitlab/bench/compare"
@@ -92,25 +93,25 @@ func (in input) analyze(r *result.Result) ([]*compare.Table, error) {
 	return tables, err
 }
 
-type histogramFlag struct {
-	Histogram bool `help:"Print the histogram of each latency in place of the table."`
-}
-
 type showCommand struct {
 	input
 	commandline.AnswerFlags
-	histogramFlag
-	HTML string `name:"html" placeholder:"FILE" help:"Also write the HTML report to this file."`
+	outputFlags
+	Format string `default:"text" enum:"text,markdown" help:"Output format: text or markdown."`
 }
 
 // Run prints the short answer, followed by the runs that did not finish. A result with only such
-// runs is not an error. With --html, Run also writes the HTML report.
+// runs is not an error. Run also saves the files that the flags ask for.
 func (c *showCommand) Run(stdout io.Writer) error {
+	if err := c.checkFormat(c.Format); err != nil {
+		return err
+	}
 	r, err := c.read()
 	if err != nil {
 		return err
 	}
 	out := c.Terminal(stdout)
+	out.Markdown = c.Format == "markdown"
 	partialRuns := r.PartialRuns()
 	tables, err := c.analyze(r)
 	switch {
@@ -132,14 +133,9 @@ func (c *showCommand) Run(stdout io.Writer) error {
 	if err := out.Partial(stdout, partialRuns); err != nil {
 		return err
 	}
-	if c.HTML == "" {
-		return nil
-	}
-	if err := report.WriteHTML(c.HTML, tables, partialRuns...); err != nil {
-		return err
-	}
-	_, err = fmt.Fprintf(stdout, "\nreport: %s\n", c.HTML)
-	return err
+	return c.save(stdout, c.Format,
+		func(path string) error { return report.WriteHTML(path, tables, partialRuns...) },
+		func(dir string) ([]string, error) { return report.SaveCharts(dir, tables, partialRuns...) })
 }
 
 type exportCommand struct {
@@ -151,9 +147,13 @@ type exportCommand struct {
 // Run prints the export, or the paths of its files.
 func (c *exportCommand) Run(stdout io.Writer) error {
 	if c.Out != "" && c.Format != "hgrm" {
-		return usageError{fmt.Errorf("--out applies only to the format hgrm; %s is written to standard output", c.Format)}
+		return usageError{fmt.Errorf("--out applies only to the format hgrm; %s is written to standard output. "+
+			"To save each chart, use report RESULT --svg DIR", c.Format)}
 	}
 	tables, err := c.tables()
+	if info, statErr := os.Stat(c.Results[0]); err != nil && statErr == nil && !info.IsDir() {
+		err = fmt.Errorf("%w. To export logs, use report compare with --svg DIR, --format markdown or --format json", err)
+	}
 	if err != nil {
 		return err
 	}

@@ -14,8 +14,6 @@ const (
 	// Percentile is the n for which one in n operations took longer, so that 1000 stands for p99.9.
 	// As in HdrHistogram's plots, the scale is logarithmic, which expands the tail.
 	Percentile
-	// Columns has a column for each series, whose points are drawn as single dots. X is ignored.
-	Columns
 )
 
 // A label is the text for a value of an axis.
@@ -27,15 +25,8 @@ type label struct {
 // layout returns the function that maps the values in e to pixels, and the labels of the horizontal
 // axis.
 func (p Plot) layout(e extent) (toPixel func(float64) float64, labels []label) {
-	switch p.Axis {
-	case Percentile:
+	if p.Axis == Percentile {
 		return percentileLayout(e)
-	case Columns:
-		for i, s := range p.Series {
-			labels = append(labels, label{float64(i), s.Name})
-		}
-		width := (plotRightX - plotLeftX) / float64(len(p.Series))
-		return func(column float64) float64 { return plotLeftX + (column+0.5)*width }, labels
 	}
 	scale := e.scale(plotLeftX, plotRightX)
 	for _, rate := range scale.ticks() {

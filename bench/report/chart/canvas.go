@@ -1,8 +1,9 @@
 package chart
 
 import (
+	"encoding/xml"
 	"fmt"
-	"html"
+	"math"
 	"strconv"
 	"strings"
 )
@@ -10,7 +11,9 @@ import (
 // canvas collects the elements of one <svg> element. Coordinates are rounded to one decimal, which
 // is finer than any screen and gives the same output on every machine.
 type canvas struct {
-	svg strings.Builder
+	svg     strings.Builder
+	series  string  // the color of the elements that have none of their own
+	drawing Drawing // without its body
 }
 
 // anchor is an SVG text-anchor value, which aligns a text relative to its position.
@@ -27,6 +30,8 @@ const plainText = ""
 
 // These are distances in pixels.
 const (
+	margin          = 10.0 // around a chart
+	lineHeight      = 22.0
 	headingY        = 17 // from the top of a chart to the baseline of its heading
 	labelGap        = 8  // between a vertical axis and its labels
 	halfTextHeight  = 4  // from the middle of a text to its baseline
@@ -36,39 +41,64 @@ const (
 
 // newCanvas starts a chart. Screen readers present the label in place of the drawing.
 func newCanvas(class, label string, width, height float64) *canvas {
-	c := new(canvas)
-	const tag = `<svg class="%s" role="img" aria-label="%s" width="%[3]s" height="%[4]s" ` +
-		`viewBox="0 0 %[3]s %[4]s" xmlns="http://www.w3.org/2000/svg">`
-	c.writeMarkup(tag, class, html.EscapeString(label), px(width), px(height))
-	return c
+	return &canvas{series: seriesOf(class, "gray"), drawing: Drawing{Label: label, class: class, width: width, height: height}}
 }
+
+// escape makes any text safe for an element or an attribute. Characters that XML forbids are replaced.
+func escape(text string) string {
+	var b strings.Builder
+	_ = xml.EscapeText(&b, []byte(text)) // a Builder never fails
+	return b.String()
+}
+
+// style returns the attributes of an element with the given classes.
+func (c *canvas) style(class string) string { return styleOf(class, c.series) }
 
 // writeMarkup writes one line of markup.
 func (c *canvas) writeMarkup(format string, args ...any) { fmt.Fprintf(&c.svg, format+"\n", args...) }
 
-// close finishes the chart and returns its SVG markup.
-func (c *canvas) close() string {
-	c.svg.WriteString("</svg>\n")
-	return c.svg.String()
+func (c *canvas) close() Drawing {
+	c.drawing.body = c.svg.String()
+	return c.drawing
 }
 
 func (c *canvas) line(class string, x1, y1, x2, y2 float64) {
-	c.writeMarkup(`<line class="%s" x1="%s" y1="%s" x2="%s" y2="%s"/>`, class, px(x1), px(y1), px(x2), px(y2))
+	c.writeMarkup(`<line %s x1="%s" y1="%s" x2="%s" y2="%s"/>`, c.style(class), px(x1), px(y1), px(x2), px(y2))
 }
 
 func (c *canvas) text(class string, x, y float64, a anchor, s string) {
-	c.writeMarkup(`<text class="%s" x="%s" y="%s" text-anchor="%s">%s</text>`,
-		class, px(x), px(y), a, html.EscapeString(s))
+	c.writeMarkup(`<text %s x="%s" y="%s" text-anchor="%s">%s</text>`,
+		c.style(class), px(x), px(y), a, escape(s))
 }
 
 func (c *canvas) rect(class string, x, y, width, height float64) {
-	c.writeMarkup(`<rect class="%s" x="%s" y="%s" width="%s" height="%s"/>`, class, px(x), px(y), px(width), px(height))
+	c.writeMarkup(`<rect %s x="%s" y="%s" width="%s" height="%s"/>`, c.style(class), px(x), px(y), px(width), px(height))
 }
 
 // dot draws a round marker with a tooltip.
 func (c *canvas) dot(class string, x, y, radius float64, tip string) {
-	c.writeMarkup(`<circle class="%s" cx="%s" cy="%s" r="%s"><title>%s</title></circle>`,
-		class, px(x), px(y), px(radius), html.EscapeString(tip))
+	c.writeMarkup(`<circle %s cx="%s" cy="%s" r="%s"><title>%s</title></circle>`,
+		c.style(class), px(x), px(y), px(radius), escape(tip))
+}
+
+// A marker is a dot with a tooltip.
+type marker struct {
+	point
+	class, tip string
+}
+
+// markers draws dots of one size. A dot can hide others, so its tooltip includes those of all that
+// it touches.
+func (c *canvas) markers(all []marker, radius float64) {
+	for _, m := range all {
+		var tips []string
+		for _, other := range all {
+			if math.Hypot(m.x-other.x, m.y-other.y) <= 2*radius+1 {
+				tips = append(tips, other.tip)
+			}
+		}
+		c.dot(m.class, m.x, m.y, radius, strings.Join(tips, "\n"))
+	}
 }
 
 // triangle draws a marker that points at (x, y), with a tooltip. Its base is centered on
@@ -81,7 +111,7 @@ func (c *canvas) triangle(class string, x, y, dx, dy float64, tip string) {
 		{x + dx + halfBase*dy, y + dy + halfBase*dx},
 		{x + dx - halfBase*dy, y + dy - halfBase*dx},
 	}
-	c.writeMarkup(`<path class="%s" d="%sz"><title>%s</title></path>`, class, path(corners), html.EscapeString(tip))
+	c.writeMarkup(`<path %s d="%sz"><title>%s</title></path>`, c.style(class), path(corners), escape(tip))
 }
 
 // point is a position in pixels.
@@ -92,7 +122,7 @@ func (c *canvas) polyline(class string, ps []point) {
 	if len(ps) < 2 {
 		return
 	}
-	c.writeMarkup(`<path class="%s" d="%s"/>`, class, path(ps))
+	c.writeMarkup(`<path %s d="%s"/>`, c.style(class), path(ps))
 }
 
 // area fills the region between an upper and a lower path that have the same x coordinates.
@@ -104,7 +134,7 @@ func (c *canvas) area(class string, upper, lower []point) {
 	for i := len(lower) - 1; i >= 0; i-- {
 		outline = append(outline, lower[i])
 	}
-	c.writeMarkup(`<path class="%s" d="%sz"/>`, class, path(outline))
+	c.writeMarkup(`<path %s d="%sz"/>`, c.style(class), path(outline))
 }
 
 // path returns the SVG path through at least two points.

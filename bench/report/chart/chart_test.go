@@ -80,7 +80,7 @@ func TestAxis_FitsItsValuesAndHasLabels(t *testing.T) {
 // the values include zero, a single point and nothing at all.
 func charts() map[string]string {
 	series := []Series{
-		{Class: "c0", Points: []Point{
+		{Name: "<name>\x1b\xff\ufffe", Class: "c0", Points: []Point{
 			{X: 2, Y: 0},
 			{X: 10, Y: 1e3, Low: 900, High: 2e3, Tip: "<"},
 			{X: 1e3, Y: 5e9, Uncertain: true},
@@ -88,7 +88,7 @@ func charts() map[string]string {
 		{Class: "c1", Points: []Point{{X: 10, Y: 1e6}}, Mark: Mark{X: 5e3, AtLeast: true}},
 	}
 	load := Plot{Title: "<a> & b", Axis: Load, Series: series, Objective: 5e7}
-	figure := Figure{Legend: []Key{{Name: "<name>", Class: Class(0)}}, Panels: []Plot{load, load}}
+	figure := Figure{Panels: []Drawing{load.Draw(), load.Draw().WithNote("<"), load.Draw()}}
 	spans := []Span{{-5, 0, 0}, {0, 1e9, 1}, {2e9, 2e9, 5e9}}
 	timeline := &Timeline{Title: "a&b", Events: Events{Steps: spans, Rolls: spans}, Lanes: []Lane{
 		{Name: "<", Layers: [][]Span{spans}, Peak: 5e9, PeakAt: 2e9},
@@ -101,19 +101,21 @@ func charts() map[string]string {
 	extremes := new(hist.Dist)
 	extremes.Record(0, 1e9)
 	extremes.Record(200e9, 1) // beyond the range of a histogram
-	heat := &HeatMap{Title: "<", Events: timeline.Events, Slices: []Slice{{0, 0, 0, extremes}, {1e9, 9e9, 2e9, extremes}}}
+	heat := &HeatMap{Title: "<", Events: timeline.Events, Slices: []Slice{{0, 0, extremes}, {1e9, 9e9, extremes}},
+		Longest: Longest{Span{1e9, 9e9, 200e9}, "&"}}
 	AlignHeatMaps(heat)
+	marks := []PercentileMark{{50, 0}, {99, 200e9}, {99.9, 200e9}}
 	return map[string]string{
-		"heat map":   heat.SVG(),
-		"histogram":  Histogram{Title: "<", Rows: []Distribution{{Name: "&", Values: extremes}}}.SVG(),
-		"factors":    factors[0].SVG(),
-		"dots":       Plot{Axis: Columns, Series: series}.SVG(),
-		"load":       load.SVG(),
-		"one step":   Plot{Axis: Load, Series: series[1:]}.SVG(),
-		"percentile": Plot{Axis: Percentile, Series: series}.SVG(),
-		"time":       timeline.SVG(),
-		"empty":      Plot{Axis: Load}.SVG(),
-		"standalone": Standalone("<title>", "a & b", figure, figure),
+		"heat map":   heat.Draw().SVG(),
+		"histogram":  Histogram{Title: "<", Rows: []Distribution{{Name: "&", Values: extremes, Marks: marks}}}.Draw().SVG(),
+		"factors":    factors[0].Draw().SVG(),
+		"dots":       Dots{Rows: []DotRow{{Name: "<", Values: []float64{0, 5e9}}}}.Draw().SVG(),
+		"load":       load.Draw().SVG(),
+		"one step":   Plot{Axis: Load, Series: series[1:]}.Draw().SVG(),
+		"percentile": Plot{Axis: Percentile, Series: series}.Draw().SVG(),
+		"time":       timeline.Draw().SVG(),
+		"empty":      Plot{Axis: Load}.Draw().SVG(),
+		"sheet":      Sheet("<title>", "a & b", figure, figure),
 	}
 }
 
@@ -147,6 +149,46 @@ func TestSVG_IsWellFormedAndWithinBounds(t *testing.T) {
 	}
 }
 
+// Programs for slides and drawings ignore style sheets, and paint a shape without a fill black.
+func TestSVG_HasItsColorsWithoutAStyleSheet(t *testing.T) {
+	for name, svg := range charts() {
+		for _, shape := range regexp.MustCompile(`<(rect|path|circle|line) [^>]*>`).FindAllString(svg, -1) {
+			if !regexp.MustCompile(` (fill|stroke)="#[0-9a-f]{6}"`).MatchString(shape) {
+				t.Errorf("%s: %.100s has no color", name, shape)
+			}
+		}
+		if !strings.Contains(svg, `class="background"`) || strings.Contains(svg, "var(") {
+			t.Errorf("%s has no background, or needs custom properties", name)
+		}
+	}
+}
+
+func TestPlot_GivesOverlappingDotsTheTooltipsOfAll(t *testing.T) {
+	var p Plot
+	for tip, ns := range map[string]float64{"first": 1000, "second": 1001, "far": 1e6} {
+		p.Series = append(p.Series, Series{Points: []Point{{X: 100, Y: ns, Tip: tip}}})
+	}
+	tips := regexp.MustCompile(`<title>.*</title>`).FindAllString(p.Draw().SVG(), -1)
+	for _, tip := range tips {
+		if far := strings.Contains(tip, "far"); strings.Contains(tip, "first") == far || strings.Contains(tip, "second") == far {
+			t.Errorf("got the tooltip %s", tip)
+		}
+	}
+	if len(tips) != len(p.Series) {
+		t.Errorf("got the tooltips %q", tips)
+	}
+}
+
+func TestHeatMap_HasAScaleUpToItsHighestRate(t *testing.T) {
+	values := new(hist.Dist)
+	values.Record(1000, 5000)
+	h := &HeatMap{Slices: []Slice{{0, 2e9, values}}}
+	AlignHeatMaps(h)
+	if svg := h.Draw().SVG(); strings.Count(svg, `<rect class="fill level`) != heatLevels || !strings.Contains(svg, ">2.5k<") {
+		t.Errorf("want a sample of each color, and 2.5k per second for the last:\n%s", svg)
+	}
+}
+
 func TestCSS_DefinesLightAndDarkColors(t *testing.T) {
 	for i := range ColorCount {
 		name := "--c" + strconv.Itoa(i) + ":"
@@ -163,10 +205,10 @@ func TestAlign_GivesPanelsTheSameAxes(t *testing.T) {
 		plots = append(plots, Plot{Series: []Series{{Points: []Point{{X: s.To.Seconds(), Y: s.Value}}}}})
 		timelines = append(timelines, &Timeline{Lanes: []Lane{{Layers: [][]Span{{s}}}}})
 	}
-	Figure{Panels: plots}.AlignPanels()
+	AlignPlots(plots)
 	AlignTimelines(timelines...)
 	labels := func(svg string) []string { return regexp.MustCompile("<text.*").FindAllString(svg, -1) }
-	for _, pair := range [][2]string{{plots[0].SVG(), plots[1].SVG()}, {timelines[0].SVG(), timelines[1].SVG()}} {
+	for _, pair := range [][2]string{{plots[0].Draw().SVG(), plots[1].Draw().SVG()}, {timelines[0].Draw().SVG(), timelines[1].Draw().SVG()}} {
 		if !slices.Equal(labels(pair[0]), labels(pair[1])) {
 			t.Errorf("the labels differ:\n%s\n%s", pair[0], pair[1])
 		}

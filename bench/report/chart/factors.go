@@ -20,7 +20,7 @@ type Factor struct {
 	Clear      bool    // the dot is filled and has the chart's color
 }
 
-// AlignFactors gives the charts one scale that covers them all. It must be called before SVG.
+// AlignFactors gives the charts one scale that covers them all. It must be called before Draw.
 func AlignFactors(charts []Factors) {
 	ratios := extent{1 / 2.0, 2}
 	for _, f := range charts {
@@ -35,11 +35,11 @@ func AlignFactors(charts []Factors) {
 	}
 }
 
-// SVG returns the chart as an <svg> element.
-func (f Factors) SVG() string {
+// Draw draws the chart.
+func (f Factors) Draw() Drawing {
 	const topY, rowHeight, leftX, rightX = 50.0, 24.0, 200.0, chartWidth - 125
 	bottomY := topY + rowHeight*float64(len(f.Rows))
-	c := newCanvas("chart factors", f.Title, chartWidth, bottomY+tickLabelOffset+labelGap)
+	c := newCanvas("chart factors", "Factors: "+f.Title, chartWidth, bottomY+tickLabelOffset+labelGap)
 	c.text("heading", 0, headingY, anchorStart, f.Title)
 	scale := f.ratios.scale(leftX, rightX)
 	drawFactorAxis(c, scale, topY, bottomY)

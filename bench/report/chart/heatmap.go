@@ -14,7 +14,8 @@ type HeatMap struct {
 	Title string
 	Class string // see [Class]
 	Events
-	Slices []Slice // at least one
+	Slices  []Slice // at least one
+	Longest Longest
 
 	// AlignHeatMaps sets these.
 	length    time.Duration
@@ -22,17 +23,37 @@ type HeatMap struct {
 	mostOps   float64 // in one cell
 }
 
-// A Slice holds the operations that ended in a period. The longest of them ended at about MaxAt.
+// A Slice holds the operations that ended in a period.
 type Slice struct {
-	From, To, MaxAt time.Duration
-	Values          *hist.Dist // not empty
+	From, To time.Duration
+	Values   *hist.Dist // not empty
+}
+
+// Longest is the longest operation of a run. Its Value is in nanoseconds, and it ended at some time in
+// its period.
+type Longest struct {
+	Span
+	Remark string // may be empty
+}
+
+// String returns words such as "max 1.23 ms, between 0.2 s and 0.4 s, during a deletion".
+func (l Longest) String() string {
+	from, to := Elapsed(l.From), Elapsed(l.To)
+	if l.To < time.Minute { // periods can be short, and need not start at a round time
+		from, to = fmt.Sprintf("%.2f s", l.From.Seconds()), fmt.Sprintf("%.2f s", l.To.Seconds())
+	}
+	when := "between " + from + " and " + to
+	if from == to {
+		when = "at about " + from
+	}
+	return strings.TrimSuffix(fmt.Sprintf("max %s, %s, %s", Duration(l.Value), when, l.Remark), ", ")
 }
 
 // A heat map has a fixed number of cells, so its size does not depend on the length of the run.
 const (
 	heatColumns   = 120
 	rowsPerDecade = 5
-	heatLevels    = 5 // of color; chart.css has a class for each
+	heatLevels    = 5 // of color; each has a class
 	heatHeight    = 170.0
 )
 
@@ -87,14 +108,14 @@ func (h *HeatMap) level(ops float64) int {
 	return min(1+int(heatLevels*math.Log1p(ops)/math.Log1p(h.mostOps)), heatLevels)
 }
 
-// SVG returns the heat map as an <svg> element. A ring marks the longest operation.
-func (h *HeatMap) SVG() string {
+// Draw draws the heat map above its color scale. A ring marks the period of the longest operation.
+func (h *HeatMap) Draw() Drawing {
 	topY := belowTitleY + 2*labelGap
 	if len(h.Steps) > 0 {
 		topY = belowLoadY + 2*labelGap
 	}
 	axis, axisY := timeAxis{h.length}, topY+heatHeight
-	c := newCanvas("chart timeline heat "+h.Class, h.Title+" over time", chartWidth, axisY+axisLabelsHeight)
+	c := newCanvas("chart timeline heat "+h.Class, h.Title+" over time", chartWidth, axisY+axisLabelsHeight+2.5*lineHeight)
 	c.text("heading", 0, headingY, anchorStart, h.Title)
 	if len(h.Steps) > 0 {
 		h.Events.draw(c, axis, axisY)
@@ -109,19 +130,30 @@ func (h *HeatMap) SVG() string {
 	}
 	h.drawCells(c, axisY)
 
-	longest := h.Slices[0]
-	for _, s := range h.Slices {
-		if s.Values.Max() > longest.Values.Max() {
-			longest = s
-		}
-	}
-	ns := float64(longest.Values.Max())
-	summary := fmt.Sprintf("max %s at %s", Duration(ns), Elapsed(longest.MaxAt))
-	c.text(plainText, plotRightX, headingY, anchorEnd, summary)
-	c.dot("ring", axis.toX(longest.MaxAt), scale.toPixel(ns), 8, summary)
+	const radius = 7.0
+	fromX, toX := axis.toX(h.Longest.From), axis.toX(h.Longest.To)
+	width := max(toX-fromX, 2*radius)
+	c.writeMarkup(`<rect %s x="%s" y="%s" width="%s" height="%s" rx="%s"><title>%s</title></rect>`,
+		c.style("ring"), px((fromX+toX-width)/2), px(scale.toPixel(h.Longest.Value)-radius),
+		px(width), px(2*radius), px(radius), escape(h.Longest.String()))
+	h.drawColorScale(c, axisY+axisLabelsHeight+lineHeight)
+	c.text("strong small", 0, axisY+axisLabelsHeight+2*lineHeight, anchorStart, h.Longest.String())
 	c.line("edge", timeAxisX, axisY, plotRightX, axisY)
 	axis.drawLabels(c, axisY)
 	return c.close()
+}
+
+// drawColorScale draws a line of text at y, with each color and the highest rate that it stands for.
+func (h *HeatMap) drawColorScale(c *canvas, y float64) {
+	const firstX, size = 205.0, 13.0
+	c.text("small", 0, y, anchorStart, "operations per second, up to")
+	columnSeconds := h.length.Seconds() / heatColumns
+	for level := 1; level <= heatLevels; level++ {
+		x := firstX + (chartWidth-firstX)*float64(level-1)/heatLevels
+		ops := math.Expm1(math.Log1p(h.mostOps) * float64(level) / heatLevels) // the inverse of h.level
+		c.rect(fmt.Sprint("fill level", level), x, y-size+2, size, size)
+		c.text("small", x+size+tickLength, y, anchorStart, ShortNumber(ops/columnSeconds))
+	}
 }
 
 // drawCells draws one path for each color, with a rectangle for each series of equal cells in a row.
@@ -140,6 +172,6 @@ func (h *HeatMap) drawCells(c *canvas, axisY float64) {
 		}
 	}
 	for level := 1; level <= heatLevels; level++ {
-		c.writeMarkup(`<path class="fill level%d" d="%s"/>`, level, paths[level].String())
+		c.writeMarkup(`<path %s d="%s"/>`, c.style(fmt.Sprint("fill level", level)), paths[level].String())
 	}
 }

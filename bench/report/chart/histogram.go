@@ -3,6 +3,7 @@ package chart
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"commitlab/bench/result/hist"
 )
@@ -56,22 +57,27 @@ type Histogram struct {
 // A Distribution is a row of a [Histogram].
 type Distribution struct {
 	Name   string
-	Class  string     // see [Class]
-	Values *hist.Dist // not empty
+	Class  string           // see [Class]
+	Values *hist.Dist       // not empty
+	Marks  []PercentileMark // up to three, in ascending order
 }
+
+// A PercentileMark is a percentile, such as 99.9, with its latency in nanoseconds.
+type PercentileMark struct{ Percent, Value float64 }
 
 // These are the dimensions of a histogram, in pixels.
 const (
 	histogramLeftX, histogramRightX = 34.0, chartWidth - 34
-	histogramRowHeight              = 104.0
+	histogramRowHeight              = 128.0
 	barsHeight                      = 58.0
-	lowestBar                       = 2.0 // keeps the rarest values visible
+	marksHeight                     = 30.0 // between the name and the bars
+	lowestBar                       = 2.0  // keeps the rarest values visible
 )
 
-// SVG returns the histogram as an <svg> element. The height of a bar is the square root of its share of
+// Draw draws the histogram. The height of a bar is the square root of its share of
 // the values, on one scale for all rows, so that small humps keep their shape. Below the bars, each
 // decade is labeled with its share.
-func (h Histogram) SVG() string {
+func (h Histogram) Draw() Drawing {
 	const topY, barsPerDecade = 26.0, 10
 	var dists []*hist.Dist
 	for _, row := range h.Rows {
@@ -97,9 +103,10 @@ func (h Histogram) SVG() string {
 	}
 	for i, row := range h.Rows {
 		nameY := topY + histogramRowHeight*float64(i) + 16
-		baseY, total := nameY+6+barsHeight, float64(row.Values.Count())
+		baseY, total := nameY+marksHeight+barsHeight, float64(row.Values.Count())
 		c.text("strong name", 0, nameY, anchorStart, row.Name)
 		c.line("edge", histogramLeftX, baseY, histogramRightX, baseY)
+		drawMinorTicks(c, axis, toX, baseY)
 		for bar, count := range axis.Counts(row.Values, barsPerDecade) {
 			if count > 0 {
 				height := max(math.Sqrt(count/total/highestShare)*barsHeight, lowestBar)
@@ -108,11 +115,50 @@ func (h Histogram) SVG() string {
 		}
 		for decade, count := range axis.Counts(row.Values, 1) {
 			if count > 0 {
-				c.text("share", toX(float64(decade)+0.5), baseY+15, anchorMiddle, formatShare(count/total))
+				c.text("small", toX(float64(decade)+0.5), baseY+18, anchorMiddle, formatShare(count/total))
 			}
 		}
+		drawMarks(c, row.Marks, func(ns float64) float64 {
+			return toX(min(max(math.Log10(ns)-float64(axis.Low), 0), float64(axis.Len())))
+		}, baseY)
 	}
 	return c.close()
+}
+
+// drawMinorTicks marks 2 to 9 times each power of ten below a line. The tick for 5 is longer.
+func drawMinorTicks(c *canvas, axis Decades, toX func(decades float64) float64, y float64) {
+	var ticks string
+	for decade := range axis.Len() {
+		for multiple := 2.0; multiple < 10; multiple++ {
+			length := 3
+			if multiple == 5 {
+				length = 6
+			}
+			ticks += fmt.Sprintf("M%s %sv%d", px(toX(float64(decade)+math.Log10(multiple))), px(y), length)
+		}
+	}
+	c.writeMarkup(`<path %s d="%s"/>`, c.style("edge"), ticks)
+}
+
+// drawMarks draws a line through the bars at each percentile. The line leads to a label, which moves
+// aside if its neighbors need the room.
+func drawMarks(c *canvas, marks []PercentileMark, toX func(ns float64) float64, baseY float64) {
+	texts, centers := make([]string, len(marks)), make([]float64, len(marks))
+	leftX, rightX := 0.0, chartWidth
+	for i, m := range marks {
+		texts[i] = fmt.Sprintf("p%v: %s", m.Percent, Duration(m.Value))
+		halfWidth := smallTextWidth(texts[i]) / 2
+		centers[i] = max(toX(m.Value), leftX+halfWidth)
+		leftX = centers[i] + halfWidth
+	}
+	topY := baseY - barsHeight
+	for i, m := range slices.Backward(marks) {
+		halfWidth := smallTextWidth(texts[i]) / 2
+		x, center := toX(m.Value), min(centers[i], rightX-halfWidth)
+		rightX = center - halfWidth
+		c.polyline("percentile", []point{{x, baseY}, {x, topY}, {center, topY - labelGap}})
+		c.text("strong small", center, topY-labelGap-halfTextHeight, anchorMiddle, texts[i])
+	}
 }
 
 // formatShare formats a share above 0 as a short percentage, such as "52%" or "0.1%".

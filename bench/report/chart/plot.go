@@ -18,9 +18,16 @@ type Plot struct {
 	alignedWith []Plot // whose values the axes also cover
 }
 
+// AlignPlots gives the plots the same scales.
+func AlignPlots(plots []Plot) {
+	for i := range plots {
+		plots[i].alignedWith = plots
+	}
+}
+
 // A Series is the curve of one configuration.
 type Series struct {
-	Name   string  // labels its column on the axis Columns
+	Name   string  // for the legend
 	Class  string  // see [Class]
 	Points []Point // in ascending order of X
 	Mark   Mark
@@ -48,13 +55,15 @@ const (
 	plotLeftX, plotRightX  = 72.0, chartWidth - 14
 	plotTopY, plotBottomY  = 44.0, plotHeight - 52
 	// letterWidth is the room for one character of a label in the font for phones.
-	letterWidth = 10.5
+	letterWidth      = 10.5
+	smallLetterWidth = 7.8 // in the class "small", whose size is fixed
 )
 
-// SVG returns the plot as an <svg> element. A plot without values only says so. Otherwise its axes
+// Draw draws the plot above its legend. A plot without values only says so. Otherwise its axes
 // cover its own values and objective, and those of the plots that it is aligned with.
-func (p Plot) SVG() string {
-	c := newCanvas("chart", p.Title+", "+p.XLabel, chartWidth, plotHeight)
+func (p Plot) Draw() Drawing {
+	c := newCanvas("chart", p.Title+", by "+p.XLabel, chartWidth, plotHeight)
+	c.drawing.height = p.drawLegend(c)
 	c.text("heading", 0, headingY, anchorStart, p.Title)
 	xRange, yRange := newExtent(), newExtent()
 	p.extendRanges(&xRange, &yRange)
@@ -72,11 +81,7 @@ func (p Plot) SVG() string {
 	toX, labels := p.layout(xRange)
 
 	p.drawAxes(c, toX, labels, yScale)
-	if p.Axis == Columns {
-		p.drawDots(c, toX, yScale)
-	} else {
-		p.drawSeries(c, toX, yScale)
-	}
+	p.drawSeries(c, toX, yScale)
 	if p.DiskLimit > 0 {
 		drawDiskLimit(c, toX(p.DiskLimit))
 	}
@@ -98,8 +103,8 @@ func (p Plot) drawAxes(c *canvas, toX func(float64) float64, xLabels []label, yS
 	c.text(plainText, (plotLeftX+plotRightX)/2, plotHeight-6, anchorMiddle, p.XLabel)
 }
 
-// drawSeries draws, from back to front, the bands, the objective, the curves and the objective's
-// label. An objective of 0 means that there is none.
+// drawSeries draws, from back to front, the bands, the objective, the curves, their markers and
+// the objective's label. An objective of 0 means that there is none.
 func (p Plot) drawSeries(c *canvas, toX func(float64) float64, yScale logScale) {
 	for _, s := range p.Series {
 		s.drawBand(c, toX, yScale.toPixel)
@@ -107,24 +112,37 @@ func (p Plot) drawSeries(c *canvas, toX func(float64) float64, yScale logScale) 
 	if p.Objective > 0 {
 		c.line("objective", plotLeftX, yScale.toPixel(p.Objective), plotRightX, yScale.toPixel(p.Objective))
 	}
+	var markers []marker
 	for _, s := range p.Series {
-		s.drawCurve(c, toX, yScale.toPixel)
+		markers = append(markers, s.drawCurve(c, toX, yScale.toPixel)...)
 		s.drawMark(c, toX)
 	}
+	c.markers(markers, 3.5)
 	if p.Objective > 0 {
 		labelX, labelY := plotLeftX+4, yScale.toPixel(p.Objective)-6
 		c.text("strong", labelX, labelY, anchorStart, "objective "+RoundDuration(p.Objective))
 	}
 }
 
-// drawDots spreads the points of each series over the middle half of its column.
-func (p Plot) drawDots(c *canvas, toX func(float64) float64, yScale logScale) {
-	for column, s := range p.Series {
-		for i, q := range s.Points {
-			offset := (float64(i)+0.5)/float64(len(s.Points)) - 0.5
-			c.dot("marker "+s.Class, toX(float64(column)+offset/2), yScale.toPixel(q.Y), 2.5, q.Tip)
+// drawLegend draws a sample and the name of each curve below the plot, and returns where they end.
+func (p Plot) drawLegend(c *canvas) (bottomY float64) {
+	const sampleWidth = 24
+	x, y := 0.0, plotHeight+lineHeight-halfTextHeight
+	for _, s := range p.Series {
+		width := sampleWidth + labelGap + smallTextWidth(s.Name)
+		if x > 0 && x+width > chartWidth {
+			x, y = 0, y+lineHeight
 		}
+		c.line("curve "+s.Class, x, y-halfTextHeight, x+sampleWidth, y-halfTextHeight)
+		c.text("strong small", x+sampleWidth+labelGap, y, anchorStart, s.Name)
+		x += width + 2*labelGap
 	}
+	return y + labelGap
+}
+
+// smallTextWidth returns the room for a text of the class "small".
+func smallTextWidth(text string) float64 {
+	return smallLetterWidth * float64(utf8.RuneCountInString(text))
 }
 
 // drawDiskLimit draws a vertical line, with its label on the side that has more room.
@@ -165,9 +183,9 @@ func (s Series) drawBand(c *canvas, toX, toY func(float64) float64) {
 	c.area("band "+s.Class, upper, lower)
 }
 
-// drawCurve connects the points, and draws a marker on each that has a tooltip. Uncertain points
+// drawCurve connects the points, and returns a marker for each that has a tooltip. Uncertain points
 // have their own style, so the curve is drawn in segments of equal style.
-func (s Series) drawCurve(c *canvas, toX, toY func(float64) float64) {
+func (s Series) drawCurve(c *canvas, toX, toY func(float64) float64) (markers []marker) {
 	classOf := func(kind string, p Point) string {
 		if p.Uncertain {
 			kind += " uncertain"
@@ -185,9 +203,10 @@ func (s Series) drawCurve(c *canvas, toX, toY func(float64) float64) {
 	}
 	for _, p := range s.Points {
 		if p.Tip != "" {
-			c.dot(classOf("marker", p), toX(p.X), toY(p.Y), 3.5, p.Tip)
+			markers = append(markers, marker{point{toX(p.X), toY(p.Y)}, classOf("marker", p), p.Tip})
 		}
 	}
+	return markers
 }
 
 // drawMark draws s.Mark as a vertical line with a triangle on top. The triangle points right for a

@@ -66,9 +66,9 @@ func (l *Lane) extendValueRange() (last time.Duration) {
 	return last
 }
 
-// SVG returns the timeline as an <svg> element. From top to bottom, it has the title, the load if
+// Draw draws the timeline. From top to bottom, it has the title, the load if
 // there is one, the lanes and the axis of time. Its size does not depend on the length of the run.
-func (t *Timeline) SVG() string {
+func (t *Timeline) Draw() Drawing {
 	hasLoad := len(t.Steps) > 0
 	lanesY := belowTitleY
 	if hasLoad {
@@ -162,7 +162,7 @@ func (a timeAxis) drawBars(c *canvas, class string, spans []Span, baseY float64,
 	heights := a.columnHeights(spans, baseY, toY)
 	// One path outlines all bars, with a step wherever the height changes. In an SVG path, M sets
 	// the start, H and V draw horizontal and vertical lines, and z closes the outline.
-	fmt.Fprintf(&c.svg, `<path class="%s" d="M%s %s`, class, px(timeAxisX), px(baseY))
+	fmt.Fprintf(&c.svg, `<path %s d="M%s %s`, c.style(class), px(timeAxisX), px(baseY))
 	previousHeight := 0.0
 	for i, h := range heights {
 		if h != previousHeight {

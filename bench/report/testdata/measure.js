@@ -1,5 +1,5 @@
 // Returns "measured", followed by a message for each problem on the page: overlapping or clipped
-// text, or a verdict that is cut off.
+// text, a verdict that is cut off, or a chart that cannot be saved.
 (() => {
   const faults = new Set()
   const short = text => JSON.stringify(text.trim().slice(0, 40))
@@ -34,7 +34,16 @@
     }
   })
 
-  for (const cell of document.querySelectorAll(".latencies td, .answer td")) {
+  for (const chart of document.querySelectorAll("svg.chart")) {
+    if (!chart.parentElement.querySelector("a[download$='.svg'][href^='blob:']")) faults.add(`${short(chart.ariaLabel)} cannot be saved`)
+    const frame = chart.getBoundingClientRect()
+    for (const text of chart.querySelectorAll("text")) {
+      if (text.getBoundingClientRect().right > frame.right + 1) faults.add(`${short(text.textContent)} leaves its chart`)
+    }
+  }
+
+  // Paper cannot scroll.
+  for (const cell of document.querySelectorAll(matchMedia("print").matches ? "td" : ".latencies td, .answer td")) {
     if (cell.getBoundingClientRect().right > cell.closest(".scroll").getBoundingClientRect().right + 1) faults.add(`${short(cell.textContent)} is cut off`)
   }
   return ["measured", ...faults]
