@@ -1,6 +1,6 @@
 // Package fsutil provides the file system operations that the store needs beyond package os: block
 // allocation, hole punching, crash-safe creation and replacement of files, pinned directories, an
-// exclusive directory lock, and disk usage queries.
+// exclusive directory lock, and queries of disk usage and of the limits of the process.
 //
 // To create a file that survives a power failure, make these calls in order:
 //

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/prometheus/procfs"
+
+	"commitlab/engine/fsutil"
 )
 
 // CPUQuota returns the CPU quota of this process. Without /proc, it reports no limit.
@@ -44,23 +46,22 @@ func (s *source) readCgroupLimits() {
 	}
 	s.Cgroup = limits.CgroupLimits
 	s.quotaDir = limits.quotaDir
-	if s.MemoryBytes > 0 && s.Cgroup.MemoryBytes >= s.MemoryBytes {
-		s.Cgroup.MemoryBytes = 0 // a limit above physical memory has no effect
-	}
-	if s.Cgroup.MemoryBytes > 0 {
+	memory := fsutil.CgroupMemoryLimit()
+	aboveMachine := s.MemoryBytes > 0 && uint64(memory.Bytes) >= s.MemoryBytes // such a limit has no effect
+	if memory.File != "" && !aboveMachine {
+		s.Cgroup.MemoryBytes = uint64(memory.Bytes)
 		// Report at least one byte, because 0 means unknown.
-		s.AvailableBytes = min(s.AvailableBytes, max(limits.availableBytes, 1))
+		s.AvailableBytes = min(s.AvailableBytes, uint64(max(memory.AvailableBytes, 1)))
 	}
 }
 
 type cgroupReader struct {
 	CgroupLimits
-	availableBytes uint64 // bytes left under the tightest memory limit, if there is one
-	quotaDir       string // the cgroup with the tightest CPU limit
-	mounts         []*procfs.MountInfo
+	quotaDir string // the cgroup with the tightest CPU limit
+	mounts   []*procfs.MountInfo
 }
 
-// readGroup records the CPU and memory limits of cgroup g and its ancestors in c, where they are
+// readGroup records the CPU limits of cgroup g and its ancestors in c, where they are
 // tighter than those found so far. g is one line of /proc/self/cgroup.
 func (c *cgroupReader) readGroup(g procfs.Cgroup) {
 	v2 := len(g.Controllers) == 0 // only the lines of version 1 list controllers
@@ -69,7 +70,6 @@ func (c *cgroupReader) readGroup(g procfs.Cgroup) {
 		case v2 && m.FSType == "cgroup2":
 			c.walk(m, g.Path, func(dir string) {
 				c.recordCPULimit(dir, ReadWords(dir, "cpu.max"))
-				c.recordMemoryLimit(dir, "memory.max", "memory.current", "")
 			})
 		case !v2 && m.FSType == "cgroup" && hasKey(m.SuperOptions, g.Controllers[0]):
 			// Version 1 has several mounts, and the options of each list its controllers.
@@ -77,7 +77,6 @@ func (c *cgroupReader) readGroup(g procfs.Cgroup) {
 				quota := ReadWords(dir, "cpu.cfs_quota_us")
 				period := ReadWords(dir, "cpu.cfs_period_us")
 				c.recordCPULimit(dir, append(quota, period...))
-				c.recordMemoryLimit(dir, "memory.limit_in_bytes", "memory.usage_in_bytes", "total_")
 			})
 		}
 	}
@@ -129,30 +128,5 @@ func (c *cgroupReader) recordCPULimit(dir string, quotaAndPeriod []string) {
 	if limit := quota / period; isFirstLimit || limit < c.CPUs {
 		c.CPUs = limit
 		c.quotaDir = dir
-	}
-}
-
-// recordMemoryLimit reads the memory limit of the cgroup in dir, and how much of it is still
-// available. c keeps the lowest value of each over all calls. Page cache counts as available,
-// because the kernel can reclaim it. The names of the files and the prefix of the keys in
-// memory.stat depend on the cgroup version.
-func (c *cgroupReader) recordMemoryLimit(dir, limitFile, usageFile, keyPrefix string) {
-	limit := parseSingleNumber(ReadWords(dir, limitFile))
-	if limit == 0 { // no limit: the file is missing or says "max"
-		return
-	}
-	used := parseSingleNumber(ReadWords(dir, usageFile))
-	stat := ReadWords(dir, "memory.stat")
-	cache := ValueOf(stat, keyPrefix+"inactive_file") + ValueOf(stat, keyPrefix+"active_file")
-	// The calls of min keep the unsigned differences from wrapping around.
-	unreclaimable := used - min(cache, used)
-	availableBytes := limit - min(unreclaimable, limit)
-
-	isFirstLimit := c.MemoryBytes == 0
-	if isFirstLimit || availableBytes < c.availableBytes {
-		c.availableBytes = availableBytes
-	}
-	if isFirstLimit || limit < c.MemoryBytes {
-		c.MemoryBytes = limit
 	}
 }

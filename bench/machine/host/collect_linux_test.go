@@ -192,12 +192,8 @@ func TestMountOf_FindsTheDeepestMount(t *testing.T) {
 
 func TestCgroup_TightestLimitApplies(t *testing.T) {
 	v2 := tree(t, map[string]string{
-		"memory.max":       "max\n",
-		"a/memory.max":     "1073741824\n",
-		"a/cpu.max":        "max 100000\n",
-		"a/b/memory.max":   "2147483648\n",
-		"a/b/cpu.max":      "150000 100000\n",
-		"other/memory.max": "1\n",
+		"a/cpu.max":   "max 100000\n",
+		"a/b/cpu.max": "150000 100000\n",
 	})
 	cpu := tree(t, map[string]string{
 		"g/cpu.cfs_quota_us":  "50000\n",
@@ -205,7 +201,7 @@ func TestCgroup_TightestLimitApplies(t *testing.T) {
 		"cpu.cfs_quota_us":    "-1\n",
 		"cpu.cfs_period_us":   "100000\n",
 	})
-	memory := tree(t, map[string]string{"memory.limit_in_bytes": "4096\n"})
+	container := tree(t, map[string]string{"cpu.cfs_quota_us": "200000\n", "cpu.cfs_period_us": "100000\n"})
 	for _, c := range []struct {
 		name   string
 		mounts []*procfs.MountInfo
@@ -214,7 +210,7 @@ func TestCgroup_TightestLimitApplies(t *testing.T) {
 	}{
 		{"version 2", []*procfs.MountInfo{{FSType: "cgroup2", MountPoint: v2, Root: "/"}},
 			[]procfs.Cgroup{{Path: "/a/b"}},
-			CgroupLimits{Version: 2, CPUs: 1.5, MemoryBytes: 1 << 30}},
+			CgroupLimits{Version: 2, CPUs: 1.5}},
 		{"version 2, no limit", []*procfs.MountInfo{{FSType: "cgroup2", MountPoint: v2, Root: "/"}},
 			[]procfs.Cgroup{{Path: "/"}},
 			CgroupLimits{Version: 2}},
@@ -225,14 +221,14 @@ func TestCgroup_TightestLimitApplies(t *testing.T) {
 		// A container sees its own cgroup at the mount point, although the path is that on the
 		// host.
 		{"container", []*procfs.MountInfo{
-			{FSType: "cgroup", MountPoint: memory, Root: "/docker/x", SuperOptions: map[string]string{"memory": ""}},
+			{FSType: "cgroup", MountPoint: container, Root: "/docker/x", SuperOptions: map[string]string{"cpu": ""}},
 		},
-			[]procfs.Cgroup{{Controllers: []string{"memory"}, Path: "/docker/x"}},
-			CgroupLimits{Version: 1, MemoryBytes: 4096}},
+			[]procfs.Cgroup{{Controllers: []string{"cpu"}, Path: "/docker/x"}},
+			CgroupLimits{Version: 1, CPUs: 2}},
 		{"container, path outside", []*procfs.MountInfo{
-			{FSType: "cgroup", MountPoint: memory, Root: "/docker/x", SuperOptions: map[string]string{"memory": ""}},
+			{FSType: "cgroup", MountPoint: container, Root: "/docker/x", SuperOptions: map[string]string{"cpu": ""}},
 		},
-			[]procfs.Cgroup{{Controllers: []string{"memory"}, Path: "/"}}, CgroupLimits{Version: 1, MemoryBytes: 4096}},
+			[]procfs.Cgroup{{Controllers: []string{"cpu"}, Path: "/"}}, CgroupLimits{Version: 1, CPUs: 2}},
 		{"none", nil, []procfs.Cgroup{{Path: "/"}}, CgroupLimits{}},
 	} {
 		r := cgroupReader{mounts: c.mounts}
@@ -241,33 +237,6 @@ func TestCgroup_TightestLimitApplies(t *testing.T) {
 		}
 		if r.CgroupLimits != c.want {
 			t.Errorf("%s: %+v, want %+v", c.name, r.CgroupLimits, c.want)
-		}
-	}
-}
-
-// Available memory must respect the cgroup limit. A process that sizes itself by the machine's
-// memory gets killed in a smaller container (apache/rocketmq-docker#93).
-func TestCgroup_LimitsAvailableMemory(t *testing.T) {
-	for _, c := range []struct {
-		name  string
-		mount *procfs.MountInfo
-		group procfs.Cgroup
-	}{
-		{"version 2", &procfs.MountInfo{FSType: "cgroup2", Root: "/", MountPoint: tree(t, map[string]string{
-			"memory.max": "max\n", "a/memory.max": "1000\n", "a/memory.current": "700\n",
-			"a/memory.stat":  "anon 400\ninactive_file 200\nactive_file 100\n",
-			"a/b/memory.max": "900\n", "a/b/memory.current": "100\n",
-		})}, procfs.Cgroup{Path: "/a/b"}},
-		{"version 1", &procfs.MountInfo{FSType: "cgroup", Root: "/", SuperOptions: map[string]string{"memory": ""},
-			MountPoint: tree(t, map[string]string{
-				"memory.limit_in_bytes": "900\n", "memory.usage_in_bytes": "500\n",
-				"memory.stat": "inactive_file 1\ntotal_inactive_file 200\ntotal_active_file 0\n",
-			})}, procfs.Cgroup{Controllers: []string{"memory"}, Path: "/"}},
-	} {
-		r := cgroupReader{mounts: []*procfs.MountInfo{c.mount}}
-		r.readGroup(c.group)
-		if r.MemoryBytes != 900 || r.availableBytes != 600 {
-			t.Errorf("%s: a limit of %d with room for %d; want 900, 600", c.name, r.MemoryBytes, r.availableBytes)
 		}
 	}
 }
