@@ -96,6 +96,9 @@ func explainFailure(name string, e segment.Effect) (reason, remedy string) {
 		if unsupported {
 			return "without fallocate, files are filled with zeros", otherFileSystem
 		}
+		if errors.Is(e.Err, segment.ErrCopyOnWrite) {
+			return e.Err.Error(), otherFileSystem
+		}
 		return "the file system ignores fallocate", otherFileSystem
 	case TechniquePacedDeletion:
 		return "on this file system, a file can be freed safely only at once", otherFileSystem

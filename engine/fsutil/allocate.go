@@ -8,8 +8,8 @@ import (
 )
 
 // Fallocate allocates disk blocks for the first size bytes of f, extending the file if necessary. A
-// full disk is then reported here, instead of as a fault on a later write through a mapping.
-// Existing data is kept, and new bytes read as zeros.
+// full disk is then reported here, instead of as a fault on a later write through a mapping;
+// but see CopiesOnWrite. Existing data is kept, and new bytes read as zeros.
 //
 // If the disk is full, the error wraps syscall.ENOSPC; blocks allocated by then are freed when the
 // file is removed. If the file system does not support allocation (EOPNOTSUPP, ENOSYS or EINVAL),
@@ -23,6 +23,16 @@ func Fallocate(f *os.File, size int64) error {
 		return fmt.Errorf("fsutil: allocate %d bytes of %s: %w", size, f.Name(), err)
 	}
 	return nil
+}
+
+// CopiesOnWrite reports whether the file system of f is known to need new space to overwrite a block,
+// as Btrfs does. A write can then find the disk full although its blocks were allocated.
+func CopiesOnWrite(f *os.File) (copies bool) {
+	_ = withDescriptor(f, func(fd int) error { // nothing is known about a closed file
+		copies = copiesOnWrite(fd)
+		return nil
+	})
+	return copies
 }
 
 // PunchHole frees the disk blocks that lie entirely within the n bytes at off. The range then reads

@@ -117,3 +117,27 @@ func TestFallocate_NeedsSpaceOnlyForMissingBlocks(t *testing.T) {
 		t.Errorf("allocated %d of %d bytes, error %v", end, size, err)
 	}
 }
+
+// In golang/go#69137, fallocate on tmpfs never ended under a CPU profile. Here a signal arrives in
+// any call that covers more than a certain length, and undoes that call.
+func TestFallocate_EndsUnderAStreamOfSignals(t *testing.T) {
+	defer func(call func(int, uint32, int64, int64) error) { fallocateCall = call }(fallocateCall)
+	const size = 100<<20 + 5
+	for _, bytesBetweenSignals := range []int64{30 << 20, 5000} {
+		var end, interruptions int64
+		fallocateCall = func(_ int, _ uint32, off, n int64) error {
+			switch {
+			case off != end || interruptions > 100:
+				return unix.EIO
+			case n > bytesBetweenSignals:
+				interruptions++
+				return unix.EINTR
+			}
+			end += n
+			return nil
+		}
+		if err := Fallocate(newFile(t, nil), size); err != nil || end != size {
+			t.Errorf("allocated %d of %d bytes with %d interruptions, error %v", end, size, interruptions, err)
+		}
+	}
+}

@@ -8,7 +8,8 @@ import (
 
 // SyncFileSystem makes all files and directories of the file system that holds dir durable
 // (syncfs). It is much cheaper than syncing thousands of files one by one. The error wraps
-// errors.ErrUnsupported if the system has no such call, or one that does not report write errors.
+// errors.ErrUnsupported if the system has no such call, or one that does not report write errors,
+// as on overlayfs and FUSE.
 //
 // It reports the write errors of any file on the file system since dir was opened, or since the
 // last call. Open dir before writing: a new descriptor misses an error that another process has

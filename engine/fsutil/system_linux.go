@@ -17,18 +17,24 @@ const setLockCommand, getLockCommand = unix.F_OFD_SETLK, unix.F_OFD_GETLK
 // fallocateCall is a variable so that tests can simulate a file system without fallocate.
 var fallocateCall = unix.Fallocate
 
-// fallocate allocates the first size bytes of a file. XFS wants free space for the whole range of a
-// call, even for blocks that the file already has. If the disk is reported full although the
-// missing blocks fit, fallocate therefore tries again in small increments.
+// fallocate allocates the first size bytes of a file. It uses smaller calls in two cases:
+//
+//   - XFS wants free space for the whole range of a call, even for blocks that the file already has.
+//     It can thus report a full disk although the missing blocks fit.
+//   - On tmpfs in older kernels, any signal undoes the whole call. Under a CPU profile, a long call
+//     would never succeed.
 func fallocate(fd int, size int64) error {
-	err := fallocateCall(fd, 0, 0, size) // mode 0 also extends the file
-	retryInIncrements := IsDiskFull(err) && missingBlocksFit(fd, size)
-	if !retryInIncrements {
-		return err
-	}
-	const increment = 1 << 20
-	for off := int64(0); off < size; off += increment {
-		if err := fallocateCall(fd, 0, off, min(increment, size-off)); err != nil {
+	const bytesPerCallIfFull, minBytesPerCall = 1 << 20, 4 << 10
+	for off, bytesPerCall := int64(0), size; off < size; {
+		n := min(bytesPerCall, size-off)
+		switch err := fallocateCall(fd, 0, off, n); { // mode 0 also extends the file
+		case err == nil:
+			off += n
+		case err == unix.EINTR:
+			bytesPerCall = max(n/2, minBytesPerCall)
+		case IsDiskFull(err) && n > bytesPerCallIfFull && missingBlocksFit(fd, size):
+			bytesPerCall = bytesPerCallIfFull
+		default:
 			return err
 		}
 	}
@@ -65,8 +71,32 @@ func kernelAtLeast(wantMajor, wantMinor int) bool {
 	return minor >= wantMinor
 }
 
+// fileSystemType returns the magic number of the file system that holds a file, or 0 if it is unknown.
+func fileSystemType(fd int) uint32 {
+	var disk unix.Statfs_t
+	if retryInterrupted(func() error { return unix.Fstatfs(fd, &disk) }) != nil {
+		return 0
+	}
+	return uint32(disk.Type)
+}
+
+// holdsItsOwnFiles reports whether the file system is known to hold its files itself. Others, such
+// as overlayfs and FUSE, pass the work on, and do not see all that happens to a file.
+func holdsItsOwnFiles(fd int) bool {
+	switch fileSystemType(fd) {
+	case unix.EXT4_SUPER_MAGIC, unix.XFS_SUPER_MAGIC, unix.BTRFS_SUPER_MAGIC, unix.F2FS_SUPER_MAGIC, unix.TMPFS_MAGIC:
+		return true
+	}
+	return false
+}
+
+func copiesOnWrite(fd int) bool {
+	fsType := fileSystemType(fd)
+	return fsType == unix.BTRFS_SUPER_MAGIC || fsType == unix.BCACHEFS_SUPER_MAGIC
+}
+
 func syncfs(fd int) error {
-	if !kernelAtLeast(5, 8) { // older kernels do not report write errors
+	if !kernelAtLeast(5, 8) || !holdsItsOwnFiles(fd) { // the call would not report write errors
 		return errors.ErrUnsupported
 	}
 	err := unix.Syncfs(fd)

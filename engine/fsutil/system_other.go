@@ -19,6 +19,8 @@ func punchHole(int, int64, int64) error { return errors.ErrUnsupported }
 
 func truncateUnshared(int, int64) error { return errors.ErrUnsupported }
 
+func copiesOnWrite(int) bool { return false }
+
 func syncfs(int) error { return errors.ErrUnsupported }
 
 func disableReadAhead(int) {}

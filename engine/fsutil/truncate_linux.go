@@ -9,7 +9,9 @@ import (
 // truncateUnshared truncates under a write lease, which the kernel grants only to the sole user of
 // a file. A process that opens the file meanwhile, through /proc, waits for the truncation.
 func truncateUnshared(fd int, size int64) error {
-	if !leaseDetectsAllUsers(fd) {
+	// Overlayfs grants the lease despite a mapping whose descriptor is closed, and FUSE despite the
+	// users of the underlying file.
+	if !holdsItsOwnFiles(fd) {
 		return errors.ErrUnsupported
 	}
 	var file unix.Stat_t
@@ -30,19 +32,4 @@ func truncateUnshared(fd int, size int64) error {
 	truncateErr := retryInterrupted(func() error { return unix.Ftruncate(fd, size) })
 	_, unlockErr := unix.FcntlInt(uintptr(fd), unix.F_SETLEASE, unix.F_UNLCK)
 	return errors.Join(truncateErr, unlockErr)
-}
-
-// leaseDetectsAllUsers reports whether the file system is known to refuse a write lease for every
-// file that is in use. Overlayfs, for example, overlooks a mapping whose descriptor is closed, and
-// FUSE overlooks the users of the underlying file.
-func leaseDetectsAllUsers(fd int) bool {
-	var disk unix.Statfs_t
-	if unix.Fstatfs(fd, &disk) != nil {
-		return false
-	}
-	switch uint32(disk.Type) {
-	case unix.EXT4_SUPER_MAGIC, unix.XFS_SUPER_MAGIC, unix.BTRFS_SUPER_MAGIC, unix.F2FS_SUPER_MAGIC, unix.TMPFS_MAGIC:
-		return true
-	}
-	return false
 }

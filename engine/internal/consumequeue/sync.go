@@ -89,12 +89,11 @@ func (q *Queue) checkIntact(f *segment.File) error {
 	if openErr != nil {
 		return openErr
 	}
-	if !q.opt.usage.syncfsFailed.Load() {
+	if !q.buffered.Load() && !q.opt.usage.syncfsFailed.Load() {
 		return nil
 	}
-	// The file system has reported a write error in an unknown file. A sync of f could succeed even
-	// if f was affected, because the kernel may forget the errors of a file that is not open. So
-	// read the unsynced entries back.
+	// A sync of f could succeed after a write error, because the kernel may forget the errors of a
+	// file that is not open. So read the unsynced entries back.
 	return verifyUnsynced(f)
 }
 

@@ -106,6 +106,11 @@ func TestDeleteOldest_KeepsAResultValidOnOverlayfs(t *testing.T) {
 	if !inNamespace(t) {
 		return
 	}
+	checkResultOutlivesItsFile(t, mountOverlay(t))
+}
+
+// mountOverlay mounts an empty overlayfs and returns its directory.
+func mountOverlay(t *testing.T) string {
 	layers, dir := mountMemory(t, "512m"), t.TempDir()
 	noErrors(t, os.Mkdir(layers+"/lower", 0o700), os.Mkdir(layers+"/upper", 0o700), os.Mkdir(layers+"/work", 0o700))
 	options := fmt.Sprintf("lowerdir=%[1]s/lower,upperdir=%[1]s/upper,workdir=%[1]s/work", layers)
@@ -113,7 +118,7 @@ func TestDeleteOldest_KeepsAResultValidOnOverlayfs(t *testing.T) {
 		t.Skipf("cannot mount an overlayfs: %v", err)
 	}
 	t.Cleanup(func() { unix.Unmount(dir, unix.MNT_DETACH) })
-	checkResultOutlivesItsFile(t, dir)
+	return dir
 }
 
 func checkResultOutlivesItsFile(t *testing.T, dir string) {

@@ -159,29 +159,57 @@ func TestWriteErrorOfAnotherProgram_DoesNotAffectTheStore(t *testing.T) {
 	}
 }
 
-// The kernel forgets a write error when it evicts a file that is not open. Only syncfs reports it.
+// The kernel forgets a write error when it evicts a file that is not open. Only syncfs reports it,
+// and not on every file system.
 func TestWriteErrorOfAClosedQueueFile_IsRepairedByTheNextOpen(t *testing.T) {
 	skipIfShort(t)
-	t.Run("unexpired", func(t *testing.T) { loseClosedQueueFile(t, func(*Store) {}) })
-	t.Run("during retention", func(t *testing.T) { loseClosedQueueFile(t, func(s *Store) { wantRetention(t, s) }) })
+	t.Run("unexpired", func(t *testing.T) { loseClosedQueueFile(t, syscall.EIO, func(*Store) {}) })
+	t.Run("no syncfs", func(t *testing.T) { loseClosedQueueFile(t, errors.ErrUnsupported, func(*Store) {}) })
+	t.Run("during retention", func(t *testing.T) {
+		loseClosedQueueFile(t, syscall.EIO, func(s *Store) { wantRetention(t, s) })
+	})
 	t.Run("expired", func(t *testing.T) {
-		loseClosedQueueFile(t, func(s *Store) {
+		loseClosedQueueFile(t, syscall.EIO, func(s *Store) {
 			wantRetention(t, s)
 			eventually(t, "the entry expires", func() bool { return partsOf(s).Queues.Get("t", 7).Min() == 1 })
 		})
 	})
 }
 
+// On overlayfs, syncfs succeeds after a write error, so each queue needs a sync of its own.
+func TestClose_DoesNotRelyOnSyncfsOnOverlayfs(t *testing.T) {
+	if !inNamespace(t) {
+		return
+	}
+	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+	o := small(withSystem(Options{MaxMappedQueues: 1}, disk))
+	o.FlushIntervalConsumeQueue = never
+	s := openUnaudited(t, mountOverlay(t), o, "its Close fails")
+	for id := range int32(10) {
+		put(t, s, newMessage("t", id, body(0)))
+	}
+	dispatched(t, s)
+	disk.SetRule(func(op mmaptest.Op, path string) error {
+		if (op == mmaptest.OpSync || op == mmaptest.OpSyncFile) && strings.Contains(path, "/t/7/") {
+			return syscall.EIO
+		}
+		return nil
+	})
+	if err := s.Close(); !errors.Is(err, syscall.EIO) {
+		t.Errorf("Close: got %v, want the write error", err)
+	}
+}
+
 // loseClosedQueueFile lets the first sync lose the only entry of a queue, and checks that the store
 // reports the loss and keeps its offsets.
-func loseClosedQueueFile(t *testing.T, beforeClose func(*Store)) {
+func loseClosedQueueFile(t *testing.T, syncfsErr error, beforeClose func(*Store)) {
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 	dir := scratch(t)
 	lose := sync.OnceValue(func() error {
 		o := small(Options{})
 		path := filepath.Join(dir, "consumequeue", "t", "7", segment.FileName(0))
 		noErrors(t, os.WriteFile(path, make([]byte, o.ConsumeQueueFileBytes), 0o644))
-		return syscall.EIO
+		return syncfsErr
 	})
 	disk.SetRule(func(op mmaptest.Op, _ string) error {
 		if op == mmaptest.OpSyncFS {

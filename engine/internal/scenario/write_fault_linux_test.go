@@ -245,3 +245,20 @@ func TestFullDisk_OnlyDelaysConsumersOnTheGivenVolume(t *testing.T) {
 		})
 	}
 }
+
+func TestFullDisk_ReservedBlocksCountOnlyIfTheyHelpOnTheGivenVolume(t *testing.T) {
+	if *givenVolume == "" {
+		t.Skip("needs -volume")
+	}
+	var volume unix.Statfs_t
+	noErrors(t, unix.Statfs(*givenVolume, &volume))
+	dir := filepath.Join(*givenVolume, "store")
+	t.Cleanup(func() { noErrors(t, os.RemoveAll(dir)) })
+	s := openStore(t, dir, small(Options{CommitLogFileBytes: 1 << 20}))
+	put(t, s, newMessage("t", 0, "body"))
+	onBtrfs := uint32(volume.Type) == unix.BTRFS_SUPER_MAGIC
+	got := techniquesOf(s)[TechniqueReservedBlocks]
+	if got.InEffect == onBtrfs || strings.Contains(got.Reason, "new space") != onBtrfs {
+		t.Errorf("got %+v", got)
+	}
+}

@@ -23,6 +23,9 @@ const (
 // ErrNoEffect means that the system calls of a technique succeeded, but changed nothing.
 var ErrNoEffect = errors.New("the call had no effect")
 
+// ErrCopyOnWrite means that reserved blocks do not keep a write from finding the disk full.
+var ErrCopyOnWrite = errors.New("the file system needs new space to overwrite a block")
+
 // An Effect counts the checks of a technique by their result.
 type Effect struct {
 	Worked, Failed int64
@@ -83,11 +86,15 @@ func (o *OptionalCalls) touchAndCheckHuge(expectHuge bool, n int64, touch func()
 }
 
 // checkReserved records whether fallocate has really reserved wantBytes for f. Some file systems,
-// such as ZFS, report success without reserving anything. An unsupported call counts as a failure.
-// Other errors, such as a full disk, are not recorded.
+// such as ZFS, report success without reserving anything. An unsupported call counts as a failure,
+// and so does copy-on-write. Other errors, such as a full disk, are not recorded.
 func (o *OptionalCalls) checkReserved(f *os.File, wantBytes int64, fallocateErr error) {
 	if errors.Is(fallocateErr, errors.ErrUnsupported) {
 		o.recordCheck(ReservedBlocks, fallocateErr)
+		return
+	}
+	if fsutil.CopiesOnWrite(f) {
+		o.recordCheck(ReservedBlocks, ErrCopyOnWrite)
 		return
 	}
 	allocatedBytes, statErr := fsutil.AllocatedBytes(f)
