@@ -334,7 +334,7 @@ const (
 	// AdviseNormal keeps the kernel's default read-ahead, except where PopulateWindow replaces it.
 	AdviseNormal Advice = "normal"
 	// AdviseRandom turns the kernel's read-ahead off (MADV_RANDOM). Dispatch and recovery still
-	// read ahead.
+	// read ahead. Newer kernels also stop keeping the pages that are read often.
 	AdviseRandom Advice = "random"
 	// AdviseSequential makes every page fault read ahead, and lets the kernel evict pages soon after
 	// they were used (MADV_SEQUENTIAL).
@@ -348,8 +348,8 @@ type ColdRead string
 
 const (
 	// ColdDirect reads what is not in the page cache with O_DIRECT, so that old data cannot evict
-	// recent data. The store writes new data back continuously, and tells the kernel to evict the
-	// log beyond Options.ColdAfterBytes first (MADV_COLD). Consumers of uncached records share a
+	// recent data. The store writes new data back continuously, except on overlayfs. It marks the
+	// log beyond Options.ColdAfterBytes as cold (MADV_COLD). Consumers of uncached records share a
 	// cache of up to that size, between 4 and 512 MiB. If the file system has no direct I/O, the
 	// store logs a warning and loads records into the page cache with a system call
 	// (MADV_POPULATE_READ).

@@ -99,7 +99,7 @@ func (o Options) logOptions(optionalCalls *segment.OptionalCalls, reaper *segmen
 //
 // Incremental allocation reserves disk blocks shortly before they are written. That wastes little
 // space, and makes memory faults on a full disk rare. AdviseRandom turns read-ahead off while a file
-// is being written, so the writer never waits for it.
+// is being written, so the writer never waits for it. It can also get the file evicted earlier.
 func (o Options) derivedFileOptions(optionalCalls *segment.OptionalCalls, reaper *segment.Reaper) segment.Options {
 	return segment.Options{
 		Allocate:          segment.Incremental,

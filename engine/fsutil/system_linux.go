@@ -200,7 +200,7 @@ func OpenUncached(path string) (f *os.File, direct bool, err error) {
 
 // WriteBack writes the dirty pages of [off, off+n) of a file to the disk and waits for the writes,
 // which does not make them durable. It uses its own descriptor, so that a write error is still
-// reported to the file's other descriptors.
+// reported to the file's other descriptors. On overlayfs it does nothing.
 func WriteBack(path string, off, n int64) error {
 	file, err := OpenFile(path, os.O_RDONLY)
 	if err != nil {

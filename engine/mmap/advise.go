@@ -15,7 +15,8 @@ type Advice string
 const (
 	// Normal selects the kernel's default read-ahead.
 	Normal Advice = "normal"
-	// Random disables read-ahead.
+	// Random disables read-ahead. Newer kernels also ignore accesses to such a mapping when they
+	// choose what to evict.
 	Random Advice = "random"
 	// Sequential makes every page fault read ahead, and lets the kernel evict pages soon after use.
 	Sequential Advice = "sequential"
@@ -24,7 +25,8 @@ const (
 	// DontNeed removes the pages from this mapping's page tables, so the next access faults them in
 	// again. It affects only pages that lie entirely within the range.
 	DontNeed Advice = "dontneed"
-	// Cold makes the kernel evict the mapped pages of the range first when it needs memory. It needs
+	// Cold moves the mapped pages of the range to the kernel's inactive list, from which it evicts.
+	// Without the multi-generational LRU, pages that are there already keep their place. It needs
 	// Linux 5.4.
 	Cold Advice = "cold"
 	// HugePage asks the kernel to back the range with huge pages if the file system supports them.

@@ -81,6 +81,7 @@ type Region interface {
 
 	// StartWriteback starts writing the dirty pages of [off,off+n) to storage and does not wait for
 	// them (sync_file_range). It makes nothing durable, and leaves any error for Sync to report.
+	// On overlayfs it succeeds, but does nothing.
 	StartWriteback(off, n int64) error
 
 	// Resident reports whether all pages of [off,off+n) are in memory (mincore).

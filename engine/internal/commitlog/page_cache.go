@@ -29,7 +29,7 @@ type rangeCall struct {
 // A PageCache is the background service that makes it cheap for the kernel to reclaim the log's
 // pages. It keeps them clean, and says which are old. The kernel decides what stays cached.
 //
-//	  old: evicted first  │           recent: evicted last            │
+//	         old          │                  recent                   │
 //	──────────────────────┼───────────────────┬───────────────┬───────┼──► log
 //	                 advised cold          flushed       written back  appended
 //	                      │◄────────────── ColdAfterBytes ───────────►│

@@ -8,8 +8,8 @@ const strideBytes = segment.StrideBytes
 // watchPageCache starts the writeback of new items, so that the kernel can evict them, and notes
 // what it has evicted.
 //
-// No part of the index is marked as cold. The kernel thus keeps it in preference to the old part of
-// the log, which saves more disk reads: a lookup may search every index file to find one record.
+// No part of the index is marked as cold, because a lookup may search every index file to find one
+// record.
 func (s *Set) watchPageCache() {
 	for _, f := range s.Files() {
 		f.startWriteback()

@@ -41,8 +41,9 @@ func (f *File) endWriteAdvice() {
 }
 
 // DisableReadAhead turns off the kernel's read-ahead, for a file that should stay out of the page
-// cache. With read-ahead, one page fault could lead to much of the file being cached again. It does
-// nothing while the file is still being written, or if it has already turned read-ahead off.
+// cache. With read-ahead, one page fault could lead to much of the file being cached again. Pages
+// in use may then be evicted too; see mmap.Random. It does nothing while the file is still being
+// written, or if it has already turned read-ahead off.
 func (f *File) DisableReadAhead() {
 	if f.noReadAhead.Load() || f.hasWriteAdvice.Load() || !f.Full() {
 		return

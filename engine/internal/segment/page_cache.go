@@ -38,14 +38,14 @@ func (f *File) SkipEvicted(pos, end int64) int64 {
 	return pos
 }
 
-// MarkCold tells the kernel to evict the pages of [pos, pos+n) before others, once it needs memory.
-// It affects only pages that have been accessed through the mapping. The others are evicted first
-// anyway.
+// MarkCold tells the kernel that the pages of [pos, pos+n) are no longer in active use. That does
+// not put them before other inactive pages; see mmap.Cold.
 func (f *File) MarkCold(pos, n int64) error {
 	return f.whileMapped(func() error { return f.region.Advise(pos, n, mmap.Cold) })
 }
 
-// StartWriteback starts writing [pos, pos+n) to the disk without waiting for it.
+// StartWriteback starts writing [pos, pos+n) to the disk without waiting for it. On overlayfs it
+// does nothing.
 func (f *File) StartWriteback(pos, n int64) error {
 	startWriteback := func(*os.File) error { return f.region.StartWriteback(pos, n) }
 	return f.whileMapped(func() error { return f.withDescriptor(startWriteback) })
@@ -53,7 +53,8 @@ func (f *File) StartWriteback(pos, n int64) error {
 
 // WriteProtect makes the next write to each page of [pos, pos+n) take a page fault. Writeback
 // otherwise does that itself, but interrupts the other CPUs once per page to flush their TLBs. Here,
-// one flush covers the range. It fails for locked pages.
+// one flush covers the range. It fails for locked pages. Before Linux 5.14, it also fails to map the
+// pages again, so that the next read faults too.
 func (f *File) WriteProtect(pos, n int64) error {
 	return f.whileMapped(func() error {
 		// This only clears the page table entries. The pages stay cached and dirty.
