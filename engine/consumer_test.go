@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"commitlab/engine"
+	"commitlab/engine/message"
 )
 
 var consumers = map[string]consumer{"Follow": consumeAll, "Get": consumePaid}
@@ -28,13 +29,32 @@ func openAt(t *testing.T, dir string) *engine.Store {
 	return store
 }
 
+// savedIn returns the position that is kept in *saved.
+func savedIn(store *engine.Store, saved *int64) *position {
+	return &position{store: store, next: *saved, write: func(next int64) error { *saved = next; return nil }}
+}
+
+// expire makes retention delete all messages that have been put so far.
+func expire(t *testing.T, store *engine.Store) {
+	t.Helper()
+	var last engine.PutResult
+	for range 2 { // they do not fit in one file
+		var err error
+		last, err = store.Put(&message.Message{Topic: "filler", Body: make([]byte, 600<<10)})
+		check(err)
+	}
+	check(errors.Join(store.Flush(), store.Wait(t.Context(), "filler", 0, last.QueueOffset)))
+	for start := int64(0); start < last.PhysicalOffset; {
+		var err error
+		start, err = store.DeleteOldest(last.PhysicalOffset)
+		check(err)
+	}
+}
+
 // receive resumes a consumer, calls produce, and returns the bodies up to last.
 func receive(t *testing.T, consume consumer, store *engine.Store, saved *int64, last string, produce func()) (bodies []string) {
 	t.Helper()
-	p, err := resume(store, *saved, func(next int64) error { *saved = next; return nil })
-	if err != nil {
-		t.Fatal(err)
-	}
+	p := savedIn(store, saved)
 	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 	defer stop()
 	done := make(chan error)
@@ -58,14 +78,16 @@ func TestConsumers_GetEachMessageOnceAcrossRestartsAndDeletions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var saved int64
 			dir := t.TempDir()
-			for round, event := range []string{"start", "restart", "deletion", "restart", "new offsets"} {
-				if event == "new offsets" { // as after the log of a deleted topic has expired
-					dir = t.TempDir()
-				}
+			for round, event := range []string{"start", "restart", "deletion", "restart", "deletion and expiry"} {
 				store := openAt(t, dir)
-				if event == "deletion" {
+				if strings.HasPrefix(event, "deletion") {
 					putOrder(store, "paid", "deleted")
 					check(store.DeleteTopic("orders"))
+				}
+				if event == "deletion and expiry" {
+					expire(t, store)
+					check(store.Close())
+					store = openAt(t, dir)
 				}
 				var want []string
 				for i := range 50 {
@@ -82,6 +104,54 @@ func TestConsumers_GetEachMessageOnceAcrossRestartsAndDeletions(t *testing.T) {
 				check(store.Close())
 			}
 		})
+	}
+}
+
+// stopsWith runs a consumer that must stop before it handles a message, and returns its error.
+func stopsWith(t *testing.T, consume consumer, store *engine.Store, saved *int64) error {
+	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
+	defer stop()
+	return consume(ctx, savedIn(store, saved), func(m engine.StoredMessage) error {
+		return fmt.Errorf("handled message %d", m.QueueOffset)
+	})
+}
+
+// apache/pulsar#6847: retention overtook a consumer, which was not told.
+func TestConsumers_AreToldOfMissedMessagesAndCanSkipThem(t *testing.T) {
+	for name, consume := range consumers {
+		store := openAt(t, t.TempDir())
+		for range 15 {
+			putOrder(store, "paid", "expired")
+		}
+		expire(t, store)
+		putOrder(store, "paid", "kept")
+		saved := int64(3)
+		err := stopsWith(t, consume, store, &saved)
+		missed, ok := errors.AsType[*engine.MissedError](err)
+		if !ok || missed.Count != 12 || saved != 3 {
+			t.Fatalf("%s: got %v and the saved offset %d, want 12 missed messages and 3", name, err, saved)
+		}
+		for _, saved := range []int64{missed.Next, 0} {
+			if got := receive(t, consume, store, &saved, "kept", func() {}); len(got) != 1 {
+				t.Errorf("%s: got %q", name, got)
+			}
+		}
+	}
+}
+
+// nats-io/nats-server#6124: a consumer's position was reset because its stream was behind it.
+func TestConsumers_KeepAPositionPastTheEnd(t *testing.T) {
+	for name, consume := range consumers {
+		for _, messages := range []int{0, 50} { // an empty mount point, and an old backup
+			store := openAt(t, t.TempDir())
+			for range messages {
+				putOrder(store, "paid", "")
+			}
+			saved := int64(60)
+			if err := stopsWith(t, consume, store, &saved); !errors.Is(err, engine.ErrInvalidArgument) || saved != 60 {
+				t.Errorf("%s, %d messages: got %v and the saved offset %d", name, messages, err, saved)
+			}
+		}
 	}
 }
 

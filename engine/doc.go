@@ -10,7 +10,7 @@
 //	if err != nil { ... }
 //
 //	for m, err := range store.Follow(ctx, "orders", 0, 0) { // queue 0, from offset 0
-//		if err != nil { ... } // ctx is done, or the store was closed
+//		if err != nil { ... } // for example, ctx is done
 //		fmt.Printf("%d: %s\n", m.QueueOffset, m.Body)
 //	}
 //
@@ -23,8 +23,10 @@
 //
 // # Guarantees
 //
-//   - A read passes over a message only if it was deleted or lies in a range that Open has skipped.
-//     Otherwise it returns a [CorruptionError]. Bodies are checked against their CRC, except for
+//   - A consumer gets a [MissedError] in place of messages that have expired or lie in a range that
+//     Open has skipped. In place of any other missing or invalid message, unless its topic was
+//     deleted, a read returns a [CorruptionError].
+//     Bodies are checked against their CRC, except for
 //     recent ones that this process has written.
 //   - Until Close, the store uses only the directory that it locked, whatever happens to its path or
 //     to the working directory. No other store can open that directory.

@@ -112,8 +112,8 @@ type UnsupportedError = storedir.UnsupportedError
 //
 // Queue entries and index items have no checksum. If one points to a wrong place in the log, the
 // error may report that place. Package audit finds the cause, and [Repair] rebuilds the
-// queues and the index. To make all readers skip the corrupt parts of the log, open the store once
-// with [CorruptionSkip] and [RecoverFirst].
+// queues and the index. To give up the corrupt parts of the log, open the store once with
+// [CorruptionSkip] and [RecoverFirst]. A consumer then gets a [MissedError] in their place.
 type CorruptionError = commitlog.CorruptionError
 
 // isCorruption reports whether err is or wraps a *CorruptionError.

@@ -13,18 +13,9 @@ import (
 // A position is a consumer's place in a queue.
 type position struct {
 	store   *engine.Store
-	next    int64             // the queue offset of the first unhandled message
+	next    int64             // the queue offset of the first unhandled message; 0 at first
 	write   func(int64) error // replaces the saved offset atomically, as in a database
 	savedAt time.Time
-}
-
-// resume checks the saved offset, which is 0 at first. Call it after every Open, before any put.
-func resume(store *engine.Store, saved int64, write func(int64) error) (*position, error) {
-	if _, end := store.QueueBounds("orders", 0); saved > end {
-		saved = 0 // the topic was deleted, so all of its messages will be new
-	}
-	p := &position{store: store, next: saved, write: write}
-	return p, p.save()
 }
 
 // advance moves past a handled message. It saves only once a second, because a flush is slow.
@@ -66,9 +57,6 @@ func consumePaid(ctx context.Context, p *position, handle func(engine.StoredMess
 	paid := engine.Tags("paid")
 	var batch engine.GetResult
 	for {
-		if err := p.store.Wait(ctx, "orders", 0, p.next); err != nil {
-			return err
-		}
 		if err := p.store.Get(&batch, "orders", 0, p.next, 32, paid); err != nil {
 			return err
 		}
@@ -83,6 +71,9 @@ func consumePaid(ctx context.Context, p *position, handle func(engine.StoredMess
 			p.next = m.QueueOffset + 1
 		}
 		if err := p.advance(batch.Next); err != nil { // also past the messages with other tags
+			return err
+		}
+		if err := p.store.Wait(ctx, "orders", 0, p.next); err != nil {
 			return err
 		}
 	}
@@ -101,11 +92,10 @@ type consumer func(context.Context, *position, func(engine.StoredMessage) error)
 
 // runUntil runs a consumer until it has printed the message with the body last. It updates *saved.
 func runUntil(last string, consume consumer, store *engine.Store, saved *int64) {
-	p, err := resume(store, *saved, func(next int64) error { *saved = next; return nil })
-	check(err)
+	p := &position{store: store, next: *saved, write: func(next int64) error { *saved = next; return nil }}
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
-	err = consume(ctx, p, func(m engine.StoredMessage) error {
+	err := consume(ctx, p, func(m engine.StoredMessage) error {
 		fmt.Printf("%d: %s\n", m.QueueOffset, m.Body)
 		if string(m.Body) == last {
 			stop()

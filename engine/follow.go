@@ -3,7 +3,6 @@ package engine
 import (
 	"context"
 	"errors"
-	"fmt"
 	"iter"
 )
 
@@ -11,8 +10,8 @@ import (
 // from. At the end of the queue it waits for the next message. The queue need not exist yet.
 //
 // The messages are copies that the caller may keep. Use [Store.Get] to read without copying or
-// with a filter. Messages that retention has already deleted are skipped, which shows as a gap in
-// QueueOffset. To resume later, pass the last QueueOffset plus 1.
+// with a filter. To start at the oldest message, pass 0. To resume later, pass the last QueueOffset
+// plus 1.
 //
 // If from is greater than the offset that Put would assign next, the error is [ErrInvalidArgument].
 // The offset then belongs to another store or to messages that were lost, and waiting for it would
@@ -23,8 +22,9 @@ import (
 // the end of the recovered queue. A flush is slow, so save about once a second, and not after each
 // message. README.md has a complete consumer.
 //
-// In place of a corrupt message, Follow yields a [*CorruptionError] and a message in which only
-// QueueOffset is set. Continue the loop to skip that message.
+// In place of messages that have expired or are lost, Follow yields a [*MissedError]. In place of a
+// corrupt message, it yields a [*CorruptionError]. Both come with a message in which only
+// QueueOffset is set, to that of the last affected message. Continue the loop to skip them.
 //
 // The iteration ends when the caller leaves the loop, or after it has yielded any other error of
 // Wait or Get. It checks before each message whether ctx is done or the store is closed. After the
@@ -34,7 +34,7 @@ import (
 // Any number of goroutines may follow the same queue.
 func (s *Store) Follow(ctx context.Context, topic string, queueID int32, from int64) iter.Seq2[StoredMessage, error] {
 	return func(yield func(StoredMessage, error) bool) {
-		if err := s.checkStartOffset(ctx, topic, queueID, from); err != nil {
+		if err := s.checkAssigned(ctx, topic, queueID, from); err != nil {
 			yield(StoredMessage{}, err)
 			return
 		}
@@ -42,10 +42,10 @@ func (s *Store) Follow(ctx context.Context, topic string, queueID int32, from in
 		offset := from
 		for {
 			messages, next, err := s.awaitBatch(ctx, &result, topic, queueID, offset)
-			if isCorruption(err) {
-				var corrupt StoredMessage
-				corrupt.QueueOffset = next - 1 // next is just past the corrupt message
-				if !yield(corrupt, err) {
+			if _, missed := errors.AsType[*MissedError](err); missed || isCorruption(err) {
+				var last StoredMessage
+				last.QueueOffset = next - 1
+				if !yield(last, err) {
 					return
 				}
 			} else if err != nil {
@@ -65,30 +65,6 @@ func (s *Store) Follow(ctx context.Context, topic string, queueID int32, from in
 	}
 }
 
-// checkStartOffset returns ErrInvalidArgument if offset is greater than the queue offset that Put
-// will assign next.
-func (s *Store) checkStartOffset(ctx context.Context, topic string, queueID int32, offset int64) error {
-	if s.reader.IsClosing() {
-		return nil // Follow's call of Wait reports ErrClosing
-	}
-	if offset <= 0 { // never past the end, even of a queue that does not exist
-		return nil
-	}
-	if q := s.queues.Get(topic, queueID); q != nil && offset <= q.Max() {
-		return nil
-	}
-	// The queue may lag behind the log, so ask the log. That takes the append lock.
-	next, err := s.log.NextQueueOffsetContext(ctx, topic, queueID)
-	if err != nil {
-		return err
-	}
-	if offset > next {
-		return fmt.Errorf("follow queue %s/%d: %w: offset %d is past the end of the queue, whose next message will have offset %d",
-			topic, queueID, ErrInvalidArgument, offset, next)
-	}
-	return nil
-}
-
 // awaitBatch waits until the queue has a message at offset. It returns copies of the messages from
 // there on, and the offset at which to continue. The batch is empty if the messages have been
 // deleted. r is only a buffer that successive calls reuse.
@@ -100,13 +76,11 @@ func (s *Store) awaitBatch(
 	}
 	largestBatch := s.readLimits.cached.messages
 	if err := s.Get(r, topic, queueID, offset, largestBatch, nil); err != nil {
-		return nil, r.Next, err // after corruption, the caller can continue at r.Next
+		return nil, r.Next, err // after corruption or missed messages, the caller can continue at r.Next
 	}
 	messages, err = r.CopyAndRelease()
 	if errors.Is(err, ErrRevoked) {
-		return nil, offset, nil // the file was deleted, and the next Get skips it
+		return nil, offset, nil // the file was deleted, and the next Get reports it
 	}
-	// While the topic is being deleted, Get can set r.Next to 0. Never move backward.
-	next = max(offset, r.Next)
-	return messages, next, err
+	return messages, r.Next, err
 }

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
@@ -16,20 +17,19 @@ type GetStatus string
 // The values of GetStatus, in the order in which Get checks for them. Only Found comes with
 // messages. In every case GetResult.Next is the offset at which to continue.
 const (
-	// NoMessageInQueue means that the queue does not exist or has never had a message. Next is 0, or
-	// the offset at which the queue continues if its topic was deleted.
+	// NoMessageInQueue means that the queue does not exist or has never had a message.
 	NoMessageInQueue GetStatus = "NO_MESSAGE_IN_QUEUE"
 	// OffsetTooSmall means that the message at the offset has been deleted.
 	OffsetTooSmall GetStatus = "OFFSET_TOO_SMALL"
 	// OffsetOverflowOne means that the offset is the end of the queue: the reader has caught up.
 	OffsetOverflowOne GetStatus = "OFFSET_OVERFLOW_ONE"
-	// OffsetOverflowBadly means that the offset is past the end of the queue.
+	// OffsetOverflowBadly means that the offset is past the last dispatched message.
 	OffsetOverflowBadly GetStatus = "OFFSET_OVERFLOW_BADLY"
 	// OffsetFoundNull means that the queue entries at the offset were deleted during the call.
 	OffsetFoundNull GetStatus = "OFFSET_FOUND_NULL"
 	// NoMatchedMessage means that the filter rejected all the messages that Get examined.
 	NoMatchedMessage GetStatus = "NO_MATCHED_MESSAGE"
-	// MessageWasRemoving means that the queue entries exist, but their messages have been deleted.
+	// MessageWasRemoving means that the queue entries exist, but their messages are gone.
 	MessageWasRemoving GetStatus = "MESSAGE_WAS_REMOVING"
 	// Found means that the result has at least one message.
 	Found GetStatus = "FOUND"
@@ -76,8 +76,8 @@ var defaultReadLimits = readLimits{
 
 // Get reads up to limit messages from a queue, starting at a queue offset, and stores them in r. It
 // does not wait for new messages; use [Store.Wait] for that, or [Store.Follow] for both. A nil
-// filter accepts every message. An unknown queue or an offset outside the queue is not an error: r
-// has no messages, and r.Status gives the reason. README.md has a complete consumer.
+// filter accepts every message. The queue need not exist yet, and offset 0 means its oldest
+// message. If r has no messages, r.Status gives the reason. README.md has a complete consumer.
 //
 // Get first releases the previous contents of r. The caller must release r after the last use; see
 // [Result] for how long the messages' bytes are valid.
@@ -85,8 +85,15 @@ var defaultReadLimits = readLimits{
 // Whatever the limit, one call returns at most 32 messages and 256 KiB, or 8 messages and 64 KiB if
 // they are probably not in memory. It may return fewer old messages, to keep consumers that catch
 // up together in the log. The first message is returned even if it is larger. Continue at r.Next,
-// which is past all messages that were returned, filtered out, deleted or in a range that Open has
-// skipped. A reader that does so always makes progress and misses no other message.
+// which is past all messages that were returned or filtered out. A reader that does so always makes
+// progress and misses no message without an error.
+//
+// Get returns an error if the offset is no valid place to continue. r.Status, r.Next, r.Min and
+// r.Max are then still set, as in RocketMQ:
+//
+//   - After a [*MissedError], r.Next is past the messages that are gone. Continue there to skip them.
+//   - [ErrInvalidArgument] means that the offset is greater than the one that Put would assign next;
+//     see [Store.Follow]. r.Next is the end of the queue.
 //
 // If a message is corrupt or cannot be read, the result ends before it. If it is the first message,
 // Get returns an error:
@@ -114,6 +121,7 @@ func (s *Store) Get(r *GetResult, topic string, queueID int32, offset int64, lim
 	if q != nil {
 		r.Min, r.Max = q.Min(), q.Max()
 	}
+	var err error
 	switch {
 	case r.Max == 0: // the queue does not exist, or has never had a message
 		r.Status, r.Next = NoMessageInQueue, s.dispatch.DeletedBefore(topic, queueID)
@@ -129,7 +137,19 @@ func (s *Store) Get(r *GetResult, topic string, queueID int32, offset int64, lim
 		if topic == message.ScheduleTopic { // no other queue has entries for a deleted topic
 			req.deleted = s.dispatch.Deleted()
 		}
-		return s.readQueue(r, &req)
+		err = s.readQueue(r, &req)
+	}
+	if err != nil {
+		return err
+	}
+	switch r.Status {
+	case OffsetTooSmall, OffsetFoundNull, MessageWasRemoving:
+		return s.checkMissed(topic, queueID, offset, r.Next)
+	case NoMessageInQueue, OffsetOverflowBadly:
+		if err := s.checkAssigned(context.Background(), topic, queueID, offset); err != nil {
+			return err
+		}
+		r.Next = max(r.Next, offset) // the queue only lags behind the log
 	}
 	return nil
 }
@@ -231,13 +251,10 @@ func (s *Store) readMessages(r *GetResult, req *getRequest, entries *consumequeu
 }
 
 // addMessages adds the message of each entry to r, and advances r.Next. It stops at a read limit, a
-// lost queue entry or a failed read.
-//
-// It skips deleted messages, messages that the filter rejects, and placeholders. A placeholder is
-// an entry whose message was not in the log when the queue was rebuilt.
+// lost queue entry, a failed read or a message that is gone. It skips the messages that the filter
+// rejects.
 func (s *Store) addMessages(r *GetResult, req *getRequest, entries *consumequeue.Entries, source *recordSource) error {
 	q := req.queue.Queue
-	var placeholdersEnd int64 // queue offset before which placeholders have been checked
 	for i := range entries.Len() {
 		offset := req.startOffset + int64(i)
 		r.Next = offset // before the entry is read, which may fault
@@ -249,16 +266,16 @@ func (s *Store) addMessages(r *GetResult, req *getRequest, entries *consumequeue
 		if q.IsEntryLost(entries, offset, entry) {
 			return s.endAtMissingEntry(r, req.queue)
 		}
-		isPlaceholder := entry.IsPrefill()
-		if isPlaceholder && offset >= placeholdersEnd {
-			// A series of placeholders starts here. Check once that it hides no corruption.
+		if entry.IsPrefill() { // the message was not in the log when the queue was rebuilt
 			end, err := s.reader.SkipPlaceholders(req.queue, offset)
 			if err != nil {
 				return s.endAtFailedRead(r, req, end, err)
 			}
-			placeholdersEnd = end
+			s.endAtGap(r, req, end)
+			return nil
 		}
-		if isPlaceholder || rejectsEntry(req.filter, q, entry.TagsCode) {
+		// The entries of a deleted queue file read as zeros, which a filter must not reject.
+		if entry.Valid() && rejectsEntry(req.filter, q, entry.TagsCode) {
 			continue
 		}
 
@@ -269,9 +286,8 @@ func (s *Store) addMessages(r *GetResult, req *getRequest, entries *consumequeue
 			r.Bytes += int64(entry.Size)
 		case err == nil: // the filter has rejected the record
 		case wasDeleted(entry, err) && !s.reader.IsClosing():
-			if len(r.Messages) == 0 {
-				r.Status = MessageWasRemoving
-			}
+			s.endAtGap(r, req, offset+1)
+			return nil
 		default:
 			return s.endAtFailedRead(r, req, offset+1, err)
 		}

@@ -192,7 +192,8 @@ func (d *dumper) writeReadsAtEnds(q engine.QueueName, first, next int64) error {
 			continue
 		}
 		err := d.store.Get(&got, q.Topic, q.ID, at, 1, nil)
-		if err != nil {
+		// RocketMQ reports an offset outside the queue only by its status.
+		if outside := got.Status == engine.OffsetTooSmall || got.Status == engine.OffsetOverflowBadly; err != nil && !outside {
 			return err
 		}
 		d.write(getLine{queueHeader: headerOf("get", q), QueueOffset: at, Status: string(got.Status), Next: got.Next})

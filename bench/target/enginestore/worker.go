@@ -42,6 +42,9 @@ func (w *worker) handle(request, reply *target.Frame) (err error) {
 	case target.OpGet:
 		filter := w.filter(request.Payload)
 		err = w.engine.Get(&w.getResult, topic, queueID, request.Offset, int(request.Count), filter)
+		if _, missed := errors.AsType[*engine.MissedError](err); missed {
+			err = nil // the generator sees the gap in reply.Offset
+		}
 		reply.Offset = w.getResult.Next
 		moveRecords(reply, &w.getResult.Result)
 	case target.OpQuery:

@@ -381,7 +381,7 @@ func TestDispatch_StopsAtACorruptRecord(t *testing.T) {
 	}
 }
 
-// A placeholder is passed over only if a skipped range explains it.
+// A placeholder is corruption unless a skipped range explains it.
 func TestGet_ReportsAMessageThatTheLogDoesNotHave(t *testing.T) {
 	t.Parallel()
 	u := newOldStore(t, Options{OnCorruption: CorruptionSkip, RecoverFrom: RecoverFirst}, 10)
@@ -395,8 +395,8 @@ func TestGet_ReportsAMessageThatTheLogDoesNotHave(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Fatalf("skipped %v, want %v", got, want)
 	}
-	if _, got := get(t, s, "t", 0, 1, 1, nil); !slices.Equal(got, []int64{2}) {
-		t.Errorf("got the messages %v, want 2", got)
+	if r, err := tryGet(s, "t", 0, 1, 1, nil); missedBy(err) != 1 || r.Next != 2 {
+		t.Errorf("got the next offset %d and %v, want 2 and one missed message", r.Next, err)
 	}
 	u.checkGet(t, s, 2, []int64{5})
 }

@@ -242,7 +242,7 @@ func checkSkipped(t testing.TB, s *Store, all []stored, lost []int) {
 		var got []int64
 		first, next := s.QueueBounds(q.topic, q.id)
 		for offset, calls := first, 0; offset < next; calls++ {
-			r, err := tryGet(s, q.topic, q.id, offset, 100, nil)
+			r, err := getPastGaps(s, q.topic, q.id, offset, 100)
 			if err != nil || r.Next <= offset || calls > 100 {
 				t.Fatalf("get from %v at %d: %v, next %d, %v", q, offset, r.Status, r.Next, err)
 			}

@@ -61,8 +61,8 @@ func bodies(t testing.TB, s *Store, topic string, id int32) (all []string) {
 	t.Helper()
 	first, next := s.QueueBounds(topic, id)
 	for at := first; at < next; {
-		r, err := tryGet(s, topic, id, at, 32, nil)
-		if err != nil || r.Status != Found {
+		r, err := getPastGaps(s, topic, id, at, 32)
+		if err != nil || r.Status != Found && len(s.Snapshot().Recovery.Skipped) == 0 {
 			t.Fatalf("get %s/%d at %d: %v, %v", topic, id, at, r.Status, err)
 		}
 		for i := range r.Messages {

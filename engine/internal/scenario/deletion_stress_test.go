@@ -188,7 +188,7 @@ func (c *churn) read(seed uint64) {
 		if next == first {
 			continue
 		}
-		r, err := tryGet(c.s, topic, id, first+rng.Int64N(next-first), 4, nil)
+		r, err := getPastGaps(c.s, topic, id, first+rng.Int64N(next-first), 4)
 		if err != nil {
 			c.t.Errorf("get: %v", err)
 			return

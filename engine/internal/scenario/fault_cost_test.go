@@ -15,8 +15,8 @@ func TestGet_ReadsRecordsTogetherDespiteASkippedRange(t *testing.T) {
 	u.overwriteLog(t, u.all[2].offset+inBodyAt, []byte{0})
 	counted := new(reading)
 	u.o = withMapper(u.o, counted)
-	if _, got := get(t, u.open(t), "t", 0, 0, 4, nil); !slices.Equal(got, []int64{0, 1, 3}) {
-		t.Errorf("got the messages %v, want all but the skipped one", got)
+	if _, got := get(t, u.open(t), "t", 0, 0, 4, nil); !slices.Equal(got, []int64{0, 1}) {
+		t.Errorf("got the messages %v, want those before the skipped one", got)
 	}
 	if gathers, single := counted.gathers.Load(), counted.direct.Load(); gathers == 0 || single > 0 {
 		t.Errorf("%d gathered and %d single reads, want only gathered ones", gathers, single)

@@ -4,11 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
 
 	. "commitlab/engine"
+	"commitlab/engine/internal/storedir"
 )
 
 // followFor calls Follow in a goroutine. Once that is blocked, it returns a channel that receives
@@ -68,7 +72,7 @@ func TestFollow_YieldsEveryMessageOnceAndInOrder(t *testing.T) {
 	}
 }
 
-func TestFollow_SkipsDeletedMessages(t *testing.T) {
+func TestFollow_StartsAtTheOldestMessageFromOffset0(t *testing.T) {
 	t.Parallel()
 	s, _ := storeForRetention(t, Options{}, 4)
 	put(t, s, newMessage("t", 0, "last")) // so that the queue is not empty
@@ -80,6 +84,146 @@ func TestFollow_SkipsDeletedMessages(t *testing.T) {
 			t.Errorf("got queue offset %d, %v; the queue starts at %d", m.QueueOffset, err, first)
 		}
 		break
+	}
+}
+
+// followTo returns what Follow yields for the topic "t" up to a queue offset: the first and last
+// offset of each series of messages, and the count of each MissedError. It calls during after the
+// first result.
+func followTo(t *testing.T, s *Store, from, last int64, during func()) string {
+	t.Helper()
+	var events []string
+	seriesStart := int64(-1)
+	for m, err := range s.Follow(t.Context(), "t", 0, from) {
+		if missedBy(err) > 0 {
+			events, seriesStart = append(events, fmt.Sprint("missed ", missedBy(err))), -1
+		} else if noErrors(t, err); seriesStart < 0 {
+			events, seriesStart = append(events, fmt.Sprint(m.QueueOffset)), m.QueueOffset
+		} else {
+			events[len(events)-1] = fmt.Sprint(seriesStart, "-", m.QueueOffset)
+		}
+		if m.QueueOffset >= last {
+			break
+		}
+		if during != nil {
+			during()
+			during = nil
+		}
+	}
+	return strings.Join(events, ", ")
+}
+
+func TestFollow_TellsAConsumerThatStartedAt0AndIsOvertaken(t *testing.T) {
+	t.Parallel()
+	s := openStore(t, scratch(t), small(Options{}))
+	putMany(t, s, "t", 50)
+	got := followTo(t, s, 0, 59, func() { // Follow has copied the first 32 messages
+		expireAll(t, s)
+		putMany(t, s, "t", 10)
+	})
+	if want := "0-31, missed 18, 50-59"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+// Of the messages 0 to 129, the first 100 are deleted with their topic, and the next 20 expire.
+func TestFollow_CountsOnlyMessagesThatWereNotDeletedWithTheirTopic(t *testing.T) {
+	t.Parallel()
+	for name, reopen := range waysToReopen {
+		for _, expired := range []int{0, 20} {
+			t.Run(fmt.Sprint(name, " ", expired), func(t *testing.T) {
+				s := openStore(t, scratch(t), small(Options{}))
+				putMany(t, s, "t", 100)
+				noErrors(t, s.DeleteTopic("t"))
+				putMany(t, s, "t", expired)
+				expireAll(t, s)
+				s = reopen(t, s)
+				putMany(t, s, "t", 30-expired)
+				wants := map[int64]string{0: "100-129", 3: "100-129", 100: "100-129"}
+				if expired > 0 {
+					wants = map[int64]string{0: "120-129", 3: "missed 20, 120-129", 115: "missed 5, 120-129"}
+				}
+				for from, want := range wants {
+					if got := followTo(t, s, from, 129, nil); got != want {
+						t.Errorf("from %d: got %s, want %s", from, got, want)
+					}
+				}
+			})
+		}
+	}
+}
+
+// RocketMQ restarts a deleted topic at 0, so its new messages have the offsets of deleted ones.
+func TestFollow_CountsMissedMessagesAfterRocketMQHasRestartedTheQueue(t *testing.T) {
+	t.Parallel()
+	s := openStore(t, scratch(t), small(Options{}))
+	first := put(t, s, newMessage("other", 0, ""))
+	putMany(t, s, "t", 10)
+	noErrors(t, s.Close(), layoutOf(s).SaveDeletedTopics(storedir.DeletedTopics{
+		"t": {Before: int64(first.Size), Next: map[int32]int64{0: 100}},
+	}))
+	s = openStore(t, dirOf(s), s.Options())
+	expireAll(t, s)
+	putMany(t, s, "t", 1)
+	if got, want := followTo(t, s, 3, 10, nil), "missed 7, 10"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestFollow_ReportsASkippedRange(t *testing.T) {
+	t.Parallel()
+	for _, rebuilt := range []bool{false, true} {
+		u := newOldStore(t, Options{OnCorruption: CorruptionSkip, RecoverFrom: RecoverFirst}, 10)
+		for _, r := range u.all[4:7] {
+			u.overwriteLog(t, r.offset+inBodyAt, []byte{0})
+		}
+		if rebuilt { // the queue then has placeholders for the lost messages
+			noErrors(t, os.RemoveAll(storedir.Layout(u.dir).ConsumeQueueDir()))
+		}
+		if got, want := followTo(t, u.open(t), 0, 9, nil), "0-3, missed 3, 7-9"; got != want {
+			t.Errorf("rebuilt=%t: got %s, want %s", rebuilt, got, want)
+		}
+	}
+}
+
+// Whenever retention deletes a file, a reader sees each offset either as a message or in an error.
+func TestGet_AccountsForEveryMessageWhileFilesAreDeleted(t *testing.T) {
+	t.Parallel()
+	const total = 3000
+	s := openStore(t, scratch(t), small(Options{
+		MaxLogBytes: 2 * 16 << 10, DeleteFileInterval: time.Millisecond, CleanInterval: time.Millisecond,
+	}))
+	putMany(t, s, "t", 1)
+	var readers sync.WaitGroup
+	for i, filter := range []Filter{nil, Tags("paid"), nil, Tags("paid")} {
+		readers.Go(func() {
+			var r GetResult
+			defer r.Release()
+			for next := int64(1); next < total; next = r.Next {
+				err := errors.Join(s.Wait(t.Context(), "t", 0, next), s.Get(&r, "t", 0, next, 1+i, filter))
+				if seen := int64(len(r.Messages)) + missedBy(err); seen != r.Next-next || err != nil && seen == 0 {
+					t.Errorf("from %d to %d: %d messages, %s, %v", next, r.Next, len(r.Messages), r.Status, err)
+					return
+				}
+				time.Sleep(time.Duration(i) * 100 * time.Microsecond) // falls behind
+			}
+		})
+	}
+	putMany(t, s, "t", total-1)
+	readers.Wait()
+}
+
+// An offset that Put has assigned is valid, and its reader must not be sent back.
+func TestGet_KeepsAnOffsetThatIsNotDispatchedYet(t *testing.T) {
+	t.Parallel()
+	s := openStore(t, scratch(t), small(Options{SyncPath: SyncPwrite, CommitInterval: time.Hour, FlushInterval: time.Hour}))
+	for range 2 { // without a queue, and with one that lags
+		put(t, s, newMessage("t", 0, "body"))
+		offset := put(t, s, newMessage("t", 0, "body")).QueueOffset
+		if r, _ := get(t, s, "t", 0, offset, 1, nil); r.Next != offset {
+			t.Errorf("get at %d: %s, next offset %d", offset, r.Status, r.Next)
+		}
+		dispatched(t, s)
 	}
 }
 

@@ -281,7 +281,7 @@ func (u *fuzzRun) checkQueues(t *testing.T, s *Store) {
 	for _, q := range partsOf(s).Queues.All() {
 		steps, next := 0, q.Min()
 		for at := q.Min(); at < q.Max(); {
-			r, err := tryGet(s, q.Topic, q.ID, at, 7, nil)
+			r, err := getPastGaps(s, q.Topic, q.ID, at, 7)
 			if !u.tolerates(err) {
 				t.Fatalf("get %s/%d at %d: %v", q.Topic, q.ID, at, err)
 			}

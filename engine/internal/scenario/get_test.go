@@ -22,6 +22,23 @@ func tryGet(s *Store, topic string, id int32, offset int64, limit int, f Filter)
 	return r, err
 }
 
+// missedBy returns the number of messages that a MissedError reports, or 0 for any other error.
+func missedBy(err error) int64 {
+	if missed, ok := errors.AsType[*MissedError](err); ok {
+		return missed.Count
+	}
+	return 0
+}
+
+// getPastGaps is like tryGet, for a reader that skips the messages that are gone.
+func getPastGaps(s *Store, topic string, id int32, offset int64, limit int) (GetResult, error) {
+	r, err := tryGet(s, topic, id, offset, limit, nil)
+	if missedBy(err) > 0 {
+		err = nil
+	}
+	return r, err
+}
+
 // get calls Get and returns the result and the queue offsets of its messages.
 func get(t testing.TB, s *Store, topic string, id int32, offset int64, limit int, f Filter) (r GetResult, at []int64) {
 	t.Helper()
@@ -73,7 +90,15 @@ func TestGet_ReportsStatusAndNextOffset(t *testing.T) {
 		{"t", 1, 26, 10, OffsetOverflowBadly, 25, nil, 0, 25},
 		{"t", 1, math.MaxInt64, 10, OffsetOverflowBadly, 25, nil, 0, 25},
 	} {
-		r, at := get(t, s, c.topic, c.id, c.offset, c.limit, nil)
+		r, err := tryGet(s, c.topic, c.id, c.offset, c.limit, nil)
+		if pastTheEnd := c.offset > c.max; pastTheEnd != errors.Is(err, ErrInvalidArgument) || !pastTheEnd && err != nil {
+			t.Errorf("get %s/%d at %d: %v", c.topic, c.id, c.offset, err)
+		}
+		var at []int64
+		for i := range r.Messages {
+			at = append(at, r.Messages[i].QueueOffset)
+		}
+		r.Release()
 		rightOffsets := r.Next == c.next && r.Min == c.queueMin && r.Max == c.max
 		if r.Status != c.status || !rightOffsets || !slices.Equal(at, c.found) {
 			t.Errorf("get %s/%d at %d, at most %d: %v, next %d of [%d, %d), found %v; want %v, %d of [%d, %d), %v",
@@ -220,6 +245,9 @@ func TestGet_SkipsDeletedRecords(t *testing.T) {
 	o.OnCorruption = CorruptionSkip
 	s = openUnaudited(t, dirOf(s), o, "its log has a hole")
 	logged := w.count()
+	if r, err := tryGet(s, "t", 0, 1, 32, nil); missedBy(err) != 599 || r.Next != 600 {
+		t.Errorf("get at 1: next offset %d, %v; want one error for the whole range", r.Next, err)
+	}
 	var got []int64
 	calls, removed := 0, 0
 	for offset := int64(0); offset < 1000; calls++ {

@@ -3,6 +3,7 @@ package scenario
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -171,7 +172,7 @@ func (g *golden) checkQueues(t *testing.T, s *Store, rebuilt bool) {
 // RocketMQ 4 sends a reader that is far past the end back to offset 0 if that is the minimum,
 // whereas RocketMQ 5 sends it to the maximum. For a queue with no records left, RocketMQ reports
 // removed messages one by one (apache/rocketmq#8753), whereas this store reports that the offset is
-// too small.
+// too small. For an offset outside the queue, this store also returns an error.
 func (g *golden) checkGets(t *testing.T, s *Store) {
 	exceptions := make(map[string]int)
 	for _, want := range g.gets {
@@ -189,7 +190,9 @@ func (g *golden) checkGets(t *testing.T, s *Store) {
 			want.Min = want.Max
 		}
 		r, err := tryGet(s, want.Topic, want.QueueID, want.Offset, want.MaxNum, nil)
-		if err != nil {
+		missed := want.Status == string(OffsetTooSmall) && want.Offset > 0
+		pastTheEnd := want.Offset > want.Max
+		if missed != (missedBy(err) > 0) || pastTheEnd != errors.Is(err, ErrInvalidArgument) || err != nil && !missed && !pastTheEnd {
 			t.Fatalf("get %s: %v", name, err)
 		}
 		var offsets []int64

@@ -364,8 +364,8 @@ func (m *readModel) compareGet(rt *rapid.T, filter Filter, pass func(*entry) boo
 		}
 	}
 	r, err := tryGet(m.store, q.topic, q.id, offset, limit, filter)
-	if err != nil {
-		rt.Fatalf("get: %v", err)
+	if pastTheEnd := offset > next; pastTheEnd != errors.Is(err, ErrInvalidArgument) || !pastTheEnd && err != nil {
+		rt.Fatalf("get at %d of %d: %v", offset, next, err)
 	}
 	defer r.Release()
 	wrongOffsets := r.Next != goOn || r.Min != 0 || r.Max != next

@@ -283,7 +283,11 @@ func TestOnCorruption_SkipLosesOnlyTheCorruptRecord(t *testing.T) {
 					if got := hasRecordAt(s, r.offset); got == bad[i] {
 						t.Errorf("%s: record %d is present: %v", policy, i, got)
 					}
-					if _, at := get(t, s, "t", 0, int64(i), 1, nil); !bad[i] && !slices.Equal(at, []int64{int64(i)}) {
+					if bad[i] {
+						if _, err := tryGet(s, "t", 0, int64(i), 1, nil); i > 0 && missedBy(err) == 0 {
+							t.Errorf("%s: queue offset %d gives %v, want a MissedError", policy, i, err)
+						}
+					} else if _, at := get(t, s, "t", 0, int64(i), 1, nil); !slices.Equal(at, []int64{int64(i)}) {
 						t.Errorf("%s: queue offset %d gives %v", policy, i, at)
 					}
 					if found := queryAll(t, s, "t", fmt.Sprint("key", i)); len(found) != want {

@@ -2,6 +2,7 @@ package torture
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -98,7 +99,7 @@ func (r *run) checkExpiry(ctx context.Context, v *violations, options engine.Opt
 }
 
 // checkStoredOrExpired reads the queue position of an acknowledged put. The read must return the
-// message, or OffsetTooSmall if the message lies before the start of the log.
+// message, or report it as missed if it lies before the start of the log.
 func (c *checker) checkStoredOrExpired(ack put, at queuePosition, logStart int64) {
 	var got engine.GetResult
 	defer got.Release()
@@ -106,11 +107,12 @@ func (c *checker) checkStoredOrExpired(ack put, at queuePosition, logStart int64
 	c.counts.ByQueue++
 	var asExpected bool
 	if expired := ack.Offset < logStart; expired {
-		asExpected = got.Status == engine.OffsetTooSmall
+		_, told := errors.AsType[*engine.MissedError](err)
+		asExpected = got.Status == engine.OffsetTooSmall && (told || at.offset == 0 && err == nil)
 	} else {
-		asExpected = got.Status == engine.Found && got.Messages[0].PhysicalOffset == ack.Offset
+		asExpected = err == nil && got.Status == engine.Found && got.Messages[0].PhysicalOffset == ack.Offset
 	}
-	if err != nil || !asExpected {
+	if !asExpected {
 		c.failf("%v at log offset %d has offset %d of queue %v, but a read there returned status %v, offset range %d to %d, error %v; the log starts at %d",
 			ack.ID, ack.Offset, at.offset, at.queue, got.Status, got.Min, got.Max, err, logStart)
 	}

@@ -1,0 +1,82 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/message"
+)
+
+// A MissedError reports, as a pointer, that messages are gone before a consumer has read them.
+// Retention has deleted them, or they lie in a corrupt range that Open has skipped. [Store.Follow]
+// and [Store.Get] return it. The consumer can stop, or skip the messages and continue at Next.
+//
+// There is no such error for a read at offset 0, which means "from the oldest message", nor for
+// messages that were deleted with their topic.
+type MissedError struct {
+	Count int64 // number of messages that are gone, including any that a filter would have rejected
+	Next  int64 // queue offset after them
+}
+
+func (e *MissedError) Error() string {
+	return fmt.Sprintf("%d unread message(s) from queue offset %d on have expired or are lost; to skip them, continue at offset %d",
+		e.Count, e.Next-e.Count, e.Next)
+}
+
+// checkMissed returns a MissedError if the reader of a queue misses messages by moving from one
+// queue offset to another, past messages that are gone.
+func (s *Store) checkMissed(topic string, queueID int32, from, to int64) error {
+	missed := to - max(from, s.dispatch.DeletedBefore(topic, queueID))
+	if from <= 0 || missed <= 0 {
+		return nil
+	}
+	return fmt.Errorf("get from queue %s/%d: %w", topic, queueID, &MissedError{Count: missed, Next: to})
+}
+
+// checkAssigned returns ErrInvalidArgument if offset is greater than the queue offset that Put will
+// assign next.
+func (s *Store) checkAssigned(ctx context.Context, topic string, queueID int32, offset int64) error {
+	if offset <= s.dispatch.DeletedBefore(topic, queueID) { // which is 0 unless the topic was deleted
+		return nil
+	}
+	if q := s.queues.Get(topic, queueID); q != nil && offset <= q.Max() {
+		return nil
+	}
+	// The queue may lag behind the log, so ask the log. That takes the append lock.
+	next, err := s.log.NextQueueOffsetContext(ctx, topic, queueID)
+	if err == nil && offset > next {
+		err = fmt.Errorf("%w: offset %d is past the end of the queue, whose next message will have offset %d",
+			ErrInvalidArgument, offset, next)
+	}
+	if err != nil {
+		return fmt.Errorf("read queue %s/%d: %w", topic, queueID, s.reader.OrClosing(err))
+	}
+	return nil
+}
+
+// endAtGap ends a Get because the messages from r.Next up to at least the queue offset end are
+// gone. If they are the first of the Get, it moves r.Next past them and past the adjoining ones.
+// Otherwise it leaves them to the next Get, so that a result has either messages or a gap.
+func (s *Store) endAtGap(r *GetResult, req *getRequest, end int64) {
+	if r.Next > req.startOffset || s.skipDeleted(r, req.queue.Queue) {
+		return
+	}
+	for s.isGone(req.queue, end) {
+		end++
+	}
+	r.Status, r.Next = MessageWasRemoving, end
+}
+
+// isGone reports whether a queue has an entry at an offset whose record was deleted or skipped.
+func (s *Store) isGone(q consumequeue.NamedQueue, offset int64) bool {
+	entry, ok := q.Read(offset)
+	if !ok || s.reader.IsSkipped(entry.PhysicalOffset) {
+		return ok
+	}
+	var rec message.Record
+	view, err := s.reader.ReadQueued(&rec, q, offset, entry.PhysicalOffset, entry.Size)
+	view.Release()
+	return errors.Is(err, ErrNotFound)
+}
