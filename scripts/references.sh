@@ -84,14 +84,17 @@ measure() {
   local out=(--out "results/$1") half=(--workload scripts/half.yaml)
   local fits=(--workload scripts/fits.yaml --pressure stale-cache)
   local sparse=(--workload scripts/sparse-queues.yaml --blocks 6)
+  local techniques=(loadgen study techniques --workload production --log-size 3GiB --memory 2GiB --duration 20s --blocks 9)
   local production=(loadgen study production "${out[@]}") ablation=(loadgen study scripts/ablation.yaml "${out[@]}")
   case $1 in
     stores-*) "${production[@]}" "${half[@]}" --config "plain,file,rocketmq,$previous,tuned" --disk "${disks[${1#*-}]}" ;;
     ablation-ext4) "${ablation[@]}" --disk $ext4 ;;
     ablation-xfs) "${ablation[@]}" --config tuned,no-prefaulting,no-direct-io --disk "${disks[xfs]}" ;;
-    techniques) loadgen study techniques --config plain,mlock,warm-up,willneed,random,locked --disk $ext4 "${out[@]}" ;;
+    techniques)
+      "${techniques[@]}" --config plain,mlock,warm-up,prefault,willneed,sequential,random,hugepage,locked \
+        --file-size 128MiB --disk $ext4 "${out[@]}" ;;
     mlock) "${production[@]}" --config plain,locked --blocks 6 --memory 8GiB --log-size 10GiB --duration 100s --disk $ext4 ;;
-    mlock-16mib) loadgen study techniques --config plain,locked --file-size 16MiB --disk $ext4 "${out[@]}" ;;
+    mlock-16mib) "${techniques[@]}" --config plain,locked --file-size 16MiB --disk $ext4 "${out[@]}" ;;
     production) "${production[@]}" --blocks 6 --disk $ext4 ;;
     discard) on_ext4 discard measure_discard ;;
     own-disk) "${production[@]}" --config plain,tuned --blocks 6 ;; # ours has discard and no journal

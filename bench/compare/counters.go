@@ -11,6 +11,7 @@ import (
 // nil if no run has it.
 type Counters struct {
 	DiskReads   *float64 // bytes per second, from the device under the store
+	DiskWrites  *float64 // bytes per second, to that device
 	MajorFaults *float64 // per second, in the store's process
 	StolenCPU   *float64 // share of the CPU time that the hypervisor took, from 0 to 1
 }
@@ -37,9 +38,46 @@ func (s Side) counters(load result.Load) Counters {
 	}
 	return Counters{
 		DiskReads:   medianOrNil(readRates),
+		DiskWrites:  medianOrNil(valuesOf(s.writeRates(load))),
 		MajorFaults: medianOrNil(faultRates),
 		StolenCPU:   medianOrNil(stolenShares),
 	}
+}
+
+// writeRates returns the bytes per second that each run wrote under a load, if they are known.
+func (s Side) writeRates(load result.Load) (rates []sample) {
+	for _, run := range s.runs {
+		u := run.Steps[stepIndex(run, load)].Usage
+		bytes := u.WrittenBytes
+		if u.Unknown.Disk { // as on overlayfs, which hides the device
+			bytes = u.StoreWrittenBytes
+		}
+		if u.Elapsed > 0 && (bytes > 0 || !u.Unknown.Disk) {
+			rates = append(rates, sample{run.Block, float64(bytes) / u.Elapsed.Seconds()})
+		}
+	}
+	return rates
+}
+
+// minExtraWrites is the factor from which more writes are worth a mention. In a short run, one flush
+// more or less changes the bytes by a fifth.
+const minExtraWrites = 1.3
+
+// ExtraWrites returns how many times as much a side wrote to the disk as the baseline. It returns 0
+// unless that is much more, and the runs agree on it by the rule for verdicts.
+func (c *Comparison) ExtraWrites(side int) float64 {
+	baseline, other := c.Sides[0], c.Sides[side]
+	if !c.Paired || baseline.missingTechnique || other.missingTechnique {
+		return 0
+	}
+	ratio := ratioByBlock(baseline.writeRates(c.Load), other.writeRates(c.Load))
+	if ratio == nil || ratio.verdict(Worse, Better) != Worse {
+		return 0
+	}
+	if factor := *other.Counters.DiskWrites / *baseline.Counters.DiskWrites; factor >= minExtraWrites {
+		return factor
+	}
+	return 0
 }
 
 func medianOrNil(values []float64) *float64 {

@@ -151,7 +151,7 @@ func (s Side) summarizeAt(load result.Load) Side {
 	return s
 }
 
-// A sample is the value of a statistic in one run, in nanoseconds.
+// A sample is the value of a statistic in one run. A latency is in nanoseconds.
 type sample struct {
 	block int
 	ns    float64
@@ -175,9 +175,12 @@ func median(samples []sample) time.Duration {
 	if len(samples) == 0 {
 		return 0
 	}
-	var values []float64
+	return time.Duration(stat.Median(valuesOf(samples)))
+}
+
+func valuesOf(samples []sample) (values []float64) {
 	for _, s := range samples {
 		values = append(values, s.ns)
 	}
-	return time.Duration(stat.Median(values))
+	return values
 }

@@ -20,7 +20,9 @@ func (m *Meter) read(c *Counters, storePid int) {
 	if storePid > 0 { // 0 if there is no store
 		u.StoreCPU = processCPU(storePid)
 		u.MajorFaults = majorFaults(storePid)
-		u.StoreReadBytes = int64(host.ValueOf(host.ReadWords("/proc", strconv.Itoa(storePid), "io"), "read_bytes:"))
+		io := host.ReadWords("/proc", strconv.Itoa(storePid), "io")
+		u.StoreReadBytes = int64(host.ValueOf(io, "read_bytes:"))
+		u.StoreWrittenBytes = int64(host.ValueOf(io, "write_bytes:"))
 	}
 	u.IdleCPU, u.StolenCPU = unusedCPU()
 	u.Unknown.CPU = u.IdleCPU == 0 // unusedCPU returns 0 if it fails

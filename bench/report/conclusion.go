@@ -67,10 +67,18 @@ func latencyConclusion(comparisons []*compare.Comparison, withRate bool) (paragr
 			if withRate {
 				name += " at " + formatRate(c.Load.Offered)
 			}
-			paragraphs = append(paragraphs, name+": "+sideConclusion(c, side))
+			paragraphs = append(paragraphs, name+": "+sideConclusion(c, side)+extraWrites(c, side))
 		}
 	}
 	return paragraphs
+}
+
+// extraWrites returns a sentence if a side wrote much more to the disk than the baseline.
+func extraWrites(c *compare.Comparison, side int) string {
+	if factor := c.ExtraWrites(side); factor > 0 {
+		return " It writes " + formatFactor(factor) + "× as much to the disk."
+	}
+	return ""
 }
 
 func versus(c *compare.Comparison, side int) string {

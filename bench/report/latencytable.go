@@ -194,6 +194,13 @@ type counterRow struct {
 	value  func(compare.Counters) *float64 // nil if it is not known
 }
 
+func (row counterRow) cellOf(s compare.Side) cell {
+	if value := row.value(s.Counters); value != nil {
+		return numberCell(*value, row.format)
+	}
+	return cell{Text: chart.NoData}
+}
+
 // counterRows selects the counters to show below the latencies. It omits a counter that no side of
 // the comparison measured. It includes the CPU time stolen by the host only if that is enough to
 // decide a p99.
@@ -202,6 +209,7 @@ func counterRows(c *compare.Comparison) (knownRows []counterRow) {
 	formatFaults := func(n float64) string { return chart.Count(int64(math.Round(n))) + "/s" }
 	candidates := []counterRow{
 		{"disk reads", formatMBs, func(v compare.Counters) *float64 { return v.DiskReads }},
+		{"disk writes", formatMBs, func(v compare.Counters) *float64 { return v.DiskWrites }},
 		{"major page faults", formatFaults, func(v compare.Counters) *float64 { return v.MajorFaults }},
 	}
 	lostCPU := func(s compare.Side) bool { return s.Counters.StolenCPU != nil && *s.Counters.StolenCPU >= 0.01 }
@@ -225,12 +233,7 @@ func (g *grid) addCounters(c *compare.Comparison) {
 		g.addHeading("counters")
 	}
 	for _, row := range rows {
-		g.addValuesRow(c, row.name, func(side int) cell {
-			if value := row.value(c.Sides[side].Counters); value != nil {
-				return numberCell(*value, row.format)
-			}
-			return cell{Text: chart.NoData}
-		})
+		g.addValuesRow(c, row.name, func(side int) cell { return row.cellOf(c.Sides[side]) })
 	}
 }
 

@@ -17,7 +17,7 @@ const maxSideBySide = 3
 // endToEndTerm shortens the name of a column.
 var endToEndTerm = fact{"e2e", "end-to-end, from producer to consumer"}
 
-// overviewGrid has a row for each side except the baseline, with its factor for each latency.
+// overviewGrid has a row with the latencies of the baseline, and a row of factors for each other side.
 func overviewGrid(c *compare.Comparison) *grid {
 	rows := slices.DeleteFunc(slices.Concat(storeAndClientRows(c)), compare.LatencyRow.IsSubset)
 	names := []string{unnamedColumn}
@@ -31,6 +31,10 @@ func overviewGrid(c *compare.Comparison) *grid {
 		names = append(names, leftAligned+fmt.Sprintf("%s\np%v", operation, row.Percentile))
 	}
 	g := newGrid(names...)
+	values := g.addRow(sideName(c.Sides[0]))[1:]
+	for i, row := range rows {
+		values[i] = narrowLatencyCell(row.Statistic, row.Cells[0])
+	}
 	for side := 1; side < len(c.Sides); side++ {
 		cells := g.addRow(sideName(c.Sides[side]))[1:]
 		for i, row := range rows {
@@ -43,8 +47,45 @@ func overviewGrid(c *compare.Comparison) *grid {
 	return g
 }
 
-// addOverview adds the factors of a comparison as one table. It adds nothing and returns false if the
-// terminal is too narrow for that.
+// narrowLatencyCell is like latencyCell, but has the unit on a second line, and no words.
+func narrowLatencyCell(s compare.Statistic, v compare.Cell) cell {
+	c := latencyCell(s, v)
+	if c.Number == nil {
+		return cell{Text: chart.NoData}
+	}
+	c.Number.format = func(ns float64) string { return strings.Replace(chart.Duration(ns), " ", "\n", 1) }
+	if c.hasTooFewValues() {
+		c.Legend = []fact{{tooFewMark, strings.TrimPrefix(tooFewNote, tooFewMark+" ")}}
+	}
+	return c
+}
+
+// costsGrid has a row for each side, with the values that have no verdict: its longest append and
+// its counters.
+func costsGrid(c *compare.Comparison) *grid {
+	counters := counterRows(c)
+	names := []string{unnamedColumn, "longest append"}
+	for _, counter := range counters {
+		names = append(names, counter.name)
+	}
+	g := newGrid(names...)
+	for _, s := range c.Sides {
+		cells := g.addRow(sideName(s))[1:]
+		cells[0] = durationIfKnown(s.LongestAppend)
+		for i, counter := range counters {
+			cells[1+i] = counter.cellOf(s)
+		}
+	}
+	for i := range g.Columns { // on two lines, to save width
+		words := strings.Fields(g.Columns[i].Name)
+		half := (len(words) + 1) / 2
+		g.Columns[i].Name = strings.Join(words[:half], " ") + "\n" + strings.Join(words[half:], " ")
+	}
+	return g
+}
+
+// addOverview adds the factors of a comparison as one table, and its counters as another. It adds
+// nothing and returns false if the terminal is too narrow for that.
 func (a *answer) addOverview(c *compare.Comparison) bool {
 	g := overviewGrid(c)
 	if g.width() > a.Columns {
@@ -56,7 +97,7 @@ func (a *answer) addOverview(c *compare.Comparison) bool {
 	if g.width() > a.Columns {
 		return false
 	}
-	a.addProse(latencyTitle(c), "Compared with "+sideName(c.Sides[0])+": ↓ faster, ↑ slower. --intervals shows the values.")
+	a.addProse(latencyTitle(c), "Compared with "+sideName(c.Sides[0])+": ↓ faster, ↑ slower. --intervals shows all values.")
 	store, _ := storeAndClientRows(c)
 	parts := strings.Repeat(" ", g.columnStart(1))
 	if len(parts+storeHeading) < g.columnStart(1+len(store)) {
@@ -68,6 +109,7 @@ func (a *answer) addOverview(c *compare.Comparison) bool {
 	if c.Row(result.EndToEnd).Cells != nil {
 		a.legend = result.AppendNew(a.legend, endToEndTerm)
 	}
+	a.addTable(costsGrid(c))
 	return true
 }
 

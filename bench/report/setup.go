@@ -118,11 +118,17 @@ func describeConfig(c result.Config) string {
 	} else if len(c.Set) > 0 {
 		text = c.Base // its description may name a technique that a setting turns off
 	}
+	settings := formatSettings(c.Set)
+	if len(c.Set) > maxSettings {
+		settings = human.Count(len(c.Set), "setting") + " changed"
+	}
 	switch {
-	case len(c.Set) > maxSettings:
-		text += " with " + human.Count(len(c.Set), "setting") + " changed"
-	case len(c.Set) > 0:
-		text += " with " + formatSettings(c.Set)
+	case c.Purpose != "" && settings != "":
+		text = c.Purpose + " (" + settings + ")"
+	case c.Purpose != "":
+		text = c.Purpose
+	case settings != "":
+		text += " with " + settings
 	}
 	if c.WarmUp > 0 {
 		text += ", warmed up for " + chart.RoundDuration(float64(c.WarmUp))

@@ -4,7 +4,7 @@
 //		study.json                   the Study, written before the first run
 //		runs/CONFIG/BLOCK/run.json   one Run
 //		runs/CONFIG/BLOCK/latency.hlog
-//		runs/CONFIG@DISK/BLOCK/      the same for each emulated disk or condition
+//		runs/CONFIG@DISK/BLOCK/      the same for each other disk or condition; see Disk.Key
 //
 // latency.hlog holds the run's Intervals as a standard HdrHistogram interval log, in nanoseconds.
 // The tag step3.append is the Metric "append" of the third step, and a comment gives the load of

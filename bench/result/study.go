@@ -137,6 +137,8 @@ func checkName(kind, name string) error {
 type Config struct {
 	Name string `json:"name"`
 	Doc  string `json:"doc,omitempty"` // describes Base in a few words
+	// Purpose is what the study file says that the configuration does.
+	Purpose string `json:"purpose,omitempty"`
 	// One of these is set: Base names a built-in configuration, Command is a program that speaks
 	// the protocol, and Target is the HOST:PORT of a running broker.
 	Base    string            `json:"base,omitempty"`

@@ -33,8 +33,10 @@ type Usage struct {
 	// MajorFaults counts the page faults of the store's process that read from the disk. It is nil
 	// if that is not known.
 	MajorFaults *int64 `json:"major_faults"`
-	// StoreReadBytes is what the store's process has read from any disk, or 0 if that is not known.
-	StoreReadBytes int64 `json:"store_read_bytes,omitempty"`
+	// StoreReadBytes is what the store's process has read from any disk, and StoreWrittenBytes what it
+	// has made dirty in the page cache or written directly. Each is 0 if it is not known.
+	StoreReadBytes    int64 `json:"store_read_bytes,omitempty"`
+	StoreWrittenBytes int64 `json:"store_written_bytes,omitempty"`
 
 	Reads        int64         `json:"reads"` // requests to the device under the store
 	Writes       int64         `json:"writes"`

@@ -24,6 +24,8 @@ import (
 // A Config is a store together with its settings, as a study file gives it.
 type Config struct {
 	Name string `yaml:"name"`
+	// Doc says in a few words what the configuration does, for the legend.
+	Doc string `yaml:"doc"`
 	// Base is a built-in configuration. Default: Name, or broker if Conf is set.
 	Base string `yaml:"base"`
 	// Command is a program that speaks the protocol of package target. It receives the settings
@@ -105,7 +107,8 @@ func findBase(name string) (Base, error) {
 		}
 		names = append(names, b.Name)
 	}
-	return Base{}, fmt.Errorf("unknown configuration %q%s", name, workload.Suggestion(name, names))
+	return Base{}, fmt.Errorf("unknown configuration %q%s", name,
+		cmp.Or(enginestore.SettingHint(name, ""), workload.Suggestion(name, names)))
 }
 
 func isBuiltinConfig(name string) bool {
@@ -132,7 +135,8 @@ func (s *Spec) SelectConfigs(words []string) {
 }
 
 // configNamed returns the configuration of s that is named word. If there is none, word is taken as
-// the name of a built-in configuration, or else as the path of a program or a broker.conf.
+// the name of a built-in configuration, as the path of a program or a broker.conf, or else as the name
+// of a configuration of the study techniques.
 func (s *Spec) configNamed(word string) Config {
 	for _, c := range s.Configs {
 		if c.Name == word {
@@ -142,6 +146,12 @@ func (s *Spec) configNamed(word string) Config {
 	mayBeFile := isPath(word) || isFile(word)
 	if mayBeFile && !isBuiltinConfig(word) {
 		return configOfFile(word)
+	}
+	techniques, _ := Load(techniquesStudy) // a test checks that it loads
+	for _, c := range techniques.Configs {
+		if c.Name == word && !isBuiltinConfig(word) {
+			return c
+		}
 	}
 	return Config{Name: word, Base: word} // an unknown base fails later, in Program
 }
@@ -159,6 +169,7 @@ func (c Config) WithSettings(settings []string) (Config, error) {
 		set[key] = value
 		c = c.renamed(safeName(cmp.Or(c.repeats, c.Name) + "+" + setting))
 		c.repeats = ""
+		c.Doc = "" // the setting may contradict it
 	}
 	c.Set = set
 	return c, nil
@@ -216,6 +227,7 @@ func (c Config) resolve(w workload.Spec) (resolved result.Config, notes []string
 		Command: c.Command,
 		Target:  c.Target,
 		Set:     c.Set,
+		Purpose: c.Doc,
 
 		WarmUp:           time.Duration(c.WarmUp),
 		ExtraMemoryBytes: int64(c.ExtraMemory),

@@ -3,10 +3,11 @@
 //
 //	Spec ─► validate, build ─► pilot ─► study.json ─► block 1 ─► block 2 ─► …
 //
-// A block runs every configuration once on every disk, in balanced random order. Each run has a new
-// process and a new store directory, and all runs on a disk get the same steps. A pilot fits the
-// steps to the disk, unless the workload gives its rates. After a fitted ladder, each run searches
-// for the highest rate that it can hold. A run that fails is recorded, and the study continues.
+// A block runs every configuration once on every disk and under every pressure, in balanced random
+// order. Each run has a new process and a new store directory, and all runs of a table get the same
+// steps. A pilot fits the steps to the disk, unless the workload gives its rates. After a fitted
+// ladder, each run searches for the highest rate that it can hold. A run that fails is recorded,
+// and the study continues.
 //
 // The file study.json holds the whole plan, and each run is saved when it ends. An interrupted
 // study can therefore be resumed, and its blocks can be divided among machines (see [Shard]).
@@ -21,7 +22,7 @@
 //	blocks: 9
 //	configs:                                 # the first is the baseline
 //	  - {name: tuned}
-//	  - {name: no-window, base: tuned, set: {populate: none}}
+//	  - {name: no-window, base: tuned, set: {populate: none}, doc: for the legend}
 //	  - {name: mine, command: [python3, ./store.py]}
 //	  - {name: ours, conf: broker.conf}      # a whole RocketMQ broker
 //	  - {name: staging, target: "host:10911"}  # one that is already running
@@ -31,6 +32,7 @@
 //	latencies: [end_to_end]                  # compared in addition to the usual ones
 //	objective: append=20ms,end-to-end=100ms
 //	pressure: page-writer=200MB/s
+//	smallModelNotes: [a caveat]              # shown if the log files are smaller than 1 GiB
 //
 // Relative paths start at the directory of the study file.
 package study

@@ -48,12 +48,28 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 	p.Workload, workloadErr = describeWorkload(w)
 	p.Disks, disksErr = parseDisks(s.Disks)
 	p.Disks = underEach(p.Disks, s.pressures)
-	p.Notes = slices.Clone(w.Notes)
+	p.Notes = s.notesOn(w)
 	configsErr := s.planConfigs(&p, w)
 	machineErr := s.planMachine(&p)
 	checkLocking(&p)
 	return p, errors.Join(workloadErr, disksErr, checkName(s.Name), CheckBlocks(p.Blocks), machineErr,
 		o.Shard.check(p.Blocks), configsErr)
+}
+
+// brokerFileBytes is the size of RocketMQ's log files. A workload with smaller ones is a small model.
+const brokerFileBytes = 1 << 30
+
+// notesOn returns what a reader must know about running s with the resolved workload w.
+func (s Spec) notesOn(w workload.Spec) []string {
+	notes := slices.Clone(w.Notes)
+	if s.searches && !w.NeedsLadder() {
+		notes = append(notes, "the workload gives its own rates, so the highest rate is not searched for; "+
+			"add --rate max for that")
+	}
+	if w.FileSize < brokerFileBytes {
+		notes = append(notes, s.smallModelNotes...)
+	}
+	return notes
 }
 
 // planRates records in p how many blocks are run, and whether they search for the highest rate.

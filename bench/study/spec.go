@@ -36,7 +36,8 @@ type Spec struct {
 	Latencies []result.Metric
 
 	pressures        []machine.Pressure // if set, each replaces Pressure in a condition of its own
-	rates            workload.Rates     // of the study itself, not of its workload; may be empty
+	searches         bool               // the study itself, whatever its workload says, asks for the highest rate
+	smallModelNotes  []string           // shown unless the log files have a broker's size
 	unfittedWorkload *workload.Spec     // the workload of a study file that has fitDisks, or nil
 }
 
@@ -54,13 +55,14 @@ func CheckBlocks(n int) error {
 func (s *Spec) SetRates(rates workload.Rates) {
 	s.Workload.Rate = rates
 	s.Workload.Steps = nil
-	s.rates = rates
+	s.searches = len(rates) == 0
 }
 
-// SetWorkload replaces the workload. One without rates gets those of the study, if it has any.
+// SetWorkload replaces the workload. One that says nothing about rates keeps the study's, so that a
+// study of latencies does not become a search for the highest rate.
 func (s *Spec) SetWorkload(w workload.Spec) {
-	if w.NeedsLadder() {
-		w.Rate = s.rates
+	if w.NeedsLadder() && w.Rate == nil {
+		w.Rate, w.Steps = s.Workload.Rate, s.Workload.Steps
 	}
 	s.Workload = w
 }

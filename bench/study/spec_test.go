@@ -48,7 +48,8 @@ func TestBuiltin_StudiesAreValid(t *testing.T) {
 		}
 		oneRate := slices.Contains([]string{"quick", "production", "techniques", "rocketmq-settings"}, name)
 		p, err := s.plan(host.Facts{}, Options{})
-		if err != nil || p.Name != name || (p.Blocks == singleRateBlocks) != oneRate {
+		if err != nil || p.Name != name || (p.HoldDuration == 0) != oneRate || p.Blocks < multiRateBlocks ||
+			oneRate && name != techniquesStudy && p.Blocks != singleRateBlocks {
 			t.Errorf("%s: plan %+v, error %v", name, p, err)
 		}
 	}

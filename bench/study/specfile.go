@@ -13,6 +13,7 @@ import (
 	"commitlab/bench/internal/textfile"
 	"commitlab/bench/machine"
 	"commitlab/bench/result"
+	"commitlab/bench/target/enginestore"
 	"commitlab/bench/workload"
 )
 
@@ -30,6 +31,8 @@ type studyFile struct {
 	Latencies []result.Metric `yaml:"latencies"`
 	Objective string          `yaml:"objective"`
 	Pressure  string          `yaml:"pressure"`
+
+	SmallModelNotes []string `yaml:"smallModelNotes"`
 }
 
 // workloadField holds either the name or path of a workload, or the workload itself.
@@ -70,8 +73,11 @@ func (w workloadField) load(dir string) (workload.Spec, error) {
 //go:embed builtin/*.yaml
 var builtin embed.FS
 
+// techniquesStudy is the built-in study whose configurations every study can select.
+const techniquesStudy = "techniques"
+
 // Builtin lists the names of the built-in studies, starting with the default.
-var Builtin = []string{"quick", "production", "techniques", "rocketmq-settings", "capacity"}
+var Builtin = []string{"quick", "production", techniquesStudy, "rocketmq-settings", "capacity"}
 
 // Load returns a built-in study, or reads a study file. The study's default name is that of its
 // file.
@@ -82,7 +88,8 @@ func Load(nameOrPath string) (Spec, error) {
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		names := strings.Join(Builtin, ", ")
-		return Spec{}, fmt.Errorf("%s is neither a study file nor a built-in study (%s)", nameOrPath, names)
+		return Spec{}, fmt.Errorf("%s is neither a study file nor a built-in study (%s)%s",
+			nameOrPath, names, enginestore.SettingHint(nameOrPath, ""))
 	}
 	if err != nil {
 		return Spec{}, clarifyError(nameOrPath, err)
@@ -119,6 +126,8 @@ func parse(data []byte, dir string) (Spec, error) {
 		Configs:   f.Configs,
 		Disks:     f.Disks,
 		Latencies: f.Latencies,
+
+		smallModelNotes: f.SmallModelNotes,
 	}
 	var errs []error
 	check := func(field string, err error) {
@@ -141,6 +150,7 @@ func parse(data []byte, dir string) (Spec, error) {
 	var workloadErr error
 	s.Workload, workloadErr = f.Workload.load(dir)
 	check("workload", workloadErr)
+	s.searches = f.Workload != (workloadField{}) && s.Workload.NeedsLadder()
 	if f.Rate != nil {
 		s.SetRates(*f.Rate)
 	}

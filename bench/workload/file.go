@@ -20,6 +20,7 @@ var Builtin = []struct{ Name, Doc string }{
 	{"small", "1 KiB messages on 64 queues, and a group that catches up on 240 MiB of log in 160 MiB of memory"},
 	{"quick", "a light load with 4 MiB files and steps of 2 s, which gives enough values for every latency"},
 	{"production", "4 KiB messages at 10,000/s, with files of 1 GiB, 6 GiB of log and 4 GiB of memory"},
+	{"large", "production with 10 GiB of log and 8 GiB of memory, which leaves room for locked files"},
 	{"soak", "small at 50,000/s, with a faster catch-up, 2 GiB of log and 1 GiB of memory"},
 	{"many-queues", "200 queues with skewed topics, mixed sizes, a tag filter and delayed messages, in 192 MiB"},
 	{"durable", "64 producers whose puts wait for the disk, while a group catches up"},

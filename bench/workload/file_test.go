@@ -37,7 +37,11 @@ func TestBuiltin_ExceedTheirMemoryAndFitAnOrdinaryMachine(t *testing.T) {
 		if err != nil || s.Name != b.Name || s.LogSize <= s.Memory {
 			t.Fatalf("%s is %+v, %v; want a log that is larger than memory", b.Name, s, err)
 		}
-		if err := s.CheckFits(ordinary); err != nil {
+		machine := ordinary
+		if b.Name == "large" { // its purpose is to need more
+			machine.AvailableBytes, machine.Dir.AvailableBytes = 12<<30, 30<<30
+		}
+		if err := s.CheckFits(machine); err != nil {
 			t.Error(err)
 		}
 	}

@@ -80,7 +80,8 @@ func parseOpenMessaging(text []byte) (Spec, error) {
 	if file.Rate > 0 && file.Rate < unlimitedRate {
 		s.Rate = Rates{{PerSecond: file.Rate}}
 	} else {
-		// The file means "as fast as possible". With s.Rate left empty, a run tries rising rates.
+		// The file means "as fast as possible". With an empty s.Rate, a run tries rising rates.
+		s.Rate = Rates{}
 		s.Duration /= 10
 		note("producerRate %.0f runs as a ladder of rates, each for a tenth of the time", file.Rate)
 	}

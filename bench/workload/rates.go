@@ -68,14 +68,15 @@ func parseCount(text string) (float64, error) {
 // formatNumber formats a number without an exponent.
 func formatNumber(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64) }
 
-// Rates is a ladder of append rates. If it is empty, a pilot run fits one to the machine.
+// Rates is a ladder of append rates. If it is empty, a pilot run fits one to the machine. Only
+// nil means that no rate was chosen, so that a study may supply its own.
 type Rates []Rate
 
 // ParseRates parses rates that are separated by commas, such as "5k,10k" or "50MB/s". The text
-// "max" gives nil, which leaves it to a pilot run to choose the rates; see [Rates].
+// "max" gives an empty list, which leaves it to a pilot run to choose the rates; see [Rates].
 func ParseRates(text string) (Rates, error) {
 	if text == "max" {
-		return nil, nil
+		return Rates{}, nil
 	}
 	var rates Rates
 	for item := range strings.SplitSeq(text, ",") {

@@ -15,6 +15,7 @@ import (
 
 	"commitlab/bench/report"
 	"commitlab/bench/study"
+	"commitlab/bench/target/enginestore"
 	"commitlab/bench/workload"
 	"commitlab/cmd/internal/commandline"
 	"commitlab/engine/audit"
@@ -66,13 +67,7 @@ func (c console) run(ctx context.Context, args []string) error {
 	}
 	parsed, err := c.program().Parse(args)
 	if err != nil {
-		if _, notStudy := study.Load(args[0]); notStudy == nil {
-			err = fmt.Errorf("%s is a study; run it with: loadgen study %s", args[0], report.Quote(args))
-		} else if flag := unknownFlag.FindStringSubmatch(err.Error()); flag != nil && workload.HasField(flag[1]) {
-			err = fmt.Errorf("%w; %s is a field of a workload, so write {base: quick, %[2]s: VALUE} to a file, "+
-				"and give that as --workload", err, flag[1])
-		}
-		return usageError(err)
+		return usageError(clarifyParseError(args, err))
 	}
 	if parsed == nil { // the help or the version was printed
 		return nil
@@ -88,8 +83,28 @@ func (c console) run(ctx context.Context, args []string) error {
 	return err
 }
 
-// unknownFlag finds the name of the flag in kong's error.
-var unknownFlag = regexp.MustCompile(`unknown flag --(\w+)`)
+// unknownWord finds the flag or the argument in kong's error.
+var unknownWord = regexp.MustCompile(`(unknown flag --|unexpected argument )([\w-]+)`)
+
+// clarifyParseError returns err, or an error that says where the unknown word in args belongs.
+func clarifyParseError(args []string, err error) error {
+	if _, notStudy := study.Load(args[0]); notStudy == nil {
+		return fmt.Errorf("%s is a study; run it with: loadgen study %s", args[0], report.Quote(args))
+	}
+	match := unknownWord.FindStringSubmatch(err.Error())
+	if match == nil || !slices.Contains([]string{"study", "run", "explain", match[2]}, args[0]) {
+		return err // the other commands have neither a workload nor settings
+	}
+	word, isFlag := match[2], strings.HasSuffix(match[1], "--")
+	if isFlag && workload.HasField(word) {
+		return fmt.Errorf("%w; %s is a field of a workload, so write {base: quick, %[2]s: VALUE} to a file, "+
+			"and give that as --workload", err, word)
+	}
+	if hint := enginestore.SettingHint(word, ""); hint != "" {
+		return errors.New(match[0] + hint) // without kong's guess, which goes by the spelling
+	}
+	return err
+}
 
 // omitsCommand reports whether args has no subcommand, so that the default subcommand applies.
 func omitsCommand(args []string) bool {

@@ -45,6 +45,7 @@ func printNames(out io.Writer) error {
 	for _, b := range study.Bases() {
 		fmt.Fprintf(w, "  %s\t%s\n", b.Name, b.Doc)
 	}
+	fmt.Fprintln(w, "  mlock, …\tthose of the study techniques, such as willneed and hugepage")
 	fmt.Fprintln(w, "\nDisks (--disk NAME, or with changes as in gp3,iops=6000,fs=xfs,readahead=4MiB)")
 	fmt.Fprintf(w, "  %s\tthe disk under --dir; with fs=ext4 or fs=xfs, a new file system on it\n", result.RealDisk)
 	for _, m := range disk.Models {

@@ -1,6 +1,7 @@
 package enginestore
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -104,7 +105,8 @@ func setOption(o *engine.Options, name, value string) error {
 	if reason, ok := reservedReasons[name]; ok {
 		return fmt.Errorf("option %s cannot be set: %s", name, reason)
 	}
-	return fmt.Errorf("option %q does not exist; loadgen list --options shows those that do", name)
+	return fmt.Errorf("option %q does not exist%s", name,
+		cmp.Or(SettingHint(name, value), "; loadgen list --options shows those that do"))
 }
 
 // settingsOf returns the options that are not zero, in the form that setOptions accepts.

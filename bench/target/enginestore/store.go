@@ -26,7 +26,8 @@ type store struct {
 	engine         *engine.Store
 	topics         []string
 	queuesPerTopic uint32
-	requested      []string // the techniques that the settings select explicitly
+	requested      []string           // the techniques that the settings select explicitly
+	missingAtOpen  []result.Shortfall // what the engine cannot report itself
 	finishProfiles func() error
 	evictor        *machine.Evictor // nil unless Setup.Evict is set
 
@@ -48,6 +49,10 @@ func open(setup target.Setup, events *target.Events) (target.Store, target.Opene
 	o, err := s.options(setup, events)
 	if err != nil {
 		return nil, target.Opened{}, err
+	}
+	s.missingAtOpen, err = probeHugePages(setup.Dir, o)
+	if err != nil {
+		return nil, target.Opened{}, fmt.Errorf("test for huge pages: %w", err)
 	}
 	s.engine, err = engine.Open(setup.Dir, o)
 	if err != nil {
@@ -133,7 +138,7 @@ func durability(o engine.Options) string {
 func (s *store) shortfallsJSON() ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	shortfalls := []result.Shortfall{} // so that JSON has [] instead of null
+	shortfalls := append([]result.Shortfall{}, s.missingAtOpen...) // so that JSON has [] instead of null
 	currentTechniques := map[string]engine.Technique{}
 	for _, t := range s.engine.Techniques() {
 		currentTechniques[t.Name] = t

@@ -3,6 +3,8 @@ package enginestore
 import (
 	"errors"
 	"log/slog"
+	"os"
+	"path/filepath"
 
 	"commitlab/bench/internal/configs"
 	"commitlab/bench/result"
@@ -42,15 +44,43 @@ func techniquesIn(settings map[string]string) (techniques []string) {
 // It returns the missing features, each with a reason and a remedy. It writes a small store in the
 // empty directory dir, which the caller must remove.
 func Probe(dir string) (missing []result.Shortfall, err error) {
-	store, err := engine.Open(dir, configs.IgnoreDiskUsage(engine.Options{
-		CommitLogFileBytes: 8 << 20,
-		DisableIndex:       true,
-		Logger:             slog.New(slog.DiscardHandler),
-	}))
+	return probe(dir, engine.Options{CommitLogFileBytes: 8 << 20})
+}
+
+// probeHugePages tests whether a store with the options o gets huge pages in dir, if it asks for them
+// but would not find out itself. The engine checks only the pages that it faults in ahead of the
+// writer, so the test warms up a small store, which it then removes.
+func probeHugePages(dir string, o engine.Options) (missing []result.Shortfall, err error) {
+	const hugePageBytes = 2 << 20
+	if o.Advise != engine.AdviseHugePage || o.Populate != engine.PopulateNone || o.WarmUp || o.MemoryLock {
+		return nil, nil
+	}
+	if o.CommitLogFileBytes < hugePageBytes {
+		return []result.Shortfall{{
+			Feature: engine.TechniqueHugePages,
+			Reason:  "the log files are smaller than one",
+			Remedy:  "raise --file-size",
+		}}, nil
+	}
+	dir = filepath.Join(dir, "probe")
+	missing, err = probe(dir, engine.Options{
+		CommitLogFileBytes: 2 * hugePageBytes,
+		Allocate:           engine.AllocateSparse,
+		Populate:           engine.PopulateNone,
+		Advise:             engine.AdviseHugePage,
+		WarmUp:             true,
+	})
+	return missing, errors.Join(err, os.RemoveAll(dir))
+}
+
+// probe puts a message into a new store in dir, and returns the techniques that were not in effect.
+func probe(dir string, o engine.Options) (missing []result.Shortfall, err error) {
+	o.DisableIndex, o.Logger = true, slog.New(slog.DiscardHandler)
+	store, err := engine.Open(dir, configs.IgnoreDiskUsage(o))
 	if err != nil {
 		return nil, err
 	}
-	// The store tries that when it creates its first log file, and a put waits for that.
+	// The store tries them when it creates its first log file, and a put waits for that.
 	// The result is returned even if the put fails.
 	_, putErr := store.Put(&message.Message{Topic: "probe", Body: []byte{0}})
 	for _, t := range store.Techniques() {
