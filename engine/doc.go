@@ -80,16 +80,15 @@
 // # Retention and disk space
 //
 // The store deletes whole log files, oldest first, whether or not their messages have been read.
-// The defaults are those of a RocketMQ broker that has a disk to itself:
+// By default, only the retention time and the program's own requests delete a message:
 //
 //   - Files older than 72 hours (FileReserved) are deleted between 04:00 and 05:00 (DeleteWhen), or
-//     at any time if the disk is more than 75% full. [Store.DeleteExpired] deletes them at once.
-//     [Store.DeleteOldest] deletes a file whatever its age.
-//   - If the disk is more than 85% full, unexpired files are deleted too, provided that this can
-//     bring it back to 85%. Set DisableCleanFileForcibly to keep them.
-//   - If the disk is more than 90% full (DiskWarningPercent), Put waits for a deletion. It fails
-//     with [ErrDiskFull] if no file may be deleted.
-//   - The size of the log is not limited unless MaxLogBytes is set.
+//     at any time if that hour was missed or the disk is more than 75% full. [Store.DeleteExpired]
+//     deletes them at once. [Store.DeleteOldest] deletes a file whatever its age.
+//   - If the disk is more than 90% full (DiskWarningPercent) and no file may be deleted, Put fails
+//     with [ErrDiskFull] until there is room again.
+//   - To delete unexpired files instead, limit the size of the log with MaxLogBytes, or set
+//     DiskCleanForciblyPercent. A RocketMQ broker does the latter at 85%.
 //   - The file that is being written does not expire, so a quiet store keeps its last messages for
 //     longer than FileReserved.
 //

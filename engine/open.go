@@ -31,7 +31,7 @@ import (
 // with fs.ErrPermission and without a change. A user other than root is accepted if one group can
 // write both the existing files and new ones. DESIGN.md has the details.
 //
-// A directory that Open creates has the mode 0770, before the umask. An existing one keeps its mode.
+// New files get the mode 0660 and new directories 0770, before the umask. Existing ones keep theirs.
 // To read messages from a directory that you cannot write, use [commitlab/engine/audit.Query].
 //
 // Until Close, the store keeps to the directory that it has locked, even if the program changes its
@@ -297,7 +297,6 @@ func (s *Store) logSettings() {
 		"diskMaxUsedPercent", o.DiskMaxUsedPercent,
 		"diskCleanForciblyPercent", o.DiskCleanForciblyPercent,
 		"diskWarningPercent", o.DiskWarningPercent,
-		"cleanFileForcibly", !o.DisableCleanFileForcibly,
 		"destroy", string(o.Destroy))
 	memory, limitedBy := mmap.Memory()
 	o.Logger.Info("messages more than coldAfterBytes before the end of the commit log are assumed not to be in the page cache",

@@ -44,8 +44,8 @@ type Options struct {
 	// than this. Downtime and forward jumps of the system clock add to a record's age only after an
 	// hour, so a clock that is briefly wrong does not expire every file.
 	//
-	// An expired file is not deleted at once. It stays until an hour in DeleteWhen, by default 04:00
-	// to 05:00, unless disk usage or MaxLogBytes requires its deletion earlier.
+	// An expired file is not deleted at once. It stays until the next hour in DeleteWhen, by default
+	// 04:00 to 05:00, unless disk usage or MaxLogBytes requires its deletion earlier.
 	//
 	// Default: 72h. Maximum: 300,000h, about 34 years. RocketMQ: fileReservedTime.
 	FileReserved time.Duration
@@ -206,36 +206,35 @@ type Options struct {
 	// DiskCleanForciblyPercent.
 
 	// DeleteWhen lists the hours of the day, in local time, during which expired files are deleted,
-	// in the form "02;14". Default: "04". RocketMQ: deleteWhen.
+	// in the form "02;14". If the store was closed during such an hour, the files that have missed it
+	// are deleted at any time, beginning in Open. Default: "04". RocketMQ: deleteWhen.
 	DeleteWhen string
 	// DiskMaxUsedPercent is the disk usage above which expired files are deleted at any hour. Usage
 	// is what df reports, except that space which the commit log has reserved counts as free, up to
 	// the amount that is really free. Default: 75. RocketMQ: diskMaxUsedSpaceRatio.
 	DiskMaxUsedPercent int
-	// DiskCleanForciblyPercent is the disk usage above which the oldest files are deleted even if
-	// they have not expired. They are kept if deleting all full files would not bring the disk
-	// down to this usage, or if files of the size of the excess were deleted and usage has not
-	// fallen. The newest full file is kept up to DiskWarningPercent. Default: 85.
-	// RocketMQ: diskSpaceCleanForciblyRatio.
+	// DiskCleanForciblyPercent turns on forced deletion, which loses messages to keep puts working.
+	// Above this disk usage, the oldest files are deleted even if they have not expired or hold
+	// undelivered delayed messages. They are kept if deleting all full files would not bring the
+	// disk down to this usage, or if files of the size of the excess were deleted and usage has not
+	// fallen. The newest full file is kept up to DiskWarningPercent. Default: no forced deletion.
+	// RocketMQ: diskSpaceCleanForciblyRatio, which is 85.
 	DiskCleanForciblyPercent int
 	// DiskWarningPercent is the disk usage above which puts wait for the deletion of a file. If no
 	// file may be deleted, they are rejected until usage is back at this level.
 	// Default: 90. RocketMQ: diskSpaceWarningLevelRatio.
 	DiskWarningPercent int
-	// DisableCleanFileForcibly keeps unexpired files and undelivered delayed messages, however full
-	// the disk is. RocketMQ: cleanFileForciblyEnable.
-	DisableCleanFileForcibly bool
 	// CleanInterval is the time between retention passes and between checks of disk usage. A pass
 	// deletes at most 10 commit log files. The store also checks as the log grows. Above
-	// MaxLogBytes or DiskCleanForciblyPercent, it deletes without waiting for a pass or a pause.
+	// MaxLogBytes or on a nearly full disk, it deletes without waiting for a pass or a pause.
 	// Default: 10s. RocketMQ: cleanResourceInterval.
 	CleanInterval time.Duration
 	// DeleteFileInterval is the pause between two deletions within a retention pass.
 	// Default: 100ms. RocketMQ: deleteCommitLogFilesInterval.
 	DeleteFileInterval time.Duration
-	// DestroyForceAfter is how long readers may hold a deleted file. After that its disk space is
-	// released and the readers' bytes read as zeros. Default: 2m.
-	// RocketMQ: destroyMapedFileIntervalForcibly.
+	// DestroyForceAfter limits how long readers may hold a deleted file. After that its disk space
+	// is freed and the readers' bytes read as zeros; see [Result.Revoked]. Default: no limit, and a
+	// warning names the held file. RocketMQ: destroyMapedFileIntervalForcibly, which is 2m.
 	DestroyForceAfter time.Duration
 
 	// Recovery
@@ -373,6 +372,7 @@ const (
 	DestroyBackground DestroyMode = "background"
 	// DestroyBlocking unmaps and closes the file in the retention pass, as RocketMQ does. While
 	// readers hold a commit log file, new reads of it are rejected and no later file is deleted.
+	// That lasts for at most DestroyForceAfter, or two minutes if that option is not set.
 	DestroyBlocking DestroyMode = "blocking"
 )
 

@@ -157,11 +157,11 @@ func (o *Options) resolveRetention(r *resolver) {
 	}
 	defaultMinMax(r, "maxLogBytes", &o.MaxLogBytes, 0, 0, math.MaxInt64) // 0 means no limit
 	defaultMinMax(r, "diskMaxUsedPercent", &o.DiskMaxUsedPercent, 75, 1, 100)
-	defaultMinMax(r, "diskCleanForciblyPercent", &o.DiskCleanForciblyPercent, 85, 1, 100)
+	defaultMinMax(r, "diskCleanForciblyPercent", &o.DiskCleanForciblyPercent, 0, 0, 100) // 0 means never
 	defaultMinMax(r, "diskWarningPercent", &o.DiskWarningPercent, 90, 1, 100)
 	r.defaultDuration("cleanInterval", &o.CleanInterval, 10*time.Second)
 	r.defaultDuration("deleteFileInterval", &o.DeleteFileInterval, 100*time.Millisecond)
-	r.defaultDuration("destroyForceAfter", &o.DestroyForceAfter, 2*time.Minute)
+	r.defaultDuration("destroyForceAfter", &o.DestroyForceAfter, 0) // 0 means never
 	oneOfOrFirst(r, "destroy", &o.Destroy, DestroyBackground, DestroyBlocking)
 }
 

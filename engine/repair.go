@@ -65,7 +65,7 @@ func repairLocked(ctx context.Context, lock *storedir.Locked, o Options) (record
 	// Recovery must not delete log files to make room.
 	opt.FileReserved = math.MaxInt64
 	opt.MaxLogBytes = 0
-	opt.DisableCleanFileForcibly = true
+	opt.DiskCleanForciblyPercent = 0
 	s, err := rebuildStore(lock, opt, func(opener *recovery.Opener) error {
 		if o.DelayLevels == "" && hasWaitingMessages(opener) {
 			return ErrDelayLevels

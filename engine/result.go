@@ -38,8 +38,9 @@ func (m *StoredMessage) dropBytes() { m.Topic, m.Body, m.Properties, m.bytes = n
 
 // A Result holds the messages that [Store.Get] or [Store.Query] has read. Their bytes lie in the
 // mapped commit log files or, for old messages, in the store's buffers. They are valid until the
-// release, even if retention deletes the files or the store is closed. [Result.Revoked] describes
-// the one exception. To keep messages for longer, use [Result.CopyAndRelease].
+// release, even if retention deletes the files or the store is closed, unless the program sets
+// Options.DestroyForceAfter. A deleted file keeps its disk space until then. To keep messages for
+// long, use [Result.CopyAndRelease].
 //
 // The zero value is ready for use. Passing a result to another read releases it and reuses its
 // memory, so a loop of reads does not allocate and needs only one Release at the end.
@@ -84,9 +85,9 @@ func (r *Result) CopyAndRelease() ([]StoredMessage, error) {
 }
 
 // Revoked reports whether the store has reclaimed a file that holds one of the messages. That
-// happens if retention deletes the file and the result is then held for longer than
-// Options.DestroyForceAfter. The bytes then read as zeros. Call Revoked after reading the bytes and
-// before Release: if it returns false, the bytes that were read are intact.
+// happens only if Options.DestroyForceAfter is set, and the result is held for that long after
+// retention has deleted the file. The bytes then read as zeros. Call Revoked after reading the bytes
+// and before Release: if it returns false, the bytes that were read are intact.
 func (r *Result) Revoked() bool { return r.lease.revoked() }
 
 // free empties r and releases the mapped files that h holds for it. The caller must have obtained h

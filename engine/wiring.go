@@ -182,7 +182,6 @@ func (o Options) retentionPolicy() retention.Policy {
 		DiskMaxUsedPercent:       o.DiskMaxUsedPercent,
 		DiskCleanForciblyPercent: o.DiskCleanForciblyPercent,
 		DiskWarningPercent:       o.DiskWarningPercent,
-		CleanFileForcibly:        !o.DisableCleanFileForcibly,
 		FilesPerPass:             maxFilesPerPass,
 	}
 }
@@ -220,6 +219,7 @@ func (s *Store) newAdmission() *retention.Admission {
 
 func (s *Store) retentionConfig(delivery *schedule.Service, storeTimesMs []int64) retention.Config {
 	cfg := retention.Config{
+		Dir:            s.dir,
 		Log:            s.log,
 		Disk:           s.diskWatch,
 		Reaper:         s.reaper,
@@ -283,6 +283,9 @@ func (s *Store) scheduleConfig() schedule.Config {
 		Logger:       s.opt.Logger,
 		OnUnreadable: s.dispatch.ReportUnreadable,
 		Put: func(m *message.Message, plan *message.Plan) (commitlog.Position, error) {
+			if err := s.admission.DeliveryRejection(m.PreparedOffset); err != nil { // the original's offset
+				return commitlog.Position{}, err
+			}
 			return writer.Put(noContext, m, plan)
 		},
 		AwaitDurable: func(last commitlog.Position) error {

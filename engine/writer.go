@@ -20,7 +20,7 @@ type recordWriter struct {
 	Log       *commitlog.Log
 	Admission *retention.Admission
 	Reaper    *segment.Reaper
-	Gate      *backpressure.Gate // nil if the caller waits for it
+	Gate      *backpressure.Gate // nil if the caller waits for it and asks the Admission
 	Waits     *putwait.Counters
 	Limits    message.Limits
 	SyncFlush bool // puts wait until the message is flushed
@@ -89,11 +89,11 @@ func (w *recordWriter) admitAndAppend(d *putwait.Deadline, appendRecords func() 
 // admit applies back-pressure: it waits until a put may append. It returns an error if the disk is
 // full or the wait fails.
 func (w *recordWriter) admit(d *putwait.Deadline) error {
+	if w.Gate == nil { // the caller has done this
+		return nil
+	}
 	if err := w.Admission.Rejection(); err != nil {
 		return err
-	}
-	if w.Gate == nil { // the caller has already waited
-		return nil
 	}
 	if err := w.Gate.Wait(d); err != nil {
 		return classify(err)

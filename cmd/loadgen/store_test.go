@@ -43,7 +43,7 @@ func openStore(t *testing.T, dir string, o engine.Options) *engine.Store {
 	o.Logger = slog.New(slog.NewTextHandler(io.Discard, nil))
 	o.CommitLogFileBytes, o.ConsumeQueueFileBytes, o.IndexSlots, o.IndexItems = 16<<10, 2000, 101, 250
 	o.DelayLevels = cmp.Or(o.DelayLevels, "0s 1s")
-	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
+	o.DiskMaxUsedPercent, o.DiskWarningPercent = 100, 100
 	s, err := engine.Open(dir, o)
 	if err != nil {
 		t.Fatal(err)

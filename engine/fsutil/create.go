@@ -11,6 +11,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// These are the modes of new files and directories. They leave out other users, whatever the umask.
+// The umask decides what the group may do.
+const (
+	fileMode = 0o660
+	DirMode  = 0o770
+)
+
 // A NewFile is a file that has no name until Publish is called (O_TMPFILE). Other processes never
 // see it incomplete, and a crash before Publish leaves no file.
 //
@@ -68,7 +75,7 @@ func CheckWritable(path string) error {
 // Mkdir creates a directory. If path exists, the error wraps fs.ErrExist. The name is durable after
 // SyncDir.
 func Mkdir(path string) error {
-	return withOSPath(path, func(osPath string) error { return os.Mkdir(osPath, 0o777) })
+	return withOSPath(path, func(osPath string) error { return os.Mkdir(osPath, DirMode) })
 }
 
 // MkdirAll creates path and any missing parent directories with Mkdir. It never creates a directory
@@ -101,5 +108,18 @@ func mkdirWithParents(path string) error {
 	return Mkdir(path)
 }
 
-// OpenFile is like os.OpenFile. A new file gets the mode 0o666, before the umask.
-func OpenFile(path string, flags int) (*os.File, error) { return open(path, flags, 0o666) }
+// OpenFile is like os.OpenFile. A new file is closed to other users.
+func OpenFile(path string, flags int) (*os.File, error) { return open(path, flags, fileMode) }
+
+// CreateOrReuse opens a file for writing new contents, and creates it if necessary. A file that
+// exists already keeps its blocks, but is closed to other users like a new one.
+func CreateOrReuse(path string, flags int) (*os.File, error) {
+	f, err := OpenFile(path, os.O_WRONLY|os.O_CREATE|flags)
+	if err != nil {
+		return nil, err
+	}
+	if info, err := f.Stat(); err == nil && info.Mode().Perm()&^DirMode != 0 {
+		_ = f.Chmod(info.Mode() & fileMode) // fails for another owner, or a file system with fixed modes
+	}
+	return f, nil
+}

@@ -3,7 +3,6 @@ package fsutil
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"syscall"
 )
@@ -48,7 +47,7 @@ func ReplaceFile(path string, data []byte) error {
 
 // writeSynced makes data the contents of the file at path, and syncs that file.
 func writeSynced(path string, data []byte) error {
-	f, err := OpenFile(path, os.O_WRONLY|os.O_CREATE|syscall.O_NOFOLLOW)
+	f, err := CreateOrReuse(path, syscall.O_NOFOLLOW)
 	if err != nil {
 		return err
 	}

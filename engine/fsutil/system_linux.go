@@ -117,7 +117,7 @@ func disableReadAhead(fd int) {
 // createUnnamed creates an unnamed file (O_TMPFILE) in the directory of path.
 // The error matches errors.ErrUnsupported if the system cannot create or later link such a file.
 func createUnnamed(path string) (*os.File, error) {
-	fd, err := OpenDescriptor(filepath.Dir(path), unix.O_TMPFILE|unix.O_RDWR, 0o666)
+	fd, err := OpenDescriptor(filepath.Dir(path), unix.O_TMPFILE|unix.O_RDWR, fileMode)
 	switch {
 	case errors.Is(err, unix.EOPNOTSUPP), errors.Is(err, unix.EISDIR), errors.Is(err, unix.EINVAL):
 		return nil, errors.ErrUnsupported

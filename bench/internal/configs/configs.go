@@ -47,6 +47,6 @@ func locked() engine.Options {
 // IgnoreDiskUsage returns o for a store that neither deletes files nor rejects puts because of how
 // full its disk is. A measurement or a check needs only enough free bytes.
 func IgnoreDiskUsage(o engine.Options) engine.Options {
-	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
+	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 0, 100
 	return o
 }

@@ -42,7 +42,7 @@ var optionDocs = map[string]string{
 
 	"diskWarningPercent": "Disk usage above which puts are rejected. The lab sets it to 100.",
 	"cleanInterval":      "Time between retention passes and between checks of disk usage.",
-	"destroyForceAfter":  "How long readers may hold a deleted file before its contents are replaced with zeros.",
+	"destroyForceAfter":  "How long readers may hold a deleted file before its contents are replaced with zeros. 0s means no limit.",
 
 	"onCorruption": "What recovery does if a flushed part of the commit log is corrupt or missing.",
 	"recoverFrom":  "Rule that selects where in the commit log recovery starts.",
@@ -60,6 +60,5 @@ var reservedReasons = map[string]string{
 	"maxLogBytes":              generatorDeletes,
 	"diskMaxUsedPercent":       generatorDeletes,
 	"diskCleanForciblyPercent": generatorDeletes,
-	"cleanFileForcibly":        generatorDeletes,
 	"deleteFileInterval":       generatorDeletes,
 }

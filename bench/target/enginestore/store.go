@@ -69,7 +69,7 @@ func open(setup target.Setup, events *target.Events) (target.Store, target.Opene
 }
 
 // options returns the engine's options for a setup, with callbacks that send the events. Deletion
-// by age and by force is turned off, because the generator decides when files are deleted.
+// by age is turned off, because the generator decides when files are deleted.
 func (s *store) options(setup target.Setup, events *target.Events) (engine.Options, error) {
 	// The engine numbers the queues within each topic, but events number them across all topics.
 	firstQueueByTopic := make(map[string]uint32)
@@ -78,11 +78,10 @@ func (s *store) options(setup target.Setup, events *target.Events) (engine.Optio
 	}
 	deletions := &deletionTimer{onDeleted: events.Destroyed, workByFile: make(map[int64]time.Duration)}
 	o := engine.Options{
-		CommitLogFileBytes:       setup.FileBytes,
-		MemoryBytes:              setup.MemoryBytes,
-		FileReserved:             forever,
-		DisableCleanFileForcibly: true,
-		OnDestroy:                deletions.addPhase,
+		CommitLogFileBytes: setup.FileBytes,
+		MemoryBytes:        setup.MemoryBytes,
+		FileReserved:       forever,
+		OnDestroy:          deletions.addPhase,
 		OnArrived: func(topic message.Topic, queueID int32, offset int64) {
 			// Ignore the internal topic in which delayed messages wait.
 			if first, ok := firstQueueByTopic[string(topic)]; ok {

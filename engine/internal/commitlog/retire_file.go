@@ -127,9 +127,9 @@ func (l *Log) FilesAwaitingReaper() (files int) {
 
 // ContinueDeletions continues the deletion of the files that DeleteOldest has unlinked but that are
 // still mapped. If readers have held such a file for longer than the grace period,
-// ContinueDeletions frees its disk space by replacing their pages with zeros. It returns the number
-// of files that readers still hold.
-func (l *Log) ContinueDeletions(now time.Time, grace time.Duration) (heldFiles int, err error) {
+// ContinueDeletions frees its disk space by replacing their pages with zeros. It returns the paths
+// of the files that readers still hold.
+func (l *Log) ContinueDeletions(now time.Time, grace time.Duration) (heldPaths []string, err error) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
 	var errs []error
@@ -143,9 +143,9 @@ func (l *Log) ContinueDeletions(now time.Time, grace time.Duration) (heldFiles i
 		}
 		stillPending = append(stillPending, f)
 		if f.Held() {
-			heldFiles++
+			heldPaths = append(heldPaths, f.Path())
 		}
 	}
 	l.retired.pendingFiles = stillPending
-	return heldFiles, errors.Join(errs...)
+	return heldPaths, errors.Join(errs...)
 }

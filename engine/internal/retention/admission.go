@@ -62,6 +62,14 @@ func (a *Admission) Rejection() error {
 	return err
 }
 
+// DeliveryRejection is like Rejection, for the delivery of the delayed message at a log offset.
+func (a *Admission) DeliveryRejection(logOffset int64) error {
+	if logOffset < a.decision.Load().DeliverBelow {
+		return nil
+	}
+	return a.Rejection()
+}
+
 func (a *Admission) needsNewDecision(logEnd int64) bool {
 	return logEnd >= a.decision.Load().NextDecisionOffset || a.outOfSpace()
 }

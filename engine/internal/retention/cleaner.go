@@ -32,6 +32,7 @@ type Cleaner struct {
 	mu                 sync.Mutex
 	schedule           schedule
 	clock              Clock
+	clockMark          time.Time // the saved mark that is not trusted yet, or zero; see startClock
 	growth             growth
 	unreclaimed        Unreclaimed
 	logEndAtLastFree   int64 // see State.LogEndAtLastFree
@@ -43,10 +44,11 @@ type Cleaner struct {
 	retrySyncAt        time.Time // when a failure of preserveOffsets may be retried
 	queuesCleanedBelow int64     // start of the log when the queues were last cleaned
 	toClean            pendingQueues
-	warnedKept         bool   // see reportKeptForDelayed
-	downtimeUnreported bool   // see reportKeptAfterDowntime
-	warnedFilling      bool   // see warnFilling
-	warnedAgePath      string // path of the last file with a logged AgeWarning
+	warnedKept         bool            // see reportKeptForDelayed
+	downtimeUnreported bool            // see noteUntrustedTime
+	warnedFilling      bool            // see warnFilling
+	warnedAgePath      string          // path of the last file with a logged AgeWarning
+	holds              map[string]hold // by path; see warnHeld
 
 	// These fields are reported by Stats.
 	forcedFiles, heldFiles, keptFiles atomic.Int64
@@ -58,7 +60,8 @@ type Cleaner struct {
 // looks for files to delete in its first Step.
 //
 // MakeRoom had to keep the records whose queue entries were not durable. If a disk is still full,
-// NewCleaner therefore deletes more expired files before it returns.
+// NewCleaner therefore deletes more expired files before it returns. It also deletes those that have
+// missed a deletion hour.
 func NewCleaner(cfg Config, queueEnds *QueueEnds) *Cleaner {
 	now := time.Now()
 	c := &Cleaner{cfg: cfg, queueEnds: queueEnds}
@@ -68,7 +71,9 @@ func NewCleaner(cfg Config, queueEnds *QueueEnds) *Cleaner {
 	}
 	c.logEndAtLastFree = cfg.Log.Appended()
 	c.growth = growth{logEnd: c.logEndAtLastFree, seenAt: now}
-	c.updateDecision(now)
+	c.deleteOverdue(now)
+	state, _ := c.updateDecision(now)
+	c.noteUntrustedTime(state)
 	return c
 }
 
@@ -313,6 +318,7 @@ func (c *Cleaner) closing() bool {
 func (c *Cleaner) End() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.dropFutureMark(time.Now())
 	if !c.blockedByReaders {
 		return nil
 	}

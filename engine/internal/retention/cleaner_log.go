@@ -29,7 +29,7 @@ func (c *Cleaner) deleteOrReport(state State, file *Deletion) (deleted bool, err
 		c.lastDeleteFailed = false
 		c.stallReason.Store(nil)
 		c.reportKeptForDelayed(state)
-		c.reportKeptAfterDowntime(state)
+		c.noteUntrustedTime(state)
 		c.warnFilling(state)
 		return false, nil
 	}
@@ -74,7 +74,7 @@ func (c *Cleaner) tryDelete(state State, file Deletion) (deleted bool, err error
 	}
 	if c.cfg.WaitForReaders {
 		// The result says whether earlier readers still hold the file.
-		c.blockedByReaders = c.cfg.Log.CloseOldestToReaders(state.Now, c.cfg.ReaderGrace)
+		c.blockedByReaders = c.cfg.Log.CloseOldestToReaders(state.Now, c.cfg.readerWait())
 		if c.blockedByReaders {
 			return false, nil
 		}
@@ -134,22 +134,22 @@ func (c *Cleaner) preserveOffsets(file Deletion, state State) (ok bool, err erro
 }
 
 // finishPass ends a cleaning pass. It deletes the index and queue files that point to deleted
-// records, and reclaims deleted files that readers have held for too long. It sets c.heldFiles to
-// the number of files that readers still hold. A failed step does not stop the later steps. The
+// records, and reclaims deleted files that readers have held for longer than ReaderGrace. It
+// reports the files that readers still hold. A failed step does not stop the later steps. The
 // caller holds the lock.
 func (c *Cleaner) finishPass(now time.Time) error {
 	if c.closing() {
 		return commitlog.ErrClosing
 	}
-	heldFiles, err := c.cfg.Log.ContinueDeletions(now, c.cfg.ReaderGrace)
+	heldPaths, err := c.cfg.Log.ContinueDeletions(now, c.cfg.grace())
 	errs := []error{err}
-	if c.blockedByReaders {
-		heldFiles++ // the oldest log file, whose deletion waits for its readers
+	if c.blockedByReaders { // the deletion of the oldest log file waits for its readers
+		heldPaths = append(heldPaths, c.cfg.Log.FileStates(1)[0].Path)
 	}
+	c.warnHeld(heldPaths, now)
 	errs = append(errs, c.cleanIndexAndQueues(c.cfg.Log.MinOffset(), now))
-	heldQueueFiles, err := c.cfg.Queues.Reap(now, c.cfg.ReaderGrace)
-	heldFiles += heldQueueFiles
+	heldQueueFiles, err := c.cfg.Queues.Reap(now, c.cfg.grace())
 	errs = append(errs, err)
-	c.heldFiles.Store(int64(heldFiles))
+	c.heldFiles.Store(int64(len(heldPaths) + heldQueueFiles))
 	return errors.Join(errs...)
 }

@@ -1,21 +1,9 @@
 package retention
 
-import "time"
-
-// startClock initializes the clock from which retention computes the age of files.
-func (c *Cleaner) startClock(now time.Time) {
-	c.createdAt = now
-	var newestMs int64
-	for _, ms := range c.cfg.StoreTimesMs {
-		if ms <= now.UnixMilli() {
-			newestMs = max(newestMs, ms)
-		}
-	}
-	if newestMs == 0 { // no usable store time, so the wall clock is trusted
-		return
-	}
-	c.downtimeUnreported = c.clock.Start(time.UnixMilli(newestMs), now, 0)
-}
+import (
+	"errors"
+	"time"
+)
 
 // MakeRoom frees disk space for recovery, by deleting expired files below the log offset limit. It
 // saves no queue offsets, so recovery must be able to find them without those files. It does not
@@ -34,7 +22,7 @@ func MakeRoom(cfg Config, limit int64) {
 // disk makeRoom counts the downtime at once, since the store might not open otherwise.
 func (c *Cleaner) makeRoom(now time.Time, limit int64, deleteFile func(State, Deletion) (bool, error)) {
 	policy := c.cfg.Policy
-	policy.CleanFileForcibly = false // a full disk alone is no reason to delete a file here
+	policy.DiskCleanForciblyPercent = 0 // a full disk alone is no reason to delete a file here
 	for {
 		state := c.measureState(now, limit)
 		// Recovery may not have set the end of the log yet, so use limit as a lower bound.
@@ -60,10 +48,35 @@ func (c *Cleaner) makeRoom(now time.Time, limit int64, deleteFile func(State, De
 	}
 }
 
+// maxCatchUpTime is how long deleteOverdue may delay Open.
+const maxCatchUpTime = time.Second
+
+// deleteOverdue deletes the expired files that have missed a deletion hour, without pauses. A
+// program may close the store too soon for the passes to do that. They delete what is left here, and
+// retry after a failure. c must not be shared yet.
+func (c *Cleaner) deleteOverdue(now time.Time) {
+	logStart := c.cfg.Log.MinOffset()
+	var err error
+	for more := true; more && time.Since(now) < maxCatchUpTime; {
+		state := c.measureState(now, c.deletableBelow())
+		file := c.cfg.Policy.Decide(state).FileToDelete
+		if file == nil || !file.Overdue {
+			break
+		}
+		more, err = c.deleteOrReport(state, file)
+	}
+	if c.cfg.Log.MinOffset() > logStart {
+		err = errors.Join(err, c.finishPass(now))
+	}
+	if err != nil {
+		c.cfg.Logger.Warn("expired files cannot be deleted; the store opens anyway", "err", err)
+	}
+}
+
 // isFull reports whether a disk usage exceeds the level at which files are deleted by force, or the
 // level at which puts are rejected. A usage of 100 % is full whatever those levels are.
 func (p Policy) isFull(percent int) bool {
-	return percent > p.DiskCleanForciblyPercent || percent > p.DiskWarningPercent || percent >= 100
+	return percent > p.forcePercent() || percent > p.DiskWarningPercent || percent >= 100
 }
 
 // DiskFull measures the disks and reports whether one of them is full.

@@ -21,7 +21,7 @@ type pendingQueues struct {
 func (c *Cleaner) cleanIndexAndQueues(logStart int64, now time.Time) error {
 	var indexErr error // does not stop the cleaning of the queues
 	if c.cfg.Index != nil {
-		_, indexErr = c.cfg.Index.DeleteBefore(logStart, now, c.cfg.ReaderGrace)
+		_, indexErr = c.cfg.Index.DeleteBefore(logStart, now, c.cfg.grace())
 	}
 	// Checking all queues may take several calls, and c.toClean holds the remaining ones. A new
 	// round is needed only if the start of the log has moved since the last successful round.

@@ -39,9 +39,9 @@ func (s *fakeStore) PruneDeletions() error    { return nil }
 func (s *fakeStore) DeliveredBelow() int64    { return s.deliveredBelow }
 func (s *fakeStore) SyncAll() error           { return nil }
 
-func (s *fakeStore) Durable() *consumequeue.DurableEntries                   { return nil }
-func (s *fakeStore) CloseOldestToReaders(time.Time, time.Duration) bool      { return false }
-func (s *fakeStore) ContinueDeletions(time.Time, time.Duration) (int, error) { return 0, nil }
+func (s *fakeStore) Durable() *consumequeue.DurableEntries                        { return nil }
+func (s *fakeStore) CloseOldestToReaders(time.Time, time.Duration) bool           { return false }
+func (s *fakeStore) ContinueDeletions(time.Time, time.Duration) ([]string, error) { return nil, nil }
 
 func (s *fakeStore) FileStates(limit int) []commitlog.FileState {
 	return s.files[:min(limit, len(s.files))]
@@ -90,7 +90,7 @@ func (s *fakeStore) config(t *testing.T, p Policy) Config {
 	t.Cleanup(queues.Close)
 	disk := NewDiskWatch(p, s.usage, noReserve, "/log")
 	return Config{
-		Log: s, Dispatch: s, Delivery: s, Queues: queues, Disk: disk, Logger: logger,
+		Dir: storedir.Layout(t.TempDir()), Log: s, Dispatch: s, Delivery: s, Queues: queues, Disk: disk, Logger: logger,
 		Admission: NewAdmission(AdmissionConfig{Policy: p, Disk: disk, WakeCleaner: func() {}}),
 		Reaper:    segment.NewReaper(segment.ReaperOptions{Wake: func() {}}),
 		Policy:    p, PassInterval: 10 * time.Second, Pause: 100 * time.Millisecond,
@@ -99,16 +99,24 @@ func (s *fakeStore) config(t *testing.T, p Policy) Config {
 
 func (s *fakeStore) cleaner(t *testing.T, p Policy) *Cleaner {
 	cfg := s.config(t, p)
-	return NewCleaner(cfg, NewQueueEnds(storedir.Layout(t.TempDir()), s, cfg.Queues, s, QueueEndsState{}))
+	return NewCleaner(cfg, NewQueueEnds(cfg.Dir, s, cfg.Queues, s, QueueEndsState{}))
 }
 
-func expiredFiles(n int) []commitlog.FileState { return same(time.Now(), n, 2*defaults.FileReserved) }
+// expiredFiles returns files that have expired a moment ago, so they have missed no deletion hour.
+// It must run on a simulated clock, which starts on the hour.
+func expiredFiles(n int) []commitlog.FileState {
+	for time.Sleep(time.Minute); defaults.DeleteHours.Contains(time.Now()); {
+		time.Sleep(hour)
+	}
+	return same(time.Now(), n, defaults.FileReserved)
+}
 
 // In alibaba/rocketmq#368 producers timed out every day when all expired files were deleted in a
 // row. Here the cleaner pauses after each file and waits for the next pass after each batch.
 func TestCleaner_PausesBetweenFiles(t *testing.T) {
-	s := newFakeStore(same(four, 30, 2*defaults.FileReserved))
+	s := newFakeStore(same(time.Now(), 30, 0))
 	c := s.cleaner(t, defaults)
+	s.files = same(four, 30, 2*defaults.FileReserved) // they expire after Open
 	var got, want []time.Duration
 	for passed := time.Duration(0); passed < 3*c.cfg.PassInterval; passed += c.cfg.Pause / 10 {
 		if _, err := c.Step(four.Add(passed)); err != nil {
@@ -182,22 +190,26 @@ func TestCleaner_ExceedsMaxLogBytesForDelayedMessagesUnlessTheDiskIsFull(t *test
 }
 
 func TestMakeRoom_StopsAtItsLimitAndTheCleanerContinues(t *testing.T) {
-	s := newFakeStore(expiredFiles(40))
-	s.percent = 100
-	MakeRoom(s.config(t, defaults), 2*planFile)
-	if s.deleted != 2 {
-		t.Errorf("%d files were deleted before recovery, want 2", s.deleted)
-	}
-	s.cleaner(t, defaults)
-	if s.percent != defaults.DiskMaxUsedPercent {
-		t.Errorf("after recovery the disk is %d %% full, want %d %%", s.percent, defaults.DiskMaxUsedPercent)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := newFakeStore(expiredFiles(40))
+		s.percent = 100
+		MakeRoom(s.config(t, defaults), 2*planFile)
+		if s.deleted != 2 {
+			t.Errorf("%d files were deleted before recovery, want 2", s.deleted)
+		}
+		s.cleaner(t, defaults)
+		if s.percent != defaults.DiskMaxUsedPercent {
+			t.Errorf("after recovery the disk is %d %% full, want %d %%", s.percent, defaults.DiskMaxUsedPercent)
+		}
+	})
 }
 
 func TestAdmission_DelaysPutsOnlyIfADeletionWillMakeRoom(t *testing.T) {
 	for _, force := range []bool{true, false} {
 		p := defaults
-		p.CleanFileForcibly = force
+		if !force {
+			p.DiskCleanForciblyPercent = 0
+		}
 		s := newFakeStore(same(time.Now(), 40, 0))
 		s.percent = p.DiskWarningPercent + 1
 		a := s.cleaner(t, p).cfg.Admission

@@ -86,20 +86,30 @@ func (c *Cleaner) warnFilling(state State) {
 	c.warnedFilling = filling
 }
 
-// reportKeptAfterDowntime logs, once, that files which expired while the store was closed or idle
-// are being kept. The caller holds the lock.
-//
-// A long gap between the last record and Open may mean that the system clock is wrong. That gap,
-// state.UntrustedJump, therefore does not count toward the age of a file for the first hour.
-func (c *Cleaner) reportKeptAfterDowntime(state State) {
-	if !c.downtimeUnreported || state.UntrustedJump == 0 {
-		return
+// maxQuietHold is the longest time for which readers may hold a deleted file without a warning.
+const maxQuietHold = time.Minute
+
+// A hold describes a deleted commit log file that readers have not released.
+type hold struct {
+	since  time.Time
+	warned bool
+}
+
+// warnHeld is given the deleted commit log files that readers hold. It warns once about each file
+// that they have held from one pass to the next. The caller holds the lock.
+func (c *Cleaner) warnHeld(paths []string, now time.Time) {
+	holds := make(map[string]hold, len(paths))
+	for _, path := range paths {
+		h, known := c.holds[path]
+		if !known {
+			h.since = now
+		}
+		if heldFor := now.Sub(h.since); !h.warned && heldFor >= min(c.cfg.PassInterval, maxQuietHold) {
+			h.warned = true
+			c.cfg.Logger.Warn("a deleted commit log file is still held by a result or a view; "+
+				"call Release to free its disk space", "file", path, "heldFor", heldFor.Round(time.Millisecond))
+		}
+		holds[path] = h
 	}
-	trustedNow := state.Now.Add(-state.UntrustedJump)
-	state.UntrustedJump = 0 // find the files that would be due if the gap counted
-	if keptFiles := c.cfg.Policy.DueFiles(state); len(keptFiles) > 0 {
-		c.downtimeUnreported = false // log only once
-		c.cfg.Logger.Info("commit log files that expired while the store was closed or idle are kept for the first hour after it was opened, as a precaution against a wrong system time",
-			"firstFile", keptFiles[0].Path, "now", state.Now, "untilThen", trustedNow)
-	}
+	c.holds = holds
 }

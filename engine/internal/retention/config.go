@@ -1,16 +1,19 @@
 package retention
 
 import (
+	"cmp"
 	"log/slog"
 	"time"
 
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/storedir"
 )
 
 // Config holds the parts of a store that retention uses, and its settings.
 type Config struct {
+	Dir       storedir.Layout
 	Log       Log
 	Queues    *consumequeue.Table
 	Index     Index // nil if the index is disabled
@@ -26,7 +29,7 @@ type Config struct {
 	Policy         Policy
 	PassInterval   time.Duration
 	Pause          time.Duration // time between two files of a pass
-	ReaderGrace    time.Duration // how long readers may hold a deleted file
+	ReaderGrace    time.Duration // how long readers may hold a deleted file; 0 means no limit
 	WaitForReaders bool          // wait for readers before a file is deleted
 
 	// StoreTimesMs are store times of the log's records. The system time may be wrong after a
@@ -34,6 +37,13 @@ type Config struct {
 	// Times in the future are ignored.
 	StoreTimesMs []int64
 }
+
+// grace returns the time after which a deleted file is taken from its readers.
+func (c *Config) grace() time.Duration { return cmp.Or(c.ReaderGrace, segment.UnlimitedGrace) }
+
+// readerWait returns how long a deletion waits for readers with WaitForReaders. Without a
+// ReaderGrace, the file is then deleted although they keep its pages.
+func (c *Config) readerWait() time.Duration { return cmp.Or(c.ReaderGrace, 2*time.Minute) }
 
 // Log is what retention needs from the commit log.
 type Log interface {
@@ -45,7 +55,7 @@ type Log interface {
 	FileStates(limit int) []commitlog.FileState
 	CloseOldestToReaders(now time.Time, grace time.Duration) (held bool)
 	DeleteOldest(base int64, now time.Time) (removed bool, err error)
-	ContinueDeletions(now time.Time, grace time.Duration) (heldFiles int, err error)
+	ContinueDeletions(now time.Time, grace time.Duration) (heldPaths []string, err error)
 	FilesAwaitingReaper() int
 }
 

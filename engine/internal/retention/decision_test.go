@@ -59,7 +59,7 @@ func drawSimulation(seed uint64) *simulation {
 		m.policy.FileBytes = room / int64(draw(MinLogFiles, 100))
 	}
 	if random.IntN(4) == 0 { // only expired files may be deleted
-		m.policy.CleanFileForcibly, m.policy.FileReserved = false, 0
+		m.policy.DiskCleanForciblyPercent, m.policy.FileReserved = 0, 0
 	} else if m.policy.MaxLogBytes == 0 && random.IntN(2) == 0 {
 		m.freeDelay = time.Duration(draw(1e6, 2000))
 	}
@@ -192,7 +192,7 @@ func (m *simulation) run(t *testing.T, end int64) (rejected bool) {
 func TestDecide_KeepsTheLogIfDeletingDoesNotHelp(t *testing.T) {
 	for seed := range uint64(500) {
 		m := drawSimulation(seed)
-		if m.policy.MaxLogBytes > 0 || !m.policy.CleanFileForcibly {
+		if m.policy.MaxLogBytes > 0 || m.policy.DiskCleanForciblyPercent == 0 {
 			continue
 		}
 		var mayDelete int64

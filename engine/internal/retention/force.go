@@ -1,6 +1,7 @@
 package retention
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 )
@@ -60,6 +61,10 @@ func (u Unreclaimed) expected(now time.Time) bool {
 	return now.Sub(u.freedAt) < lateFreeWait
 }
 
+// forcePercent returns the disk usage above which files are deleted by force. No disk exceeds it
+// if forced deletion is off.
+func (p Policy) forcePercent() int { return cmp.Or(p.DiskCleanForciblyPercent, 100) }
+
 // dueByForce reports whether s.Files[i] must be deleted for lack of space, whatever it holds.
 func (p Policy) dueByForce(s State, i int) (file Deletion, isDue bool) {
 	if s.FreeingSpace { // usage is about to fall
@@ -70,7 +75,7 @@ func (p Policy) dueByForce(s State, i int) (file Deletion, isDue bool) {
 		if isNewestFull && !p.stopsPuts(s, disk) {
 			continue // a consumer that lags by only a moment may still need the file
 		}
-		if disk.UsedPercent > p.DiskCleanForciblyPercent && p.whyNotForce(s, disk) == "" {
+		if disk.UsedPercent > p.forcePercent() && p.whyNotForce(s, disk) == "" {
 			reason := fmt.Sprintf("deleted by force: %s, diskCleanForciblyPercent is %d", disk, p.DiskCleanForciblyPercent)
 			return Deletion{FileState: s.Files[i], Forced: true, Reason: reason}, true
 		}
@@ -86,8 +91,9 @@ func (p Policy) stopsPuts(s State, disk Disk) bool {
 // whyNotForce returns the reason why no unexpired file is deleted to bring the disk down to
 // DiskCleanForciblyPercent, or "" if there is no such reason.
 func (p Policy) whyNotForce(s State, disk Disk) string {
-	if !p.CleanFileForcibly {
-		return "unexpired files are kept, because cleanFileForcibly is off"
+	if p.DiskCleanForciblyPercent == 0 {
+		return fmt.Sprintf("files are kept for fileReserved (%v); free space on the volume, or limit the log with maxLogBytes",
+			p.FileReserved)
 	}
 	// A disk also counts as full if the next log file does not fit, whatever its usage.
 	excess := max(disk.UsedBytes-disk.BytesAt(p.DiskCleanForciblyPercent), 1)

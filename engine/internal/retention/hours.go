@@ -26,3 +26,18 @@ func ParseHours(text string) (h Hours, err error) {
 
 // Contains reports whether the hour of t, in local time, is in the set.
 func (h Hours) Contains(t time.Time) bool { return h[t.Local().Hour()] }
+
+// lastEnd returns the latest time, up to now, at which one of the hours has ended. It is the zero
+// Time for an empty set.
+func (h Hours) lastEnd(now time.Time) time.Time {
+	_, offsetSeconds := now.Local().Zone() // not every zone is a whole number of hours from UTC
+	offset := time.Duration(offsetSeconds) * time.Second
+	end := now.Add(offset).Truncate(time.Hour).Add(-offset)
+	for range 2 * len(h) { // two days, because daylight saving time may skip an hour
+		if h.Contains(end.Add(-time.Second)) {
+			return end
+		}
+		end = end.Add(-time.Hour)
+	}
+	return time.Time{}
+}

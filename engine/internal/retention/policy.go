@@ -22,9 +22,8 @@ type Policy struct {
 	FileBytes                int64 // size of a commit log file
 	MaxLogBytes              int64
 	DiskMaxUsedPercent       int
-	DiskCleanForciblyPercent int
+	DiskCleanForciblyPercent int // 0 turns forced deletion off
 	DiskWarningPercent       int
-	CleanFileForcibly        bool
 	FilesPerPass             int // maximum number of files that one pass deletes
 }
 
@@ -92,6 +91,7 @@ type Deletion struct {
 	commitlog.FileState
 	Reason     string
 	Forced     bool   // due only because a disk is full
+	Overdue    bool   // a deletion hour has ended since the file expired
 	AgeWarning string // why the file's age is uncertain; usually empty
 }
 
@@ -140,8 +140,9 @@ func (p Policy) due(s State, i int) (file Deletion, isDue bool) {
 	if age := trustedNow.Sub(newestStoreTime); age >= p.FileReserved {
 		file.Reason = fmt.Sprintf("expired: the newest record is %v old, fileReserved is %v",
 			age.Truncate(time.Millisecond), p.FileReserved)
-		// An expired file is deleted only on request, in the set hours, or if the disk fills up.
-		if s.Request == RequestExpired || p.DeleteHours.Contains(s.Now) {
+		// An expired file waits for the next of the set hours, unless the disk fills up.
+		file.Overdue = newestStoreTime.Add(p.FileReserved).Before(p.DeleteHours.lastEnd(s.Now))
+		if file.Overdue || s.Request == RequestExpired || p.DeleteHours.Contains(s.Now) {
 			return file, true
 		}
 		if fullestDisk := Fullest(s.Disks); fullestDisk.UsedPercent > p.DiskMaxUsedPercent {

@@ -37,10 +37,10 @@ func same(now time.Time, n int, age time.Duration) (files []commitlog.FileState)
 
 const hour = time.Hour
 
-// defaults is the policy of a store with default options.
+// defaults is the policy of a store with default options, and with RocketMQ's forced deletion.
 var defaults = Policy{
 	FileReserved: 72 * hour, DeleteHours: Hours{4: true}, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85,
-	CleanFileForcibly: true, FilesPerPass: 10, DiskWarningPercent: 90, FileBytes: planFile,
+	FilesPerPass: 10, DiskWarningPercent: 90, FileBytes: planFile,
 }
 
 func TestDueFiles_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
@@ -91,8 +91,8 @@ func TestDueFiles_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 		},
 		"the hour comes from the wall clock": {
 			defaults,
-			State{Now: noon, UntrustedJump: 8 * hour, Files: same(noon, 4, 99*hour)},
-			0, "", false,
+			State{Now: four, UntrustedJump: 8 * hour, Files: same(four, 4, 81*hour)},
+			3, "expired", false,
 		},
 		"expired, manual deletion": {
 			defaults,
@@ -159,7 +159,7 @@ func TestDueFiles_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 			0, "", false,
 		},
 		"young, not by force": {
-			with(func(p *Policy) { p.CleanFileForcibly = false }),
+			with(func(p *Policy) { p.DiskCleanForciblyPercent = 0 }),
 			State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(99)},
 			0, "", false,
 		},
@@ -175,7 +175,7 @@ func TestDueFiles_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 		},
 		"disk unknown": {
 			defaults,
-			State{Now: noon, Files: same(noon, 4, 99*hour)},
+			State{Now: noon, Files: same(noon, 4, 73*hour)},
 			0, "", false,
 		},
 		"above the size limit": {

@@ -21,10 +21,17 @@ import (
 // These tests cover how the cleaner handles real files: modification times, files that cannot be
 // removed, and the limit on files waiting to be unmapped. Package retention tests the policy.
 
-// thresholds returns o with disk usage thresholds that apply to the given fake disk.
-func thresholds(o Options, disk *fakeDisk) Options {
+// defaultThresholds returns o with the default thresholds of disk usage, for the given fake disk.
+func defaultThresholds(o Options, disk *fakeDisk) Options {
 	o = withDiskUsage(o, disk.usage)
-	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 75, 85, 90
+	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 75, 0, 0
+	return o
+}
+
+// thresholds is like defaultThresholds, but with RocketMQ's forced deletion.
+func thresholds(o Options, disk *fakeDisk) Options {
+	o = defaultThresholds(o, disk)
+	o.DiskCleanForciblyPercent = 85
 	return o
 }
 

@@ -134,16 +134,13 @@ func TestRetention_ReclaimsExpiredFilesOnARealDisk(t *testing.T) {
 	dir := mountMemory(t, "64m")
 	const size = 1 << 20
 	s := openStore(t, filepath.Join(dir, "store"), small(Options{
-		CommitLogFileBytes:       size,
-		CleanInterval:            5 * time.Millisecond,
-		DeleteFileInterval:       2 * time.Millisecond,
-		FileReserved:             time.Millisecond,
-		DeleteWhen:               fmt.Sprint((time.Now().Hour() + 12) % 24),
-		DiskMaxUsedPercent:       75,
-		DiskCleanForciblyPercent: 85,
-		DiskWarningPercent:       90,
-		DisableCleanFileForcibly: true,
-		Destroy:                  DestroyBlocking,
+		CommitLogFileBytes: size,
+		CleanInterval:      5 * time.Millisecond,
+		DeleteFileInterval: 2 * time.Millisecond,
+		FileReserved:       time.Millisecond,
+		DeleteWhen:         fmt.Sprint((time.Now().Hour() + 12) % 24),
+		DiskMaxUsedPercent: 75,
+		Destroy:            DestroyBlocking,
 	}))
 	for i := 0; logOf(s).LastFileEnd() < 20*size; i++ {
 		put(t, s, newMessage("t", 0, text(body(i), 10_000)))

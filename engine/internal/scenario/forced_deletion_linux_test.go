@@ -16,10 +16,11 @@ func sharedVolume(t *testing.T) (s *Store, volume string) {
 	t.Helper()
 	volume = mountMemory(t, "25m")
 	return openStore(t, filepath.Join(volume, "store"), small(Options{
-		CommitLogFileBytes: 256 << 10,
-		CleanInterval:      5 * time.Millisecond,
-		DeleteFileInterval: time.Millisecond,
-		DiskMaxUsedPercent: 75,
+		CommitLogFileBytes:       256 << 10,
+		CleanInterval:            5 * time.Millisecond,
+		DeleteFileInterval:       time.Millisecond,
+		DiskMaxUsedPercent:       75,
+		DiskCleanForciblyPercent: 85,
 	})), volume
 }
 
@@ -115,9 +116,10 @@ func TestForcedDeletion_CountsOnlyQueueFilesOnASeparateVolume(t *testing.T) {
 	queueDir := filepath.Join(queueVolume, "queues")
 	noErrors(t, os.Mkdir(queueDir, 0o755), os.Symlink(queueDir, filepath.Join(dir, "consumequeue")))
 	s := openStore(t, dir, small(Options{
-		CommitLogFileBytes:    256 << 10,
-		ConsumeQueueFileBytes: 20 << 10,
-		DiskMaxUsedPercent:    75,
+		CommitLogFileBytes:       256 << 10,
+		ConsumeQueueFileBytes:    20 << 10,
+		DiskMaxUsedPercent:       75,
+		DiskCleanForciblyPercent: 85,
 	}))
 	for range 200 {
 		put(t, s, newMessage("t", 0, text("body", 10_000)))

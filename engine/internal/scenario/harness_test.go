@@ -84,7 +84,7 @@ func small(o Options) Options {
 
 // ignoringDiskUsage makes a store work however full the test machine's disk is.
 func ignoringDiskUsage(o Options) Options {
-	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
+	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 0, 100
 	return o
 }
 
@@ -196,9 +196,10 @@ func auditStore(t testing.TB, s *Store) {
 	if got := logOf(again).Appended(); got < end { // greater if delayed messages were delivered
 		t.Errorf("audit: end of the log: got %d, want %d", got, end)
 	}
-	if len(after) > 0 { // the copy may also delete expired files at any time
-		before = slices.DeleteFunc(before, func(r stored) bool { return r.offset < after[0].offset })
-	}
+	// Both stores may delete files at any time, even in the middle of a scan.
+	logStart := logOf(again).MinOffset()
+	deleted := func(r stored) bool { return r.offset < logStart }
+	before, after = slices.DeleteFunc(before, deleted), slices.DeleteFunc(after, deleted)
 	if len(after) < len(before) || !slices.Equal(before, after[:len(before)]) {
 		t.Errorf("audit: records changed: had %d, have %d", len(before), len(after))
 	}

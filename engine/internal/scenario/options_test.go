@@ -107,6 +107,9 @@ func TestOptions_ExtremeValuesLoseNoMessages(t *testing.T) {
 			continue
 		}
 		usual := cmp.Or(field.Int(), 1<<20) // some options default to 0
+		if !accepts(name, usual) {          // a percentage
+			usual = 50
+		}
 		least := 1 + int64(sort.Search(int(usual-1), func(n int) bool { return accepts(name, 1+int64(n)) }))
 		most := usual + int64(sort.Search(int(math.MaxInt64-usual), func(n int) bool {
 			return !accepts(name, usual+int64(n)+1)

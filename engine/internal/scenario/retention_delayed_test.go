@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"errors"
 	"math"
 	"math/rand/v2"
 	"os"
@@ -42,7 +43,7 @@ func checkDelivers(t *testing.T, s *Store, want []string) {
 func TestDeleteOldest_KeepsDelayedMessagesOnAFullDiskWithoutForcedDeletion(t *testing.T) {
 	t.Parallel()
 	disk := &fakeDisk{}
-	s, want := withDelayedInOldestFile(t, thresholds(Options{DisableCleanFileForcibly: true}, disk))
+	s, want := withDelayedInOldestFile(t, defaultThresholds(Options{}, disk))
 	disk.shrinkTo(s)
 	disk.set(87, nil)
 	if start, err := s.DeleteOldest(math.MaxInt64); start != 0 || err != nil {
@@ -54,16 +55,40 @@ func TestDeleteOldest_KeepsDelayedMessagesOnAFullDiskWithoutForcedDeletion(t *te
 func TestOpen_KeepsDelayedMessagesOnAFullDisk(t *testing.T) {
 	skipIfShort(t)
 	for _, queuesLost := range []bool{false, true} {
-		s, want := withDelayedInOldestFile(t, Options{DisableCleanFileForcibly: true})
+		s, want := withDelayedInOldestFile(t, Options{})
 		put(t, s, delayedMessage("later", 0, 1, "the last message of the delay level"))
 		dir := kill(t, s)
 		if queuesLost {
 			noErrors(t, os.RemoveAll(filepath.Join(dir, "consumequeue")))
 		}
 		expire(t)
-		o := thresholds(s.Options(), &fakeDisk{percent: 87})
+		disk := &fakeDisk{percent: 93}
+		o := defaultThresholds(s.Options(), disk)
 		o.FileReserved = time.Millisecond
-		checkDelivers(t, openByHand(t, dir, o), want)
+		s = openByHand(t, dir, o)
+		disk.set(50, nil)
+		noErrors(t, partsOf(s).DiskWatch.Check())
+		checkDelivers(t, s, want)
+	}
+}
+
+// The expired files wait for the delivery of their delayed messages. That must not wait for the space
+// that only their deletion can free.
+func TestFullDisk_DeliversTheDelayedMessagesThatKeepExpiredFiles(t *testing.T) {
+	t.Parallel()
+	disk := &fakeDisk{}
+	s, want := withDelayedInOldestFile(t, defaultThresholds(Options{}, disk))
+	disk.set(93, nil)
+	pass(t, s, time.Now())
+	if _, err := partsOf(s).Delivery.Step(time.Now().Add(2 * time.Hour)); !errors.Is(err, ErrDiskFull) {
+		t.Errorf("a delivery that frees no file: got %v, want ErrDiskFull", err)
+	}
+	if n := pass(t, s, at(5, 12)); n != 0 {
+		t.Fatalf("%d files were deleted before the delivery", n)
+	}
+	checkDelivers(t, s, want)
+	if n := pass(t, s, at(5, 13)); n == 0 {
+		t.Error("no file was deleted after the delivery")
 	}
 }
 

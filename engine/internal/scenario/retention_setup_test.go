@@ -37,12 +37,9 @@ func TestRetention_DistrustsTheClockForAnHourAfterOpen(t *testing.T) {
 	t.Parallel()
 	disk := &fakeDisk{percent: 80}
 	o := small(withDiskUsage(Options{
-		DiskMaxUsedPercent:       75,
-		DiskCleanForciblyPercent: 85,
-		DiskWarningPercent:       90,
-		DisableCleanFileForcibly: true,
-		CleanInterval:            never,
-		DeleteFileInterval:       time.Millisecond,
+		DiskMaxUsedPercent: 75,
+		CleanInterval:      never,
+		DeleteFileInterval: time.Millisecond,
 	}, disk.usage))
 	s := openStore(t, aged(t, o), o)
 	if d, err := s.DeleteExpired(); err != nil || d.Files != 0 || logOf(s).MinOffset() != 0 {
@@ -58,7 +55,7 @@ func TestRetention_DistrustsTheClockForAnHourAfterOpen(t *testing.T) {
 	}
 	disk.set(75, nil)
 	full := aged(t, o)
-	disk.set(88, nil)
+	disk.set(91, nil)
 	if s := openStore(t, full, o); logOf(s).MinOffset() == 0 {
 		t.Error("no file was deleted on a full disk")
 	}

@@ -339,8 +339,13 @@ func TestFullDisk_KeepsTheOffsetsOfNewQueues(t *testing.T) {
 	dispatched(t, s)
 	filler := fillAtOnce(t, disk)
 	eventually(t, "retention deletes a file", func() bool { return logOf(s).MinOffset() > 0 })
-	time.Sleep(100 * time.Millisecond) // time to delete what it should not
-	_ = s.Close()                      // fails unless retention has freed enough space
+	stopService(s, "clean")
+	// Let retention delete all that it will. A pass may fail for lack of space.
+	for logStart := int64(0); logOf(s).MinOffset() > logStart; {
+		logStart = logOf(s).MinOffset()
+		_ = partsOf(s).Cleaner.RunPass(time.Now())
+	}
+	_ = s.Close() // fails unless retention has freed enough space
 	remove(t, filler)
 	wantNextOffsets(t, openStore(t, dir, small(Options{CommitLogFileBytes: o.CommitLogFileBytes})), "t", queues, each)
 }

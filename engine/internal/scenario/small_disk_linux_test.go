@@ -53,8 +53,7 @@ func TestFullDisk_CausesNoFaultWithoutFallocate(t *testing.T) {
 		return
 	}
 	dir := mountMemory(t, "8m")
-	// Deletions would make room for the log, so that the queue could run out of space first.
-	o := withDisk(Options{DiskWarningPercent: 100, DisableCleanFileForcibly: true}, plainDisk{})
+	o := withDisk(Options{DiskWarningPercent: 100}, plainDisk{})
 	s := openUnaudited(t, filepath.Join(dir, "store"), o, largeFiles)
 	m := keyedMessage("t", "", "key", text("body", 100_000))
 	put(t, s, m)

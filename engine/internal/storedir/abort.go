@@ -35,7 +35,7 @@ func (a AbortMarker) Set() error { return a.dir.retryWithSpares(a.dir.AbortPath(
 
 // create durably writes the marker with the process id in it, or empty if the disk is full.
 func (a AbortMarker) create() error {
-	f, err := fsutil.OpenFile(a.dir.AbortPath(), os.O_WRONLY|os.O_CREATE|os.O_TRUNC)
+	f, err := fsutil.CreateOrReuse(a.dir.AbortPath(), os.O_TRUNC)
 	if err != nil {
 		return fmt.Errorf("set abort marker: %w", err)
 	}

@@ -17,8 +17,8 @@ func (l Layout) Missing() bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// Make durably creates the root directory and any missing parents. Only its owner and its group can
-// access the new root. l must be an ordinary path, not a result of Pin.
+// Make durably creates the root directory and any missing parents. Only their owner and their group
+// can access them. l must be an ordinary path, not a result of Pin.
 func (l Layout) Make() error {
 	root := filepath.Clean(string(l))
 	var parents []string // parents of the new directories, which must be synced
@@ -28,10 +28,7 @@ func (l Layout) Make() error {
 		}
 		parents = append(parents, filepath.Dir(dir))
 	}
-	if err := os.MkdirAll(filepath.Dir(root), 0o755); err != nil {
-		return fmt.Errorf("create store directory %s: %w", l, err)
-	}
-	if err := os.MkdirAll(root, 0o770); err != nil {
+	if err := os.MkdirAll(root, fsutil.DirMode); err != nil {
 		return fmt.Errorf("create store directory %s: %w", l, err)
 	}
 	for _, dir := range parents {

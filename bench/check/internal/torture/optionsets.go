@@ -89,7 +89,6 @@ func optionsOf(name string, seed uint64, maxLogBytes int64, overrides Overrides)
 	o.MaxLogBytes = maxLogBytes
 	o.CleanInterval = 20 * time.Millisecond
 	o.DeleteFileInterval = time.Millisecond
-	o.DisableCleanFileForcibly = true
 	o = configs.IgnoreDiskUsage(o)
 
 	o.Logger = slog.New(slog.NewTextHandler(io.Discard, nil)) // warnings are expected after crashes

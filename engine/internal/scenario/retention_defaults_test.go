@@ -1,0 +1,144 @@
+package scenario
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	. "commitlab/engine"
+	"commitlab/engine/internal/segment"
+)
+
+func TestResult_StaysValidAfterItsFileIsDeleted(t *testing.T) {
+	t.Parallel()
+	for _, way := range []DestroyMode{DestroyBackground, DestroyBlocking} {
+		var log warnings
+		s, _ := storeForRetention(t, Options{Destroy: way, Logger: log.logger()}, 6)
+		var held GetResult
+		noErrors(t, s.Get(&held, "t", 0, 0, 1, nil))
+		want := slices.Clone(held.Messages[0].Bytes())
+		check := func(when string) {
+			t.Helper()
+			if held.Revoked() || !bytes.Equal(held.Messages[0].Bytes(), want) {
+				t.Errorf("%s, %s: the held message has changed; revoked: %v", way, when, held.Revoked())
+			}
+		}
+		var deleted int64
+		for day := range 4 {
+			deleted += pass(t, s, at(4+day, 4))
+		}
+		check("days after the deletion")
+		if deleted != 5 {
+			t.Errorf("%s: %d files were deleted, want all but the last", way, deleted)
+		}
+		if n := log.count("still held", segment.FileName(0)); n != 1 {
+			t.Errorf("%s: %d warnings name the held file, want 1:\n%s", way, n, &log)
+		}
+		noErrors(t, s.Close())
+		check("after Close")
+		noErrors(t, openStore(t, dirOf(s), s.Options()).Close())
+		check("after the next Open")
+		held.Release()
+	}
+}
+
+// A job is a program that opens a store for a moment at a time, on a simulated clock.
+type job struct {
+	t   *testing.T
+	dir string
+}
+
+// newJob moves the clock to noon, far from the deletion hour.
+func newJob(t *testing.T) job {
+	time.Sleep(time.Until(at(1, 12)))
+	return job{t, scratch(t)}
+}
+
+// run writes some log files, and returns the range of the log.
+func (j job) run(files int64) (start, end int64) {
+	s, err := Open(j.dir, small(Options{CommitLogFileBytes: 4 << 10}))
+	if err != nil {
+		j.t.Fatal(err)
+	}
+	for until := logOf(s).Appended() + files*4<<10; logOf(s).Appended() < until; {
+		put(j.t, s, newMessage("t", 0, text("body", 1000)))
+	}
+	noErrors(j.t, s.Close())
+	return logOf(s).MinOffset(), logOf(s).Appended()
+}
+
+func TestRetention_KeepsUpWithAProgramThatRunsBrieflyEachDay(t *testing.T) {
+	skipIfShort(t)
+	synctest.Test(t, func(t *testing.T) {
+		j := newJob(t)
+		ends := make(map[int]int64) // by day
+		for day := range 9 {
+			var start int64
+			start, ends[day] = j.run(25) // more files than a pass deletes
+			if start > ends[day-4] || start < ends[day-6] {
+				t.Errorf("day %d: the log starts at %d, want %d to %d", day, start, ends[day-6], ends[day-4])
+			}
+			time.Sleep(23*hour + 50*time.Minute)
+		}
+	})
+}
+
+func TestRetention_DeletesForAProgramThatRunsBrieflyAndWritesNothing(t *testing.T) {
+	skipIfShort(t)
+	for _, every := range []time.Duration{25 * time.Minute, 24 * hour} {
+		t.Run(fmt.Sprint(every), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				j := newJob(t)
+				_, end := j.run(25)
+				time.Sleep(96 * hour)
+				for passed := time.Duration(0); passed < hour; passed += every {
+					if start, _ := j.run(0); start != 0 {
+						t.Errorf("the log starts at %d, although the clock was first seen only %v ago", start, passed)
+					}
+					time.Sleep(every)
+				}
+				if start, _ := j.run(0); end-start > 4<<10 {
+					t.Errorf("the log covers [%d, %d), want only its last file", start, end)
+				}
+			})
+		})
+	}
+}
+
+// The records of a run with a wrong clock are no evidence for that clock.
+func TestRetention_DistrustsTheClockAfterARestart(t *testing.T) {
+	skipIfShort(t)
+	synctest.Test(t, func(t *testing.T) {
+		j := newJob(t)
+		j.run(3)
+		time.Sleep(20_000 * hour)
+		for range 3 {
+			if start, _ := j.run(2); start != 0 {
+				t.Errorf("the log starts at %d", start)
+			}
+			time.Sleep(5 * time.Minute)
+		}
+	})
+}
+
+func TestRetention_IgnoresAClockMarkThatIsWrong(t *testing.T) {
+	skipIfShort(t)
+	for _, mark := range []string{`"2200-01-01T00:00:00Z"`, `"yesterday"`, "", "null", "\x00\x00"} {
+		synctest.Test(t, func(t *testing.T) {
+			j := newJob(t)
+			j.run(3)
+			time.Sleep(96 * hour)
+			noErrors(t, os.WriteFile(filepath.Join(j.dir, "config", "clockMark.json"), []byte(mark), 0o600))
+			first, _ := j.run(0)
+			time.Sleep(2 * hour)
+			if second, _ := j.run(0); first != 0 || second == 0 {
+				t.Errorf("mark %q: the log starts at %d, and two hours later at %d", mark, first, second)
+			}
+		})
+	}
+}
