@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,10 +24,11 @@ type tortureCommand struct {
 	From     int           `help:"Number of the first round. By default, the test continues after the last round in the directory. A used directory can also repeat its last round, and a new one can start at any round."`
 	Acks     int           `default:"400" help:"Maximum number of puts before each crash."`
 	MaxLog   string        `xor:"mode" placeholder:"SIZE" help:"Delete the oldest commit log files whenever the log exceeds this size, such as 16MiB. It must be larger than the data written in one round. Default: delete nothing."`
+	Force    bool          `help:"Meet --max-log by forced deletion on a nearly full volume, as RocketMQ does."`
 	Large    bool          `xor:"mode" help:"Write up to about 100 MiB to a new store in each round, to reach what a store does only with large files and at high rates. Ignores --acks."`
 	Expiry   bool          `xor:"mode" help:"Use a new store with many queues and a very short log in each round, so that records are deleted before their queue entries are synced."`
 	Commands bool          `xor:"mode" help:"Kill the command 'store repair' instead of a running store. Each round uses a new store."`
-	Fault    torture.Fault `hidden:"" default:"" enum:",lie,drop,abandon" help:"Inject a fault that the checks must detect."`
+	Fault    torture.Fault `hidden:"" default:"" enum:",lie,drop,force,abandon" help:"Inject a fault that the checks must detect."`
 }
 
 // Run repeatedly crashes and checks a store, and prints the report. It returns an error if data was
@@ -47,6 +49,7 @@ func (c *tortureCommand) Run(ctx context.Context, env environment) error {
 		Duration:     c.Duration,
 		MaxAcks:      c.Acks,
 		MaxLogBytes:  maxLogBytes,
+		Force:        c.Force,
 		Large:        c.Large,
 		Expiry:       c.Expiry,
 		KillCommands: c.Commands,
@@ -90,12 +93,12 @@ func (c *tortureCommand) checkCounts() error {
 
 // maxLogBytes returns the value of --max-log, or 0 if it is not given.
 func (c *tortureCommand) maxLogBytes() (int64, error) {
-	if c.MaxLog == "" {
-		return 0, nil
-	}
-	n, err := workload.ParseBytes(c.MaxLog)
+	n, err := workload.ParseBytes(cmp.Or(c.MaxLog, "0"))
 	if err != nil {
 		return 0, err
+	}
+	if c.Force && n < torture.LeastForcedLogBytes {
+		return 0, fmt.Errorf("--force needs a size of at least %d bytes", torture.LeastForcedLogBytes)
 	}
 	if n > 0 && n < torture.LeastMaxLogBytes { // 0 means no limit
 		return 0, fmt.Errorf("got %s, want at least the size of four commit log files, %d bytes",
@@ -114,6 +117,9 @@ func (c *tortureCommand) commandForRounds(from, rounds int) []string {
 	}
 	if c.MaxLog != "" {
 		words = append(words, "--max-log", c.MaxLog)
+	}
+	if c.Force {
+		words = append(words, "--force")
 	}
 	if c.Large {
 		words = append(words, "--large")

@@ -4,6 +4,7 @@ package enginetest
 
 import (
 	"commitlab/engine"
+	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/internal/testhook"
@@ -24,6 +25,12 @@ type (
 func WithSystem(o engine.Options, mapper mmap.Mapper, disk Disk) engine.Options {
 	fields := testhook.Hidden(&o)
 	*fields.Mapper, *fields.Disk = mapper, disk
+	return o
+}
+
+// WithDiskUsage returns options for a store that calls usage to measure its volumes.
+func WithDiskUsage(o engine.Options, usage func(path string) (fsutil.DiskUsage, error)) engine.Options {
+	*testhook.Hidden(&o).DiskUsage = usage
 	return o
 }
 

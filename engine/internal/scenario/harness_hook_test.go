@@ -3,7 +3,6 @@ package scenario
 import (
 	. "commitlab/engine"
 	"commitlab/engine/enginetest"
-	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
@@ -61,10 +60,7 @@ func withDisk(o Options, disk segment.Disk) Options {
 	return o
 }
 
-func withDiskUsage(o Options, usage func(path string) (fsutil.DiskUsage, error)) Options {
-	*testhook.Hidden(&o).DiskUsage = usage
-	return o
-}
+var withDiskUsage = enginetest.WithDiskUsage
 
 func withMapCountLimit(o Options, limit func() (int, error)) Options {
 	*testhook.Hidden(&o).MapCountLimit = limit

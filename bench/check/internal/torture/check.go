@@ -48,7 +48,7 @@ func (c *checker) checkLogStart(maxLogBytes int64) error {
 		c.failf("the commit log starts at offset %d, want a file boundary at or after its previous start, %d",
 			logStart, c.ledger.Min)
 	case filesDeleted && maxLogBytes == 0:
-		c.failf("the commit log starts at offset %d, want %d", logStart, c.ledger.Min)
+		c.failf("unexpired messages were deleted: the commit log starts at offset %d, want %d", logStart, c.ledger.Min)
 	case filesDeleted && log.AppendedOffset-logStart < leastKeptBytes:
 		c.failf("retention deleted too much: the commit log covers only [%d, %d), but maxLogBytes is %d",
 			logStart, log.AppendedOffset, maxLogBytes)

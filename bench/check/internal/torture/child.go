@@ -28,6 +28,7 @@ type childSpec struct {
 	Session      Session `json:"session"`
 	Seed         uint64  `json:"seed"`
 	MaxLogBytes  int64   `json:"maxLogBytes,omitempty"`
+	Force        bool    `json:"force,omitempty"`
 	Large        bool    `json:"large,omitempty"`
 	Expiry       bool    `json:"expiry,omitempty"`
 	Image        image   `json:"image"` // includes the path of the store
@@ -78,6 +79,7 @@ func Child(in io.Reader, out io.Writer) error {
 		shortageOver:  make(chan struct{}),
 		writersDone:   make(chan struct{}),
 	}
+	c.shareVolume()
 	if err := c.setUpDisk(); err != nil {
 		return fmt.Errorf("torture child: %w", err)
 	}
@@ -97,6 +99,7 @@ type child struct {
 	firstLogFile  *firstFile       // nil unless the round is large
 	batchKiller   *batchKiller
 
+	volumeFull     atomic.Bool // another program has filled the volume; see volumeUsage
 	putHitShortage atomic.Bool // a put has failed for lack of a resource
 	ackCount       atomic.Int64
 	crashDue       chan struct{} // closed after Session.AcksBeforeCrash acknowledged puts

@@ -65,8 +65,10 @@
 // A batch must survive whole or not at all. Only a power failure may leave just its first messages.
 // Half of the kills during puts are aimed at the middle of a batch.
 //
-// If the size of the commit log is limited, the store deletes its oldest files during
-// the sessions. Only the messages in those files may disappear.
+// The store sees a volume that other programs have filled to 85 % or more, and that must delete
+// nothing. If the size of the commit log is limited, the store deletes its oldest files during the
+// sessions. Only the messages in those files may disappear. With Options.Force, forced deletion sets
+// that limit in place of the store's option MaxLogBytes.
 //
 // # Large rounds
 //

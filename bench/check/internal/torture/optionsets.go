@@ -85,7 +85,7 @@ func optionsOf(name string, seed uint64, maxLogBytes int64, overrides Overrides)
 	o.AppendStallTimeout = time.Minute
 	o.PutTimeout = time.Minute
 
-	// Delete files promptly, but never because of disk usage.
+	// Delete files promptly, and ignore the usage of the real disk.
 	o.MaxLogBytes = maxLogBytes
 	o.CleanInterval = 20 * time.Millisecond
 	o.DeleteFileInterval = time.Millisecond

@@ -114,8 +114,11 @@ const (
 func (c *child) beginShortage(resource Resource) (end func() error, err error) {
 	if resource == diskSpace {
 		c.setFaultRule(c.filledDiskRule())
+		// In the other sessions, the store learns of the full disk only from the calls that fail.
+		c.volumeFull.Store(!c.Large && c.Session.Shortage.DurationMs%2 == 0)
 		end = func() error {
 			c.setFaultRule(noFaults)
+			c.volumeFull.Store(false)
 			return nil
 		}
 		return end, nil
@@ -154,15 +157,19 @@ func (c *child) checkResumed(s *engine.Store) error {
 	}
 	snap := s.Snapshot()
 	log := snap.CommitLog
+	limit := c.MaxLogBytes
+	if c.Force { // forced deletion pauses if new files hide the space that it has freed
+		limit *= 2
+	}
 	switch {
 	case snap.Failures["dispatch"] != "":
 		return errors.New(snap.Failures["dispatch"])
 	case snap.DispatchedOffset < log.AppendedOffset:
 		return fmt.Errorf("dispatch is at log offset %d, but the log ends at %d",
 			snap.DispatchedOffset, log.AppendedOffset)
-	case c.MaxLogBytes > 0 && log.AppendedOffset-log.MinOffset > c.MaxLogBytes:
-		return fmt.Errorf("the log covers [%d, %d), but maxLogBytes is %d",
-			log.MinOffset, log.AppendedOffset, c.MaxLogBytes)
+	case limit > 0 && log.AppendedOffset-log.MinOffset > limit:
+		return fmt.Errorf("the log covers [%d, %d), but should have at most %d bytes",
+			log.MinOffset, log.AppendedOffset, limit)
 	}
 	return nil
 }

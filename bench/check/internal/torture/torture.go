@@ -27,6 +27,8 @@ type Options struct {
 	// exceed the amount of data written between two checks of the store. Zero means that nothing is
 	// deleted.
 	MaxLogBytes int64
+	// Force makes the store meet MaxLogBytes by forced deletion on a nearly full volume.
+	Force bool
 	// Large makes each round write tens of megabytes to a new store with large log files. MaxAcks
 	// is then ignored, and MaxLogBytes must be zero.
 	Large bool
@@ -55,6 +57,7 @@ type Fault string
 const (
 	faultSkipSyncs     Fault = "lie"     // syncs before a power failure report success but do nothing
 	faultDropMessage   Fault = "drop"    // the last message that must survive is erased from the commit log
+	faultForceDeletion Fault = "force"   // the store deletes files by force, although Options.Force is not set
 	faultAbandonRepair Fault = "abandon" // with Options.KillCommands, Open does not finish a killed repair
 )
 
@@ -235,6 +238,7 @@ func (r *run) childSpec(round Round, i int) childSpec {
 		Session:      session,
 		Seed:         r.Seed,
 		MaxLogBytes:  r.MaxLogBytes,
+		Force:        r.Force,
 		Large:        r.Large,
 		Expiry:       r.Expiry,
 		Image:        r.dir.syncedImage(),

@@ -200,11 +200,16 @@ func TestRun_DetectsInjectedFaults(t *testing.T) {
 func TestRun_RetentionDeletesOnlyOldestFiles(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
-	r := torture(t, Options{Dir: dirtest.Scratch(t), Seed: 3, Rounds: 9, MaxLogBytes: 2 << 20})
-	mustPass(t, r)
-	if r.Deleted == 0 || r.Stored == 0 || r.LogBytes > 4<<20 {
-		t.Errorf("%d records deleted and %d kept in %d bytes; want some of each, in at most 4 MiB",
-			r.Deleted, r.Stored, r.LogBytes)
+	for _, force := range []bool{false, true} {
+		t.Run(fmt.Sprint("force=", force), func(t *testing.T) {
+			t.Parallel()
+			r := torture(t, Options{Dir: dirtest.Scratch(t), Seed: 3, Rounds: 9, MaxLogBytes: 2 << 20, Force: force})
+			mustPass(t, r)
+			if r.Deleted == 0 || r.Stored == 0 || r.LogBytes > 4<<20 {
+				t.Errorf("%d records deleted and %d kept in %d bytes; want some of each, in at most 4 MiB",
+					r.Deleted, r.Stored, r.LogBytes)
+			}
+		})
 	}
 }
 
@@ -279,5 +284,14 @@ func skipIfShort(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("runs rounds of the crash test; not with -short")
+	}
+}
+
+func TestRun_DetectsForcedDeletionThatNobodyAskedFor(t *testing.T) {
+	skipIfShort(t)
+	t.Parallel()
+	r := torture(t, Options{Dir: dirtest.Scratch(t), Seed: 1, Rounds: 20, Fault: faultForceDeletion})
+	if report := text(t, r); !strings.Contains(report, "unexpired messages were deleted") {
+		t.Errorf("the deletion was not detected:\n%s", report)
 	}
 }
