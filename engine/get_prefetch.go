@@ -11,8 +11,7 @@ import (
 const (
 	prefetchBytes = 4 << 10
 	// If a record is longer than maxWholeRecordBytes, only its first and last recordEdgeBytes are
-	// prefetched. Get decodes only the header, at the start, and the topic and properties, at the
-	// end.
+	// prefetched, which Get decodes first. The CPU loads the rest by itself during the checksum.
 	maxWholeRecordBytes = 2 << 10
 	recordEdgeBytes     = 96
 )

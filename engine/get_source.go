@@ -34,7 +34,7 @@ func (s *recordSource) addMessage(
 	// else the view of the log that an earlier call has taken.
 	span := s.heldSpan
 	if len(s.unusedCopies) > 0 && s.unusedCopies[0].Offset == logOffset {
-		span = reader.span(logOffset, s.unusedCopies[0].Bytes)
+		span = logSpan{logOffset, s.unusedCopies[0].Bytes}
 		s.unusedCopies = s.unusedCopies[1:]
 	}
 	m := r.nextSlot()
@@ -61,7 +61,7 @@ func (s *recordSource) addMessage(
 		return false, nil
 	}
 	r.keepSlotAndView(view)
-	s.heldSpan = reader.span(logOffset, view.Bytes()) // may contain the next messages too
+	s.heldSpan = logSpan{logOffset, view.Bytes()} // may contain the next messages too
 	return true, nil
 }
 
@@ -178,14 +178,8 @@ func (g *coldGet) needsRecord(e consumequeue.Entry) bool {
 
 // A logSpan is a part of the commit log that is in memory and to which the caller holds a reference.
 type logSpan struct {
-	from     int64 // log offset
-	bytes    []byte
-	checksum message.Checksum // to verify for its records
-}
-
-// span returns the logSpan for bytes that start at a log offset.
-func (r *recordReader) span(from int64, bytes []byte) logSpan {
-	return logSpan{from, bytes, r.log.ChecksumAt(from)}
+	from  int64 // log offset
+	bytes []byte
 }
 
 // Read decodes the record at a log offset into rec and returns its bytes, or nil if the span holds
@@ -195,7 +189,7 @@ func (s logSpan) Read(rec *message.Record, offset int64) []byte {
 		return nil
 	}
 	rest := s.bytes[offset-s.from:]
-	if commitlog.Decode(rec, rest, offset, s.checksum) != nil {
+	if commitlog.Decode(rec, rest, offset) != nil {
 		return nil
 	}
 	return rest[:rec.Size:rec.Size]

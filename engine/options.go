@@ -112,9 +112,10 @@ type Options struct {
 	// MaxBodyBytes does not enlarge the files of an existing store; see CommitLogFileBytes.
 	// Default: 4 MiB. RocketMQ: maxMessageSize.
 	MaxBodyBytes int64
-	// AppendCRC ends each record with a checksum of the whole record, not only of its body.
-	// RocketMQ: enabledAppendPropCRC.
-	AppendCRC bool
+	// DisableAppendCRC writes RocketMQ's default records, whose checksum covers only the body. Reads
+	// then cannot detect a change in another field. Otherwise each record also has a checksum of
+	// all its bytes, which takes 30 bytes of the properties. RocketMQ: enabledAppendPropCRC.
+	DisableAppendCRC bool
 	// AppendStallTimeout is how long one append may hold the append lock before other puts are
 	// rejected. Default: 1s. RocketMQ: osPageCacheBusyTimeOutMills.
 	AppendStallTimeout time.Duration

@@ -74,7 +74,6 @@ func (o Options) logOptions(optionalCalls *segment.OptionalCalls, reaper *segmen
 	}
 	return commitlog.Options{
 		Files:              files,
-		AppendCRC:          o.AppendCRC,
 		AppendStallTimeout: o.AppendStallTimeout,
 
 		SyncFlush:             o.Flush == FlushSync,
@@ -264,7 +263,7 @@ func (s *Store) newWriter() recordWriter {
 		Limits: message.Limits{
 			MaxBodyBytes:   int(s.opt.MaxBodyBytes),
 			MaxRecordBytes: int(s.opt.CommitLogFileBytes) - message.BlankBytes,
-			AppendCRC:      s.opt.AppendCRC,
+			AppendCRC:      !s.opt.DisableAppendCRC,
 		},
 	}
 }

@@ -195,7 +195,7 @@ bytes() {
   for script in a.script even.script; do
     for side in go java; do
       puts=()
-      put $side $script close
+      put $side $script close --body-crc
       mv store store.$side.$script
     done
     "$interop" bytes store.go.$script store.java.$script > log 2>&1 || fail "bytes differ" log

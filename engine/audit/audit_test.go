@@ -34,8 +34,8 @@ func write(t *testing.T, messages int, layout index.Layout) string {
 	t.Helper()
 	dir := dirtest.Scratch(t)
 	s, err := engine.Open(dir, engine.Options{
-		Logger:             slog.New(slog.NewTextHandler(io.Discard, nil)),
-		CommitLogFileBytes: 16 << 10, AppendCRC: true,
+		Logger:                slog.New(slog.NewTextHandler(io.Discard, nil)),
+		CommitLogFileBytes:    16 << 10,
 		ConsumeQueueFileBytes: 2000,
 		DiskWarningPercent:    100,
 		IndexSlots:            layout.Slots, IndexItems: layout.Items,

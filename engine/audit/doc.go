@@ -48,9 +48,8 @@
 // The remaining severity, [Rebuildable], means that the log is intact but a queue or the index is
 // wrong in a part that Open may trust without checking.
 //
-// There are some limits. Verify treats a record whose only defect is its record CRC as lost,
-// whereas Open checks that CRC only if it is configured to write it. Neither can detect a change
-// that no checksum covers, or distinguish lost log files at the start of the log from expired ones.
+// There are some limits. Neither Verify nor Open can detect a change that no checksum covers, or
+// distinguish lost log files at the start of the log from expired ones.
 // After a RocketMQ crash, only the checkpoint's timestamp shows which records were durable, so a
 // partly written record is rated fatal if the clock was set back. Verify takes the most common file
 // size to be the right one, so it is misled if most log or queue files were resized to the same

@@ -112,7 +112,7 @@ func TestVerify_LocatesInjectedFaults(t *testing.T) {
 		{"record that belongs elsewhere", func(p *planted) (string, int64) {
 			p.flip(logFile, p.records[5].Offset+35)
 			return logFile, p.records[5].Offset
-		}, "the scan resumes 136 bytes later", false},
+		}, "the scan resumes 146 bytes later", false},
 		{"size of a record", func(p *planted) (string, int64) {
 			p.put32(logFile, p.records[5].Offset, 1<<30)
 			return logFile, p.records[5].Offset
@@ -124,7 +124,7 @@ func TestVerify_LocatesInjectedFaults(t *testing.T) {
 		{"magic of a record", func(p *planted) (string, int64) {
 			p.flip(logFile, p.records[5].Offset+4)
 			return logFile, p.records[5].Offset
-		}, "magic number 0x9aa320a7; the scan resumes 136 bytes later", false},
+		}, "magic number 0x9aa320a7; the scan resumes 146 bytes later", false},
 		{"size of a blank", func(p *planted) (string, int64) {
 			blank := int64(0)
 			for _, r := range p.records {

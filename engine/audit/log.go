@@ -255,32 +255,11 @@ func (l *logWalk) countRecord(rec *message.Record) {
 func decodeAndCheck(b []byte, offset int64) (rec message.Record, decoded bool, fault *message.CheckError) {
 	rec, decodeErr := message.Decode(b)
 	decoded = decodeErr == nil // if not, Check describes the defect
-	options := message.CheckOptions{Position: true, PhysicalOffset: offset}
+	options := message.CheckOptions{Checksum: message.ChecksumStrongest, Position: true, PhysicalOffset: offset}
 	if _, _, err := message.Check(b, options); err != nil {
 		return rec, decoded, err.(*message.CheckError)
 	}
-	if !decoded {
-		return rec, false, nil
-	}
-	return rec, true, checkRecordCRC(b, &rec, options) // Check has verified only the body's CRC
-}
-
-// checkRecordCRC verifies the CRC of the whole record, if its properties have one. rec was decoded
-// from b.
-func checkRecordCRC(b []byte, rec *message.Record, options message.CheckOptions) *message.CheckError {
-	// Search the raw bytes. If the separator before the property is corrupt, Properties.Get misses
-	// it, but engine.Open still finds it.
-	if !bytes.Contains(rec.Properties, []byte(message.PropertyRecordCRC)) {
-		return nil
-	}
-	options.Checksum = message.ChecksumStrongest // verifies the record CRC if there is one
-	if _, ok := rec.Properties.Get(message.PropertyRecordCRC); ok {
-		options.Checksum = message.ChecksumRecord // also rejects a malformed or misplaced one
-	}
-	if _, _, err := message.Check(b, options); err != nil {
-		return err.(*message.CheckError)
-	}
-	return nil
+	return rec, decoded, nil
 }
 
 // checkQueueOffset checks that the queue offsets of each queue's records increase. It must be
@@ -309,6 +288,13 @@ func (l *logWalk) checkQueueOffset(rec *message.Record) {
 // recordAt returns the record at a log offset. The record is valid until the next call. If there is
 // no record, foundInstead describes what the log holds at that offset.
 func (l *logWalk) recordAt(offset int64) (rec message.Record, foundInstead string, err error) {
+	return l.checkedRecordAt(offset, message.ChecksumNone)
+}
+
+// checkedRecordAt is like recordAt, but also verifies a checksum.
+func (l *logWalk) checkedRecordAt(
+	offset int64, checksum message.Checksum,
+) (rec message.Record, foundInstead string, err error) {
 	i := l.files.indexOf(offset)
 	if i < 0 {
 		return rec, "a range that no log file covers", nil
@@ -329,6 +315,9 @@ func (l *logWalk) recordAt(offset int64) (rec message.Record, foundInstead strin
 	rec, decodeErr := message.Decode(b)
 	if decodeErr != nil {
 		return rec, "a blank or corrupt record", nil
+	}
+	if _, _, err := message.Check(b, message.CheckOptions{Checksum: checksum}); err != nil {
+		return rec, "a record that does not match its checksum", nil
 	}
 	return rec, "", nil
 }

@@ -29,25 +29,15 @@ func (q Query) recordLine(rec *message.Record) RecordLine {
 	return line
 }
 
-// intactRecordAt is like recordAt, but also verifies the checksum of the body. If it finds no
-// record, it reads the file again, because a running store may have just written the record.
-// foundInstead is empty for an intact record, and otherwise describes what is at the offset.
+// intactRecordAt is like recordAt, but also verifies the checksum. If it finds no intact record, it
+// reads the file again, because a running store may have just written the record.
 func (l *logWalk) intactRecordAt(offset int64) (rec message.Record, foundInstead string, err error) {
-	rec, foundInstead, err = l.recordAt(offset)
-	if err != nil {
+	rec, foundInstead, err = l.checkedRecordAt(offset, message.ChecksumStrongest)
+	if err != nil || foundInstead == "" {
 		return rec, foundInstead, err
 	}
-	if foundInstead != "" {
-		l.lookupBuffer.invalidate()
-		rec, foundInstead, err = l.recordAt(offset)
-	}
-	if err != nil || foundInstead != "" {
-		return rec, foundInstead, err
-	}
-	if len(rec.Body) > 0 && message.Checksum32(rec.Body) != rec.BodyCRC {
-		return rec, "a record whose body does not match its checksum", nil
-	}
-	return rec, "", nil
+	l.lookupBuffer.invalidate()
+	return l.checkedRecordAt(offset, message.ChecksumStrongest)
 }
 
 // openLogForQuery is like openLog, but also loads the list of deleted topics.

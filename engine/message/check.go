@@ -27,10 +27,8 @@ const (
 	// record CRC is invalid.
 	ChecksumRecord
 	// ChecksumStrongest verifies the whole-record CRC if the record has one, and otherwise the body
-	// CRC. It suits a log in which only some records have a whole-record CRC.
-	//
-	// It is not the default because it can reject valid records. RocketMQ with its CRC option
-	// disabled keeps the outdated CRC of a retried message, which does not match the new record.
+	// CRC. It ignores an outdated record CRC that RocketMQ has copied from another record. The
+	// store uses it for every read.
 	ChecksumStrongest
 	// ChecksumNone verifies no checksum, so a partly written record may be accepted.
 	ChecksumNone
@@ -215,30 +213,9 @@ func SizeLimit(b []byte) int64 {
 
 // verify checks the log offset and the checksum of r, as far as o requests it. r was parsed from
 // b[:end].
-//
-// Every record has a CRC of its body. It may also have a record CRC, a final property that covers
-// all bytes before it. o.Checksum selects which of the two is verified.
 func (r *Record) verify(b []byte, end int, o CheckOptions) *CheckError {
 	if o.Position && r.PhysicalOffset != o.PhysicalOffset {
 		return newCheckError(DefectPosition, r.PhysicalOffset, o.PhysicalOffset)
 	}
-	if o.Checksum == ChecksumNone {
-		return nil
-	}
-	storedCRC, hasRecordCRC := parseRecordCRC(r.Properties)
-	useRecordCRC := o.Checksum == ChecksumRecord || (o.Checksum == ChecksumStrongest && hasRecordCRC)
-	switch {
-	case useRecordCRC:
-		if !hasRecordCRC || end != r.Size { // the CRC must be at the very end of the record
-			return newCheckError(DefectRecordCRC, -1, 0) // -1: the record has no CRC
-		}
-		if got := int64(Checksum32(b[:end-crcPropertyBytes])); got != storedCRC {
-			return newCheckError(DefectRecordCRC, got, storedCRC)
-		}
-	case len(r.Body) > 0: // as in RocketMQ, the CRC of an empty body is not verified
-		if got := Checksum32(r.Body); got != r.BodyCRC {
-			return newCheckError(DefectBodyCRC, int64(got), int64(r.BodyCRC))
-		}
-	}
-	return nil
+	return r.verifyChecksum(b[:end], o.Checksum)
 }

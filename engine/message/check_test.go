@@ -183,7 +183,7 @@ func TestCheck_StrongestPrefersTheRecordCRC(t *testing.T) {
 		{false, vectorBody, DefectBodyCRC},
 		{false, vectorProps, 0},
 		{true, -1, 0},
-		{true, vectorBody, DefectRecordCRC},
+		{true, vectorBody, DefectBodyCRC},
 		{true, vectorProps, DefectRecordCRC},
 	} {
 		b := mustEncode(t, vectorMessage(), Limits{AppendCRC: c.appendCRC}, 7, 0, vectorStoreMs)

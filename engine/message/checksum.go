@@ -23,6 +23,78 @@ const (
 	crcPropertyPrefix = PropertyRecordCRC + "\x01"
 )
 
+// crcMark is the first property of the records to which this package adds a record CRC. It says that
+// the CRC is required. Without it, corruption that destroys the CRC would leave what looks like a
+// valid record without one. Its value is empty, so RocketMQ ignores it and does not copy it.
+const crcMark = crcPropertyPrefix + "\x02"
+
+// RecordCRCBytes is the number of bytes that Limits.AppendCRC adds to a record. It is one more if
+// the properties lack their final separator.
+const RecordCRCBytes = len(crcMark) + crcPropertyBytes
+
+// hideRecordCRC sets r.CRCRequired, and removes a required CRC and its mark from r.Properties.
+func (r *Record) hideRecordCRC() {
+	p := r.Properties
+	r.CRCRequired = len(p) >= RecordCRCBytes && string(p[:len(crcMark)]) == crcMark
+	if r.CRCRequired {
+		end := len(p) - crcPropertyBytes
+		r.Properties = p[len(crcMark):end:end]
+	}
+}
+
+// verifyChecksum verifies the selected checksum of r, whose fields were parsed from b.
+func (r *Record) verifyChecksum(b []byte, checksum Checksum) *CheckError {
+	switch checksum {
+	case ChecksumNone:
+		return nil
+	case ChecksumRecord:
+		return r.verifyRecordCRC(b)
+	case ChecksumStrongest:
+		if !r.CRCRequired {
+			if _, ok := parseRecordCRC(r.Properties); !ok {
+				break
+			}
+		}
+		fault := r.verifyRecordCRC(b)
+		if fault == nil {
+			return nil // it covers the body too
+		}
+		if bodyFault := r.verifyBodyCRC(); bodyFault != nil || r.mayHaveCopiedCRC() {
+			return bodyFault
+		}
+		return fault
+	}
+	return r.verifyBodyCRC()
+}
+
+// mayHaveCopiedCRC reports whether the CRC at the end of r may belong to another record. A broker
+// that adds no record CRCs copies them like any other property. Its copies of delayed and forwarded
+// messages end with other properties, but that of a retried message may end with the old CRC.
+func (r *Record) mayHaveCopiedCRC() bool {
+	return !r.CRCRequired && r.Properties.has(propertyRetryTopic)
+}
+
+func (r *Record) verifyBodyCRC() *CheckError {
+	if len(r.Body) == 0 { // as in RocketMQ
+		return nil
+	}
+	if got := Checksum32(r.Body); got != r.BodyCRC {
+		return newCheckError(DefectBodyCRC, int64(got), int64(r.BodyCRC))
+	}
+	return nil
+}
+
+func (r *Record) verifyRecordCRC(b []byte) *CheckError {
+	stored, ok := parseRecordCRC(b)
+	if !ok || len(b) != r.Size { // the CRC must be at the very end of the record
+		return newCheckError(DefectRecordCRC, -1, 0) // -1: the record has no CRC
+	}
+	if got := int64(Checksum32(b[:len(b)-crcPropertyBytes])); got != stored {
+		return newCheckError(DefectRecordCRC, got, stored)
+	}
+	return nil
+}
+
 // putRecordCRC writes the record CRC property to dst[0:crcPropertyBytes]. The value is in decimal,
 // least significant digit first.
 func putRecordCRC(dst []byte, crc uint32) {

@@ -1,52 +1,68 @@
 package message
 
 import (
-	"encoding/binary"
-	"hash/crc32"
+	"bytes"
 	"testing"
 )
 
-func TestChecksum32_ClearsTheTopBit(t *testing.T) {
-	for s, want := range map[string]uint32{"123456789": 0x4BF43926, "": 0, "hello": 0x3610A686} {
-		if got := Checksum32([]byte(s)); got != want {
-			t.Errorf("Checksum32(%q) = %#x, want %#x", s, got, want)
+var strongest = CheckOptions{Checksum: ChecksumStrongest}
+
+// Each change leaves the other bytes intact. Some destroy the record CRC, and others its mark.
+func TestCheck_FindsAnyChangeOfARecordWithRequiredCRC(t *testing.T) {
+	for _, properties := range []string{"", "KEYS\x01k\x02price\x01EUR100\x02"} {
+		m := vectorMessage()
+		m.Properties = Properties(properties)
+		record := mustEncode(t, m, Limits{AppendCRC: true}, 7, 0, vectorStoreMs)
+		markAt := bytes.Index(record, []byte(crcMark))
+		wantInvalid := func(what string, at int, change func(b []byte)) {
+			b := bytes.Clone(record)
+			change(b[at:])
+			if _, kind, _ := Check(b, strongest); kind != KindInvalid && !bytes.Equal(b, record) {
+				t.Errorf("%s at byte %d of %q was not found", what, at, record)
+			}
+		}
+		for at := range record {
+			for bit := range 8 {
+				wantInvalid("a flipped bit", at, func(b []byte) { b[0] ^= 1 << bit })
+			}
+			// What destroys both the mark and the CRC leaves a record that never had them.
+			if at < markAt || at >= markAt+len(crcMark) {
+				wantInvalid("zeros to the end", at, func(b []byte) { clear(b) })
+				wantInvalid("text to the end", at, func(b []byte) { copy(b, bytes.Repeat([]byte("x"), len(b))) })
+			}
 		}
 	}
 }
 
-func TestRecordCRC_StoresLeastSignificantDigitFirst(t *testing.T) {
-	for crc, want := range map[uint32]string{
-		1015130025: "__CRC32#\x015200315101\x02",
-		7:          "__CRC32#\x017000000000\x02",
-		0x7FFFFFFF: "__CRC32#\x017463847412\x02",
-	} {
-		got := make([]byte, crcPropertyBytes)
-		putRecordCRC(got, crc)
-		if string(got) != want {
-			t.Errorf("%d: %q, want %q", crc, got, want)
-		}
-		if back, ok := parseRecordCRC(got); !ok || back != int64(crc) {
-			t.Errorf("%q reads as %d, %v", got, back, ok)
-		}
+func TestCheck_VerifiesTheRecordCRCOfRocketMQ(t *testing.T) {
+	b := fromHex(t, vectorCRC)
+	if _, _, err := Check(b, strongest); err != nil {
+		t.Fatal(err)
 	}
-	for _, s := range []string{
-		"",
-		"__CRC32#\x01520031510\x02",
-		"__CRC32#\x0152003151 1\x02",
-		"__CRC32#\x015200315101\x01",
-		"__CRC32!\x015200315101\x02",
-	} {
-		if crc, ok := parseRecordCRC([]byte(s)); ok {
-			t.Errorf("%q reads as %d", s, crc)
-		}
+	b[vectorProps] ^= 1
+	if _, _, err := Check(b, strongest); defectOf(err) != DefectRecordCRC {
+		t.Errorf("got %v, want a wrong record CRC", err)
 	}
 }
 
-func TestHeaderCRC_MatchesCRC32(t *testing.T) {
-	for _, words := range [][2]uint32{{0, 0}, {1 << 20, V1.magic()}, {1<<31 - 1, V2.magic()}} {
-		b := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(nil, words[0]), words[1])
-		if got, want := headerCRC(words[0], words[1]), crc32.ChecksumIEEE(b); got != want {
-			t.Errorf("size %d, magic %#x: %#x, want %#x", words[0], words[1], got, want)
+// A broker that adds no record CRC copies that of the original message like any other property.
+func TestCheck_AcceptsARecordCRCThatRocketMQHasCopied(t *testing.T) {
+	const placeholder, copied = "__XXXXX#", "__XXXXX#\x011234567890\x02" // Encode would drop the real name
+	for _, properties := range []string{
+		"KEYS\x01k\x02" + copied + "REAL_QID\x010\x02",
+		copied + "UNIQ_KEY\x010A00\x02",
+		"RETRY_TOPIC\x01orders\x02KEYS\x01k\x02" + copied,
+	} {
+		m := vectorMessage()
+		m.Properties = Properties(properties)
+		b := mustEncode(t, m, Limits{}, 7, 0, vectorStoreMs)
+		b = bytes.Replace(b, []byte(placeholder), []byte(PropertyRecordCRC), 1)
+		if _, _, err := Check(b, strongest); err != nil {
+			t.Errorf("%q: %v", properties, err)
+		}
+		b[vectorBody] ^= 1
+		if _, _, err := Check(b, strongest); defectOf(err) != DefectBodyCRC {
+			t.Errorf("%q with a changed body: got %v, want a wrong body CRC", properties, err)
 		}
 	}
 }

@@ -29,6 +29,9 @@ type Record struct {
 	Topic          Topic
 	Body           []byte
 	Properties     Properties
+	// CRCRequired says that the record was written with Limits.AppendCRC. Properties then omits the
+	// record CRC.
+	CRCRequired bool
 }
 
 // Decode parses the record at the start of b and ignores any bytes after it. Unlike [Check], it
@@ -145,6 +148,7 @@ func (r *Record) parse(b []byte) (end int, fault *CheckError) {
 		return 0, fault
 	}
 	r.Properties, end, fault = prefixedField(b, end, propertiesLenBytes, "properties length")
+	r.hideRecordCRC()
 	return end, fault
 }
 

@@ -47,8 +47,11 @@
 //	     …    1|2  topic length      1 byte in V1, 2 bytes in V2
 //	     …      …  topic
 //	     …      2  properties length
+//	     …     10  CRC mark          optional; says that the record CRC is required
 //	     …      …  properties        see Properties
-//	     …     20  record CRC        optional; counted as part of the properties
+//	     …     20  record CRC        optional
+//
+// The mark and the record CRC have the form of properties, and count in the properties length.
 //
 // Records never span files. A full file ends with a blank record of at least [BlankBytes] bytes
 // that covers the unused space:
@@ -84,6 +87,7 @@
 //   - The topic and the properties must be valid UTF-8, and the topic must be a valid directory
 //     name.
 //   - Check can verify a record's physical offset and a blank record's size.
+//   - A record with a record CRC has the CRC mark, an empty property that RocketMQ ignores.
 //   - If the properties lack their final separator, one is added before the record CRC.
 //     RocketMQ's batch encoder omits it.
 //   - A record CRC that a message already carries is removed, not stored again.

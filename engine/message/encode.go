@@ -99,7 +99,7 @@ func (p *Plan) planProperties(properties Properties) error {
 		if p.addSeparator {
 			propertiesBytes++
 		}
-		propertiesBytes += crcPropertyBytes
+		propertiesBytes += RecordCRCBytes
 	}
 	if propertiesBytes > maxPropertiesBytes {
 		return fmt.Errorf("%w: %d bytes, but the limit is %d",
@@ -147,6 +147,9 @@ func (p *Plan) Encode(dst []byte, m *Message, queueOffset, physicalOffset, store
 	n += putTopic(dst[n:], p.Version, m.Topic)
 	be.PutUint16(dst[n:], uint16(p.propertiesBytes))
 	n += propertiesLenBytes
+	if p.appendCRC {
+		n += copy(dst[n:], crcMark)
+	}
 	if p.dropOldCRC {
 		n += m.Properties.copyWithout(dst[n:], PropertyRecordCRC)
 	} else {

@@ -40,6 +40,9 @@ const (
 	vectorV2         = "00000074daa320ab" + vectorHead + "000154" + "0012" + vectorProperties
 	vectorCRC        = "00000087daa320a7" + vectorHead + "0154" + "0026" + vectorProperties +
 		"5f5f43524333322301" + "35323030333135313031" + "02"
+	// The same with the mark that this package adds.
+	vectorMarkedCRC = "00000091daa320a7" + vectorHead + "0154" + "0030" + "5f5f4352433332230102" + vectorProperties +
+		"5f5f43524333322301" + "35363131343636343831" + "02"
 )
 
 // mustEncode prepares and encodes m, and checks that Encode does not write outside the record.
@@ -73,7 +76,7 @@ func TestEncode_MatchesTestVectors(t *testing.T) {
 	if got, want := mustEncode(t, m, Limits{}, 7, 0, vectorStoreMs), fromHex(t, vectorV1); !bytes.Equal(got, want) {
 		t.Errorf("v1\n got %x\nwant %x", got, want)
 	}
-	got, want := mustEncode(t, m, Limits{AppendCRC: true}, 7, 0, vectorStoreMs), fromHex(t, vectorCRC)
+	got, want := mustEncode(t, m, Limits{AppendCRC: true}, 7, 0, vectorStoreMs), fromHex(t, vectorMarkedCRC)
 	if !bytes.Equal(got, want) {
 		t.Errorf("v1 with record CRC\n got %x\nwant %x", got, want)
 	}
@@ -172,11 +175,11 @@ func TestPrepare_RejectsInvalidMessages(t *testing.T) {
 		{"body over a limit", with(body(11)), Limits{MaxBodyBytes: 10}, ErrIllegal},
 		{"properties at the limit", with(properties(32767)), Limits{}, nil},
 		{"properties over the limit", with(properties(32768)), Limits{}, ErrPropertiesTooLong},
-		{"properties with CRC at the limit", with(properties(32747)), Limits{AppendCRC: true}, nil},
-		{"properties with CRC over the limit", with(properties(32748)), Limits{AppendCRC: true}, ErrPropertiesTooLong},
+		{"properties with CRC at the limit", with(properties(32737)), Limits{AppendCRC: true}, nil},
+		{"properties with CRC over the limit", with(properties(32738)), Limits{AppendCRC: true}, ErrPropertiesTooLong},
 		{"separator puts properties over the limit", with(func(m *Message) {
-			properties(32748)(m)
-			m.Properties = m.Properties[:32747]
+			properties(32738)(m)
+			m.Properties = m.Properties[:32737]
 		}), Limits{AppendCRC: true}, ErrPropertiesTooLong},
 		{"record as large as a file allows", with(func(*Message) {}), Limits{MaxRecordBytes: 115}, nil},
 		{"record too large for a file", with(func(*Message) {}), Limits{MaxRecordBytes: 114}, ErrRecordTooLarge},
@@ -303,8 +306,8 @@ func TestEncode_DropsAnOldRecordCRC(t *testing.T) {
 				t.Fatal(err)
 			}
 			n := bytes.Count(append([]byte{propertySeparator}, r.Properties...), []byte("\x02__CRC32#\x01"))
-			if want := map[bool]int{true: 1}[appendCRC]; n != want {
-				t.Errorf("%q: %d record CRCs, want %d: %q", properties, n, want, b)
+			if n != 0 {
+				t.Errorf("%q: %d old record CRCs remain: %q", properties, n, b)
 			}
 			checksum := ChecksumBody
 			if appendCRC {
@@ -360,8 +363,6 @@ func TestEncode_RoundTrips(t *testing.T) {
 		want.BornHost, want.StoreHost = plainHost(m.BornHost), plainHost(m.StoreHost)
 		got.SysFlag &^= FlagBornHostV6 | FlagStoreHostV6
 		if limits.AppendCRC {
-			tail := len(got.Properties) - crcPropertyBytes
-			got.Properties = got.Properties[:tail]
 			if want.Properties.lacksFinalSeparator() {
 				want.Properties = append(want.Properties[:len(want.Properties):len(want.Properties)], propertySeparator)
 			}

@@ -22,6 +22,9 @@ const (
 
 )
 
+// propertyRetryTopic marks a copy that a broker has made of a message for a consumer's retry.
+const propertyRetryTopic = "RETRY_TOPIC"
+
 // propertyInnerNum marks a message as a RocketMQ inner batch.
 const propertyInnerNum = "INNER_NUM"
 

@@ -106,6 +106,12 @@ func (d *dumper) writeRecord(stored *engine.StoredMessage) {
 		MsgID:          message.OffsetID(stored.StoreHost, stored.PhysicalOffset),
 		SHA256:         recordSHA256(stored),
 	}
+	if stored.CRCRequired { // RocketMQ lists the checksum as a property
+		const digits = 10
+		record := stored.Bytes()
+		end := len(record) - 1 // before the final separator
+		line.Properties[message.PropertyRecordCRC] = string(record[end-digits : end])
+	}
 	for key := range stored.Properties.Keys() {
 		d.keys[topicKey{line.Topic, string(key)}] = true
 	}

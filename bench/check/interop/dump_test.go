@@ -31,7 +31,7 @@ func writeStore(t *testing.T, script *Script) (dir string, results []byte) {
 // open opens a store with the file sizes of a script.
 func open(t *testing.T, dir string, script *Script) *engine.Store {
 	t.Helper()
-	options := engine.Options{Logger: slog.New(slog.DiscardHandler)}
+	options := engine.Options{Logger: slog.New(slog.DiscardHandler), DisableAppendCRC: true} // for CompareBytes
 	s, err := engine.Open(dir, script.Header.Options(options))
 	if err != nil {
 		t.Fatal(err)

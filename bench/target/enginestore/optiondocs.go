@@ -15,7 +15,7 @@ var optionDocs = map[string]string{
 	"maxMappedQueues": "Number of consume queues that keep their files mapped; the others are written in batches. 2147483647 keeps all queues mapped, as RocketMQ does.",
 
 	"maxBodyBytes":       "Size of the largest message body that a put accepts.",
-	"appendCRC":          "Ends each record with a checksum of the whole record, not only of its body.",
+	"appendCRC":          "Adds a checksum of the whole record. Off writes RocketMQ's default records, with one of the body only.",
 	"appendStallTimeout": "How long one append may hold the append lock before other puts are rejected.",
 
 	"flushInterval":         "Time between background flushes of the commit log. It is also flushed after every 32 MiB.",

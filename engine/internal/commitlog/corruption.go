@@ -76,7 +76,7 @@ func (l *Log) IsInterior(offset int64) (interior bool) {
 			return true
 		}
 		recordStarts := recordSize(data[startPos:]) > 0 &&
-			Decode(&rec, data[startPos:], f.Base()+startPos, message.ChecksumNone) == nil
+			message.DecodeInto(&rec, data[startPos:]) == nil && rec.PhysicalOffset == f.Base()+startPos
 		if recordStarts {
 			endPos := startPos + int64(rec.Size)
 			if f.Size()-endPos < message.BlankBytes { // the rest is padding without a blank record

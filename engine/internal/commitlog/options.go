@@ -6,7 +6,6 @@ import (
 
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/service"
-	"commitlab/engine/message"
 )
 
 // A Checkpoint records the offset up to which the commit log is durable. Recovery needs that offset
@@ -21,7 +20,6 @@ type Checkpoint interface {
 // nil.
 type Options struct {
 	Files     segment.Options
-	AppendCRC bool // records end with a checksum of the whole record
 	SyncFlush bool // WaitDurable is served by group syncs
 
 	// The following flush, buffering and read settings are documented under the same names in
@@ -49,12 +47,4 @@ type Options struct {
 	// Skipped lists the corrupt ranges that an earlier recovery skipped. ApplyRecovery replaces it.
 	Skipped Ranges
 	Logger  *slog.Logger
-}
-
-// checksum returns the checksum that recovery and readers verify for each record.
-func (o *Options) checksum() message.Checksum {
-	if o.AppendCRC {
-		return message.ChecksumStrongest
-	}
-	return message.ChecksumBody
 }

@@ -12,7 +12,7 @@ import (
 
 // ReadRecord decodes and verifies the record at a log offset. It fills rec, which points into the
 // returned view and is valid until the view is released. sizeHint is the expected record size in
-// bytes, or 0 if unknown. ChecksumAt selects the checksum to verify.
+// bytes, or 0 if unknown.
 //
 // The view starts with the record. It may also cover following records that are probably in memory,
 // which the caller can pass to Decode.
@@ -68,7 +68,7 @@ func (l *Log) ReadRecord(rec *message.Record, offset, sizeHint int64) (segment.V
 	}
 
 	bytesToFileEnd := f.Size() - pos
-	if err := decodeGuarded(rec, view.Bytes(), offset, bytesToFileEnd, l.ChecksumAt(offset)); err != nil {
+	if err := decodeGuarded(rec, view.Bytes(), offset, bytesToFileEnd); err != nil {
 		view.Release()
 		return segment.View{}, l.decodeFailure(offset, f, err)
 	}
@@ -99,16 +99,6 @@ var errPadding = errors.New("the padding at the end of a file")
 func (l *Log) outOfRangeError(offset int64) error {
 	return fmt.Errorf("%w: offset %d is outside the log's range [%d, %d)",
 		ErrNotFound, offset, l.MinOffset(), l.Committed())
-}
-
-// ChecksumAt returns the checksum that a reader must verify for the record at a log offset. There
-// is none for a recent record that was appended since the log was opened, because it is taken to be
-// still in the page cache. Every other record may come from the disk.
-func (l *Log) ChecksumAt(offset int64) message.Checksum {
-	if l.MayBeUncached(offset) {
-		return l.opt.checksum()
-	}
-	return message.ChecksumNone
 }
 
 // Prefetch starts loading the record at the given log offset into the CPU cache, so that the caller
@@ -143,30 +133,27 @@ func (l *Log) countFailedRead(offset int64, f *segment.File, err error) error {
 }
 
 // Decode decodes the record at the start of b, and verifies its size, magic number, field lengths,
-// log offset and the given checksum. It reads every page of the record, so that an unreadable one
-// causes a memory fault now rather than later. The caller must guard against that fault.
-func Decode(rec *message.Record, b []byte, offset int64, checksum message.Checksum) error {
-	if err := message.DecodeInto(rec, b); err != nil {
-		return err
+// log offset and checksum. It reads every page of the record, so that an unreadable one causes a
+// memory fault now rather than later. The caller must guard against that fault.
+func Decode(rec *message.Record, b []byte, offset int64) error {
+	checks := message.CheckOptions{Checksum: message.ChecksumStrongest, Position: true, PhysicalOffset: offset}
+	kind, err := message.CheckRecord(rec, b, checks)
+	if kind == message.KindBlank {
+		return errBlank
 	}
-	if rec.PhysicalOffset != offset {
-		return &message.CheckError{Defect: message.DefectPosition, Got: rec.PhysicalOffset, Want: offset}
+	if err == nil && !rec.CRCRequired { // the checksum may have covered only the body
+		segment.Touch(b[:rec.Size])
 	}
-	segment.Touch(b[:rec.Size])
-	if checksum == message.ChecksumNone {
-		return nil
-	}
-	_, _, err := message.Check(b, message.CheckOptions{Checksum: checksum})
 	return err
 }
 
+var errBlank = &message.CheckError{Defect: message.DefectMagic, Got: int64(message.MagicBlank), Want: int64(message.MagicV1)}
+
 // decodeGuarded is like Decode, but returns a memory fault as an error. It returns errPadding if b
 // starts with a blank record that extends to the end of the file.
-func decodeGuarded(
-	rec *message.Record, b []byte, offset, bytesToFileEnd int64, checksum message.Checksum,
-) (err error) {
+func decodeGuarded(rec *message.Record, b []byte, offset, bytesToFileEnd int64) (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	err = Decode(rec, b, offset, checksum)
+	err = Decode(rec, b, offset)
 	if err != nil && isPadding(b, bytesToFileEnd) {
 		return errPadding
 	}

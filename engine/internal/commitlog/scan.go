@@ -384,7 +384,7 @@ func (s *scanner) isValidRecord(pos int64) bool {
 // checkOptions returns the options for validating the record at pos.
 func (s *scanner) checkOptions(pos int64) message.CheckOptions {
 	return message.CheckOptions{
-		Checksum:       s.log.opt.checksum(),
+		Checksum:       message.ChecksumStrongest,
 		Position:       true,
 		PhysicalOffset: s.file.Base() + pos,
 		BlankSize:      int64(len(s.data)) - pos,

@@ -12,11 +12,11 @@ import (
 var errTorn = errors.New("the record is incomplete: a disk sector of its topic or properties was never written")
 
 // CheckTorn returns an error if a power failure left an otherwise valid record partly written.
-// Records that are known to be durable are not checked. end is the file position just past the
-// record.
+// It does not check a record that is known to be durable, or whose checksum covers all its bytes.
+// end is the file position just past the record.
 func (h *History) CheckTorn(rec *message.Record, end int64) error {
 	durable := h.isDurable(rec.PhysicalOffset+int64(rec.Size), rec.StoreTimestamp)
-	if !durable && isTorn(rec, end) {
+	if !durable && !rec.CRCRequired && isTorn(rec, end) {
 		return errTorn
 	}
 	return nil

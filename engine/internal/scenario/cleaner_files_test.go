@@ -1,10 +1,10 @@
 package scenario
 
 import (
-	"encoding/binary"
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -84,15 +84,16 @@ func TestRetention_IgnoresFileModificationTimes(t *testing.T) {
 	}
 }
 
-// storedAt overwrites the store time of the first record in a log file of a closed store.
-func storedAt(t testing.TB, dir string, fileBytes, base, ms int64) {
+// storedAt gives the record at a log offset of a closed store another store time.
+func storedAt(t testing.TB, dir string, fileBytes, offset, ms int64) {
 	t.Helper()
-	const at = 56 // position of the store time in a record with IPv4 hosts
-	patch(t, dir, fileBytes, base, func(b []byte) {
-		binary.BigEndian.PutUint64(b[at:], uint64(ms))
-		if rec, err := message.Decode(b); err != nil || rec.StoreTimestamp != ms {
-			t.Fatalf("the record at %d was stored at %d, %v; want %d", base, rec.StoreTimestamp, err, ms)
-		}
+	patch(t, dir, fileBytes, offset, func(b []byte) {
+		rec, err := message.Decode(slices.Clone(b))
+		noErrors(t, err)
+		m := rec.Message()
+		plan, err := message.Prepare(&m, message.Limits{AppendCRC: rec.CRCRequired})
+		noErrors(t, err)
+		plan.Encode(b[:rec.Size], &m, rec.QueueOffset, offset, ms)
 	})
 }
 

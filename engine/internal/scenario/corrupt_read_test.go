@@ -330,7 +330,7 @@ func TestOpen_KeepsAllMessagesIfAQueueOffsetOccursTwice(t *testing.T) {
 	t.Parallel()
 	for _, queues := range []string{"kept", "verified", "rebuilt"} {
 		t.Run(queues, func(t *testing.T) {
-			u := newOldStore(t, Options{}, 4)
+			u := newOldStore(t, Options{DisableAppendCRC: true}, 4)
 			u.overwriteLog(t, u.all[2].offset+queueOffsetAt, bigEndian(1))
 			switch queues {
 			case "verified":
@@ -384,7 +384,7 @@ func TestDispatch_StopsAtACorruptRecord(t *testing.T) {
 // A placeholder is corruption unless a skipped range explains it.
 func TestGet_ReportsAMessageThatTheLogDoesNotHave(t *testing.T) {
 	t.Parallel()
-	u := newOldStore(t, Options{OnCorruption: CorruptionSkip, RecoverFrom: RecoverFirst}, 10)
+	u := newOldStore(t, Options{OnCorruption: CorruptionSkip, RecoverFrom: RecoverFirst, DisableAppendCRC: true}, 10)
 	u.overwriteLog(t, u.all[1].offset+inBodyAt, []byte{0})
 	u.overwriteLog(t, u.all[5].offset+queueIDAt, []byte{0, 0, 0, 1})
 	if err := os.RemoveAll(storedir.Layout(u.dir).ConsumeQueueDir()); err != nil {

@@ -391,18 +391,8 @@ func TestOpen_TruncatesATornTailAfterTheClockWasSetBack(t *testing.T) {
 		}
 		dir := kill(t, s)
 		// All store times that come after the flush are an hour earlier.
-		hour := int64(time.Hour / time.Millisecond)
 		for _, r := range all[3:] {
-			patch(t, dir, fileBytes, r.offset, func(b []byte) {
-				const storeTimeAt = 56
-				ms := int64(0)
-				for i := range 8 {
-					ms = ms<<8 | int64(b[storeTimeAt+i])
-				}
-				for i := range 8 {
-					b[storeTimeAt+i] = byte((ms - hour) >> (56 - 8*i))
-				}
-			})
+			storedAt(t, dir, fileBytes, r.offset, time.Now().Add(-hour).UnixMilli())
 		}
 		patch(t, dir, fileBytes, all[4].offset+200, func(b []byte) { b[0] ^= 1 })
 		if !known { // RocketMQ records only times, not offsets

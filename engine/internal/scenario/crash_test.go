@@ -77,7 +77,7 @@ func TestPowerCut_KeepsAcknowledgedMessages(t *testing.T) {
 					s := openStore(t, scratch(t), m.options(Options{
 						Flush:              FlushSync,
 						SyncPath:           path,
-						AppendCRC:          crc,
+						DisableAppendCRC:   !crc,
 						FlushInterval:      never,
 						CommitLogFileBytes: 8192,
 						Populate:           "none",

@@ -433,11 +433,11 @@ func TestDelay_DeliversRegardlessOfSizeLimits(t *testing.T) {
 		"longer retry topic": {
 			16 << 10, message.RetryTopicPrefix + strings.Repeat("t", 240), 16<<10 - 600, 0, func(*Options) {},
 		},
-		"checksum, full file":  {16 << 10, "t", 16<<10 - 250, 0, func(o *Options) { o.AppendCRC = true }},
-		"checksum, properties": {64 << 10, "t", 10, 32700 - 70, func(o *Options) { o.AppendCRC = true }},
+		"checksum, full file":  {16 << 10, "t", 16<<10 - 250, 0, func(o *Options) { o.DisableAppendCRC = false }},
+		"checksum, properties": {64 << 10, "t", 10, 32700 - 70, func(o *Options) { o.DisableAppendCRC = false }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o := Options{DelayLevels: "1h", CommitLogFileBytes: c.file}
+			o := Options{DelayLevels: "1h", CommitLogFileBytes: c.file, DisableAppendCRC: true}
 			s := openByHand(t, scratch(t), o)
 			var want []string
 			for more := 1; c.file > 1<<20 && more < 4 || c.file < 1<<20; more++ { // grow until a put is rejected

@@ -425,7 +425,7 @@ func TestOpen_ContinuesAfterReusedQueueOffsets(t *testing.T) {
 	for i := range 5 {
 		messages = append(messages, newMessage("t", 0, body(i)))
 	}
-	o := small(Options{})
+	o := small(Options{DisableAppendCRC: true})
 	dir, records := written(t, o, false, messages...)
 	const queueOffsetAt = 20 // byte position within a record
 	for i, r := range records[3:] {

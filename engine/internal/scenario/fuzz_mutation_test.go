@@ -234,7 +234,6 @@ func newFuzzStore(t testing.TB) *fuzzStore {
 	w := &fuzzStore{opt: small(Options{
 		DelayLevels:           "1h",
 		CommitLogFileBytes:    fileBytes,
-		AppendCRC:             true,
 		ConsumeQueueFileBytes: 5 * 20,
 		IndexSlots:            4,
 		IndexItems:            20,

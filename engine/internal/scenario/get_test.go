@@ -121,7 +121,7 @@ func TestGet_RespectsCountAndSizeLimits(t *testing.T) {
 		dispatched(t, s)
 		return s
 	}
-	const recordBytes = 91 + bodyBytes + 1 // "t" is one byte
+	const recordBytes = 91 + bodyBytes + 1 + int64(message.RecordCRCBytes) // "t" is one byte
 	for name, c := range map[string]struct {
 		cold   int64 // Options.ColdAfterBytes
 		change func(l *readLimits)
@@ -279,7 +279,7 @@ func TestGet_StartsAtTheEndOfAnExpiredQueue(t *testing.T) {
 	last := make(map[queue]int64) // queue offset of the first record in the last file
 	for topic := 1; topic <= 3; topic++ {
 		for i := range 1000 {
-			m := newMessage(fmt.Sprint("topic", topic), int32(i%4), text(body(i), 90))
+			m := newMessage(fmt.Sprint("topic", topic), int32(i%4), text(body(i), 90-message.RecordCRCBytes))
 			p := put(t, s, m)
 			q := queue{m.Topic, m.QueueID}
 			if _, seen := last[q]; !seen && p.PhysicalOffset >= 5*s.Options().CommitLogFileBytes {

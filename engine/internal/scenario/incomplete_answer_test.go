@@ -69,7 +69,7 @@ func TestRead_ReportsWhatOpenCouldNotRebuild(t *testing.T) {
 }
 
 func TestOffsetByTime_ReportsAPlaceholderAtTheAnswer(t *testing.T) {
-	u := &oldStore{dir: scratch(t), o: small(Options{})}
+	u := &oldStore{dir: scratch(t), o: small(Options{DisableAppendCRC: true})}
 	s := u.open(t)
 	put(t, s, newMessage("t", 0, "first"))
 	lost := put(t, s, newMessage("t", 0, "lost"))

@@ -44,7 +44,7 @@ func TestOpen_RejectsLightQueues(t *testing.T) {
 // Open does not see a waiting message in the part of the log that it does not scan.
 func TestDelay_DeliversAnOldMessageWithoutItsLightQueues(t *testing.T) {
 	const standIn = "OTHER_MULTI_DISPATCH"
-	o := small(Options{DelayLevels: "1h"})
+	o := small(Options{DelayLevels: "1h", DisableAppendCRC: true})
 	s := openUnaudited(t, scratch(t), o, "its log will list a light queue")
 	stopService(s, "schedule")
 	m := delayedMessage("t", 0, 1, "body")

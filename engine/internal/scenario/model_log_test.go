@@ -105,9 +105,6 @@ func (m *model) record(rt *rapid.T, msg *message.Message, p PutResult) {
 	}
 	m.next[r.queue]++
 	m.end = p.End()
-	if m.opt.AppendCRC {
-		r.properties = "" // the store may add properties
-	}
 	m.records = append(m.records, r)
 }
 
@@ -169,9 +166,6 @@ func (m *model) scanOne(rt *rapid.T, offset int64) stored {
 		queue: queue{string(v.Topic), v.QueueID}, offset: v.PhysicalOffset, queueOffset: v.QueueOffset,
 		size: int32(v.Size), body: string(v.Body), properties: string(v.Properties),
 		queued: message.TransactionOf(v.SysFlag).Queued(),
-	}
-	if m.opt.AppendCRC {
-		r.properties = ""
 	}
 	return r
 }

@@ -88,7 +88,7 @@ func readVariants() map[string]Options {
 		"without index": {DisableIndex: true, ConsumeQueueFileBytes: entryBytes(4)},
 		"tight limits":  {ConsumeQueueFileBytes: entryBytes(5), IndexSlots: 1, IndexItems: 10},
 		"tight, cold": {
-			ColdAfterBytes: 1000, AppendCRC: true,
+			ColdAfterBytes: 1000, DisableAppendCRC: true,
 			ConsumeQueueFileBytes: entryBytes(6),
 			IndexSlots:            4, IndexItems: 7,
 		},

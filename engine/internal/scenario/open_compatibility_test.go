@@ -308,7 +308,7 @@ func TestOpen_RejectionChangesNothing(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o := small(Options{CommitLogFileBytes: fileBytes, AppendCRC: true})
+			o := small(Options{CommitLogFileBytes: fileBytes})
 			dir, _ := written(t, o, false, fiveFiles()...)
 			remove(t, filepath.Join(dir, "lock"))
 			remove(t, filepath.Join(dir, "checkpoint"))

@@ -243,7 +243,15 @@ func TestOpen_ErasesTheTruncatedTail(t *testing.T) {
 func TestOpen_TruncatesATornLastRecord(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
-	o := small(Options{CommitLogFileBytes: fileBytes})
+	t.Run("appendCRC=on", func(t *testing.T) { checkTornLastRecord(t, Options{}, overhead(t, "t")) })
+	t.Run("appendCRC=off", func(t *testing.T) {
+		checkTornLastRecord(t, Options{DisableAppendCRC: true}, overhead(t, "t")-message.RecordCRCBytes)
+	})
+}
+
+func checkTornLastRecord(t *testing.T, o Options, overheadBytes int) {
+	o.CommitLogFileBytes = fileBytes
+	o = small(o)
 	for name, last := range map[string]*message.Message{
 		"body": newMessage("t", 0, text("torn", 600)),
 		"properties": {
@@ -260,7 +268,7 @@ func TestOpen_TruncatesATornLastRecord(t *testing.T) {
 					m := newMessage("t", 0, text(body(i), 600))
 					if i == 2 {
 						end := records[1].offset + int64(records[1].size)
-						m = newMessage("t", 0, text("f", int(2*512+412+512-end)-overhead(t, "t")))
+						m = newMessage("t", 0, text("f", int(2*512+412+512-end)-overheadBytes))
 					}
 					records = append(records, asStored(m, put(t, s, m)))
 				}
@@ -292,7 +300,7 @@ func TestOpen_TruncatesATornLastRecord(t *testing.T) {
 // overhead returns the size of a record of the given topic, excluding its body.
 func overhead(t *testing.T, topic string) int {
 	t.Helper()
-	plan, err := message.Prepare(newMessage(topic, 0, ""), message.Limits{})
+	plan, err := message.Prepare(newMessage(topic, 0, ""), message.Limits{AppendCRC: true})
 	if err != nil {
 		t.Fatal(err)
 	}

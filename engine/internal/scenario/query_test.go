@@ -238,12 +238,7 @@ func reopenWithTimes(t testing.TB, s *Store, times map[int64]int64) *Store {
 		t.Fatal(err)
 	}
 	for offset, ms := range times {
-		patch(t, dirOf(s), s.Options().CommitLogFileBytes, offset, func(b []byte) {
-			const storeTimestampAt = 56 // with IPv4 hosts; no checksum covers this field
-			for i := range 8 {
-				b[storeTimestampAt+i] = byte(ms >> (56 - 8*i))
-			}
-		})
+		storedAt(t, dirOf(s), s.Options().CommitLogFileBytes, offset, ms)
 	}
 	removeQueuesAndIndex(t, s)
 	again := openStore(t, dirOf(s), s.Options())

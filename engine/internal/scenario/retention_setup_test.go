@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"encoding/binary"
 	"errors"
 	"strings"
 	"testing"
@@ -21,11 +20,8 @@ func aged(t testing.TB, o Options) (dir string) {
 		messages = append(messages, newMessage("t", 0, text(body(i), 500)))
 	}
 	dir, records := written(t, o, false, messages...)
-	const storeTimeAt = 56 // byte position within a record
 	for _, r := range records {
-		patch(t, dir, o.CommitLogFileBytes, r.offset+storeTimeAt, func(b []byte) {
-			binary.BigEndian.PutUint64(b, uint64(time.Now().Add(-96*time.Hour).UnixMilli()))
-		})
+		storedAt(t, dir, o.CommitLogFileBytes, r.offset, time.Now().Add(-96*time.Hour).UnixMilli())
 	}
 	return dir
 }

@@ -35,7 +35,7 @@ func variants() map[string]Options {
 	}
 	lockedSync := Options{Flush: FlushSync, MemoryLock: true}
 	all["memoryLock=on flush=sync"] = lockedSync
-	all["appendCRC=on"] = Options{AppendCRC: true}
+	all["appendCRC=off"] = Options{DisableAppendCRC: true}
 	all["rocketmq"] = Options{Allocate: "sparse", Populate: "none"}
 	all["rocketmq-warm"] = Options{
 		Allocate:   "sparse",
@@ -63,9 +63,7 @@ func TestRoundTrip_WorksWithEveryOption(t *testing.T) {
 				m := newMessage(fmt.Sprintf("topic-%d", i%3), int32(i%2), text(body(i), 10+i*37%1500))
 				m.Properties = message.Properties(fmt.Sprintf("KEYS\x01k%d\x02", i))
 				p := put(t, s, m)
-				r := asStored(m, p)
-				r.properties = "" // a record CRC may be added
-				want = append(want, r)
+				want = append(want, asStored(m, p))
 			}
 			batch := []message.Message{
 				*newMessage("topic-0", 0, "first"), *newMessage("topic-0", 0, text("second", 900)),
@@ -84,9 +82,6 @@ func TestRoundTrip_WorksWithEveryOption(t *testing.T) {
 				t.Fatal(err)
 			}
 			got := scan(t, s)
-			for i := range got {
-				got[i].properties = ""
-			}
 			if !slices.Equal(got, want) {
 				t.Errorf("read %d records, put %d; they differ", len(got), len(want))
 			}

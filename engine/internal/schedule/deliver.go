@@ -40,10 +40,6 @@ func (d *delayQueues) Deliver(level int, offset int64, entry Entry) error {
 		return skip(err)
 	}
 	defer view.Release()
-	// Always verify the record: the delivered copy gets a new checksum, which hides corruption.
-	if _, _, err := message.Check(view.Bytes()[:rec.Size], message.CheckOptions{}); err != nil {
-		return skip(d.Log.Corruption(entry.PhysicalOffset, err))
-	}
 
 	m := rec.Message()
 	m.PreparedOffset = entry.PhysicalOffset
@@ -84,32 +80,25 @@ func (d *delayQueues) putUnlessDeleted(m *message.Message, originalOffset int64)
 //
 // The new record can exceed the record size limit, for example because the destination topic has a
 // longer name. To make it fit, putToDestination drops the properties that held the destination
-// (REAL_TOPIC and REAL_QID).
+// (REAL_TOPIC and REAL_QID). A message that was accepted without a record CRC may have no room for
+// one even then.
 func (d *delayQueues) putToDestination(m *message.Message) (commitlog.Position, error) {
-	// A message that Open has not scanned may list light queues. It must still reach its own queue.
-	pos, err := d.putWithout(m, message.PropertyLightQueues)
-	if isRejected(err) {
-		return d.putWithout(m, message.PropertyRealTopic, message.PropertyRealQueue)
-	}
-	return pos, err
-}
-
-// putWithout deletes the given properties from m and appends it.
-func (d *delayQueues) putWithout(m *message.Message, properties ...string) (commitlog.Position, error) {
-	deleteProperties(m, properties...)
 	limits := d.Limits
 	limits.MaxBodyBytes = math.MaxInt32 // no limit: the body was accepted when it was first put
+	// A message that Open has not scanned may list light queues. It must still reach its own queue.
+	deleteProperties(m, message.PropertyLightQueues)
 	plan, err := message.Prepare(m, limits)
+	if err != nil {
+		deleteProperties(m, message.PropertyRealTopic, message.PropertyRealQueue)
+		plan, err = message.Prepare(m, limits)
+	}
+	if err != nil {
+		limits.AppendCRC = false
+		plan, err = message.Prepare(m, limits)
+	}
 	if err != nil {
 		return commitlog.Position{}, err
 	}
 	plan.NoWait = true // Sync waits once for the flush of many deliveries
 	return d.Put(m, &plan)
-}
-
-// isRejected reports whether a put failed because of the message itself, so that no retry succeeds.
-func isRejected(err error) bool {
-	return errors.Is(err, message.ErrIllegal) ||
-		errors.Is(err, message.ErrRecordTooLarge) ||
-		errors.Is(err, message.ErrPropertiesTooLong)
 }

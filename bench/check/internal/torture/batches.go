@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"commitlab/engine"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 )
@@ -81,8 +82,9 @@ func (c *batchKiller) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, e
 // actual kill.
 //
 // If the batch is unsuitable, setKillPoint does nothing, so that a later batch can be tried.
-func (c *batchKiller) setKillPoint(batch []message.Message, logOffset, fileBytes int64) error {
-	firstRecordBytes, batchBytes, err := encodedSizes(batch)
+func (c *batchKiller) setKillPoint(batch []message.Message, logOffset int64, o engine.Options) error {
+	fileBytes := o.CommitLogFileBytes
+	firstRecordBytes, batchBytes, err := encodedSizes(batch, message.Limits{AppendCRC: !o.DisableAppendCRC})
 	if err != nil {
 		return err
 	}
@@ -109,9 +111,9 @@ func (c *batchKiller) setKillPoint(batch []message.Message, logOffset, fileBytes
 }
 
 // encodedSizes returns the bytes that the first record and the whole batch take in the commit log.
-func encodedSizes(batch []message.Message) (first, total int64, err error) {
+func encodedSizes(batch []message.Message, limits message.Limits) (first, total int64, err error) {
 	for i := range batch {
-		plan, err := message.Prepare(&batch[i], message.Limits{})
+		plan, err := message.Prepare(&batch[i], limits)
 		if err != nil {
 			return 0, 0, err
 		}

@@ -278,11 +278,6 @@ func (c *content) verifyRecord(rec *message.Record) (storedRecord, error) {
 
 // storeMayAdd reports whether the store may add the named property to a record of the given kind.
 func storeMayAdd(name string, k kind) bool {
-	switch name {
-	case message.PropertyRecordCRC:
-		return true
-	case message.PropertyRealTopic, message.PropertyRealQueue:
-		return k != kindPlain // only a delayed message needs to record its destination
-	}
-	return false
+	// Only a delayed message needs to record its destination.
+	return k != kindPlain && (name == message.PropertyRealTopic || name == message.PropertyRealQueue)
 }

@@ -27,11 +27,10 @@ var optionSets = []optionSet{
 	}},
 	{"sync-pwrite", engine.Options{Flush: engine.FlushSync, SyncPath: engine.SyncPwrite}},
 	{"async-transient", engine.Options{Flush: engine.FlushAsync, SyncPath: engine.SyncPwrite, ColdAfterBytes: 1 << 16}},
-	{"sync-msync-crc", engine.Options{Flush: engine.FlushSync, SyncPath: engine.SyncMsync, AppendCRC: true}},
+	{"sync-msync-body-crc", engine.Options{Flush: engine.FlushSync, SyncPath: engine.SyncMsync, DisableAppendCRC: true}},
 	{"async-msync-locked", engine.Options{
 		Flush:      engine.FlushAsync,
 		SyncPath:   engine.SyncMsync,
-		AppendCRC:  true,
 		MemoryLock: true, Advise: engine.AdviseRandom,
 		ColdRead: engine.ColdFault, Destroy: engine.DestroyBlocking,
 	}},
@@ -42,7 +41,7 @@ var optionSets = []optionSet{
 		ConsumeQueueExt: true,
 	}},
 	{"async-transient-sparse", engine.Options{
-		Flush: engine.FlushAsync, SyncPath: engine.SyncPwrite, AppendCRC: true,
+		Flush: engine.FlushAsync, SyncPath: engine.SyncPwrite, DisableAppendCRC: true,
 		Allocate: engine.AllocateSparse,
 	}},
 	{"sync-msync-warm", engine.Options{

@@ -66,7 +66,7 @@ func (o Overrides) applyTo(options *engine.Options) {
 	options.MaxBodyBytes = o.MaxBodyBytes
 	options.DelayLevels = o.DelayLevels
 	if o.InvertCRC {
-		options.AppendCRC = !options.AppendCRC
+		options.DisableAppendCRC = !options.DisableAppendCRC
 	}
 }
 

@@ -167,7 +167,7 @@ func TestRun_DetectsInjectedFaults(t *testing.T) {
 	for _, c := range []struct {
 		fault Fault
 		// The rounds are sync-pwrite with a power failure, sync-msync-blocking with a kill, and
-		// sync-msync-crc with a clean shutdown.
+		// sync-msync-body-crc with a clean shutdown.
 		round int
 	}{{faultSkipSyncs, 1}, {faultDropMessage, 5}, {faultDropMessage, 19}} {
 		t.Run(fmt.Sprintf("%s in round %d", c.fault, c.round), func(t *testing.T) {

@@ -104,7 +104,7 @@ func (w *writer) putBatch(first messageID) {
 	w.report(event{Kind: putStarted, Puts: puts})
 	if w.batchKiller.killDue.Load() {
 		offset := w.store.Snapshot().CommitLog.AppendedOffset
-		if err := w.batchKiller.setKillPoint(batch, offset, w.options.CommitLogFileBytes); err != nil {
+		if err := w.batchKiller.setKillPoint(batch, offset, w.options); err != nil {
 			w.reportViolation("cannot prepare a kill in the batch of %v: %v", first, err)
 		}
 	}

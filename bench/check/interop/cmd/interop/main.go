@@ -122,13 +122,14 @@ func (d storeDir) withStore(o engine.Options, use func(*interop.Script, *engine.
 type apply struct {
 	storeDir `embed:""`
 	End      string `default:"close" enum:"close,kill" help:"How to finish: close shuts the store down cleanly; kill sends this process SIGKILL after the last put."`
+	BodyCRC  bool   `name:"body-crc" help:"Write RocketMQ's default records, whose checksum covers only the body."`
 	Expire   bool   `help:"Keep the queue entries in memory, and delete the first log file after the last put."`
 }
 
 // Run applies the script to the store and prints the result of each put. With --expire, it then
 // deletes the first log file. With --end=kill, it kills this process instead of closing the store.
 func (c *apply) Run() error {
-	var options engine.Options
+	options := engine.Options{DisableAppendCRC: c.BodyCRC}
 	if c.Expire { // keep the queue entries in memory
 		options.MaxMappedQueues = 1
 		options.FlushIntervalConsumeQueue = time.Hour
