@@ -43,12 +43,7 @@ type workloadField struct {
 
 // UnmarshalYAML decodes a string or a mapping.
 func (w *workloadField) UnmarshalYAML(decode func(any) error) error {
-	var value any
-	if err := decode(&value); err != nil {
-		return err
-	}
-	if source, ok := value.(string); ok {
-		w.source = source
+	if decode(&w.source) == nil {
 		return nil
 	}
 	w.inline = new(workload.Definition)

@@ -2,6 +2,7 @@ package workload
 
 import (
 	"encoding/json"
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -115,7 +116,14 @@ func TestParse_NamesWhatIsInvalid(t *testing.T) {
 		"groups: [{lag: 2GiB}]":              "groups[0]: lag",
 		"rate: 50k\ngroups: [{lag: 1h}]":     "groups[0]: lag",
 		"groups: &g [*g]":                    "anchor",
-		"<<: 1":                              "mapping",
+		"topics: \"\"":                       "line 1: topics",
+		"topics: 1\ngrups:\n- {}":            `line 2: unknown field "grups"; did you mean "groups"`,
+		"topics: 1\ngroups: [{}\nrate: 5":    "line 2",
+		"<<: 1":                              "line 1: map merge",
+		"groups:\n\t- {}":                    `"\t- {}"`,
+		"topics: {{x}}":                      "line 1: want a name",
+		"topics:\u00a01\ntags: 2":            "line 1 has a no-break space",
+		"skew: .nan":                         "skew",
 	} {
 		if _, err := parse([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want an error with %q", text, err, want)
@@ -146,9 +154,38 @@ groups:
 	}
 }
 
+func TestDecodeYAML_AcceptsOtherSpellingsOfTheSameFile(t *testing.T) {
+	const clean = "topics: 4\nsync: true\nskew: 1\ngroups: [{}]\n"
+	for _, text := range []string{
+		`{"topics": "4", "sync": "true", "skew": "1.0", "groups": [{}]}`,
+		"topics: 0x4\nsync: 1\nskew: 1e0\nrate:\ngroups:\n-\n",
+		"%YAML 1.2\n---\n" + clean + "...\n",
+		"# 5 \xb5s\n" + clean,
+		"---\n" + clean + "---\n# nothing\n",
+		strings.ReplaceAll(clean, "\n", "\r\n"),
+	} {
+		if got, want := parsed(t, text), parsed(t, clean); !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: got %+v, want %+v", text, got, want)
+		}
+	}
+}
+
+func TestDecodeYAML_RefusesAHugeMapping(t *testing.T) {
+	var text []byte
+	for i := range 2000 {
+		text = fmt.Appendf(text, "key%d: 1\n", i)
+	}
+	if err := DecodeYAML(text, new(any)); err == nil || !strings.Contains(err.Error(), "1000 keys") {
+		t.Errorf("got %v, want an error with the limit", err)
+	}
+}
+
 func TestDecodeYAML_RejectsExponentialAliases(t *testing.T) {
-	text := "- &a [x]\n" + strings.Repeat("- &a [*a, *a, *a, *a]\n", 40)
-	if err := DecodeYAML([]byte(text), new(any)); err == nil || !strings.Contains(err.Error(), "aliases") {
+	text := "- &a0 [x]\n"
+	for i := range 40 {
+		text += fmt.Sprintf("- &a%d [*a%d, *a%[2]d, *a%[2]d, *a%[2]d]\n", i+1, i)
+	}
+	if err := DecodeYAML([]byte(text), new(any)); err == nil || !strings.Contains(err.Error(), "alias") {
 		t.Errorf("got %v, want an error about the aliases", err)
 	}
 }

@@ -1,18 +1,21 @@
 package workload
 
 import (
+	"bytes"
+	"cmp"
 	"encoding"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/goccy/go-yaml/ast"
-	"github.com/goccy/go-yaml/parser"
+	"go.yaml.in/yaml/v4"
 
 	"commitlab/bench/internal/textfile"
 )
@@ -47,324 +50,250 @@ func ReadFile(path string) ([]byte, error) {
 // per second, such as 50k or 100MB/s. A type can decode itself with UnmarshalText, or with
 // UnmarshalYAML(decode func(any) error) error.
 //
-// The library only parses the text. Its decoder would truncate fractions silently, omit the line of
-// some errors, and take an overridden key for a duplicate.
+// The library parses the text, resolves aliases and merged keys, and converts the values. Mappings
+// and lists are walked here, so that an error can name its field or suggest another.
 func DecodeYAML(data []byte, v any) error {
-	file, err := parser.ParseBytes(data, 0) // the default mode, which drops comments
-	if err != nil {
-		return err
+	// The library would refuse a file that declares YAML 1.2, or has a comment in another encoding.
+	data = bytes.ToValidUTF8(versionDirective.ReplaceAll(data, nil), []byte("\ufffd"))
+	var documents []yaml.Node
+	if err := yaml.Load(data, &documents, yaml.WithAllDocuments()); err != nil {
+		return syntaxError(err, data)
 	}
-	// The parser also returns empty documents, and one for a directive such as %YAML.
-	docs := slices.DeleteFunc(file.Docs, func(d *ast.DocumentNode) bool {
-		return d.Body == nil || d.Body.Type() == ast.DirectiveType
-	})
+	documents = slices.DeleteFunc(documents, func(d yaml.Node) bool { return isNull(d.Content[0]) })
 	switch {
-	case len(docs) == 0:
+	case len(documents) == 0:
 		return errors.New("the file is empty")
-	case len(docs) > 1:
+	case len(documents) > 1:
 		return errors.New("the file contains more than one document")
 	}
-	root, err := anchors{}.resolve(docs[0].Body)
-	if err != nil {
+	if err := checkKeys(&documents[0]); err != nil {
 		return err
 	}
-	return root.decode(reflect.ValueOf(v).Elem(), "the document", noCheck)
-}
-
-// noCheck stands for the "check" tag of a value that is not a struct field.
-const noCheck = ""
-
-// A node is a YAML value whose aliases and merge keys have been resolved.
-type node struct {
-	kind        nodeKind
-	line        int
-	text        string  // of a scalar
-	keys        []*node // of a mapping
-	items       []*node // of a list, or the values of a mapping
-	descendants int     // number of nodes below this one, if aliases were expanded
-}
-
-type nodeKind string
-
-const (
-	null    nodeKind = "nothing"
-	scalar  nodeKind = "a single value"
-	list    nodeKind = "a list"
-	mapping nodeKind = "a mapping"
-)
-
-// anchors holds the values that aliases can refer to.
-type anchors map[string]*node
-
-// resolve converts a value from the parser to a node. It records each anchor (&name) in a, and
-// replaces each alias (*name) with the anchor's node.
-func (a anchors) resolve(source ast.Node) (*node, error) {
-	// n is a scalar unless a case below changes it.
-	n := &node{kind: scalar, line: source.GetToken().Position.Line, text: source.GetToken().Value}
-	switch s := source.(type) {
-	case *ast.NullNode:
-		n.kind = null
-	case *ast.LiteralNode:
-		n.text = s.Value.Value
-	case *ast.TagNode:
-		return a.resolve(s.Value)
-	case *ast.MappingKeyNode:
-		return a.resolve(s.Value)
-	case *ast.AnchorNode:
-		anchored, err := a.resolve(s.Value)
-		a[s.Name.GetToken().Value] = anchored
-		return anchored, err
-	case *ast.AliasNode:
-		name := s.Value.GetToken().Value
-		if a[name] == nil {
-			return nil, fmt.Errorf("line %d: the anchor &%s is not defined before its alias", n.line, name)
-		}
-		return a[name], nil
-	case *ast.SequenceNode:
-		if err := a.resolveList(n, s.Values); err != nil {
-			return nil, err
-		}
-	case *ast.MappingNode:
-		if err := a.resolveMapping(n, s.Values); err != nil {
-			return nil, err
-		}
-	case *ast.MappingValueNode: // a mapping with one entry
-		if err := a.resolveMapping(n, []*ast.MappingValueNode{s}); err != nil {
-			return nil, err
-		}
+	// Only if it loads the whole document can the library see that aliases expand without limit.
+	if err := documents[0].Load(new(any)); err != nil {
+		return reworded(err)
 	}
-	if err := n.countDescendants(); err != nil {
-		return nil, err
-	}
-	return n, nil
+	return field{name: "the document"}.decode(documents[0].Content[0], reflect.ValueOf(v).Elem())
 }
 
-// countDescendants sets n.descendants to the number of values nested in n, with aliases expanded.
-// It rejects a "YAML bomb", in which nested aliases make a small file expand exponentially.
-// maxFileBytes serves as the limit, because a file without aliases cannot have more values than
-// bytes.
-func (n *node) countDescendants() error {
-	for _, item := range n.items {
-		n.descendants += 1 + item.descendants
-		if n.descendants > maxFileBytes {
-			return fmt.Errorf("line %d: aliases expand to more than %d values", n.line, maxFileBytes)
+var versionDirective = regexp.MustCompile(`(?m)^%YAML +1\.2\b`)
+
+// syntaxError adds the text of the line to an error of the parser, which shows a tab, for example. A
+// no-break space, as in text from a web page, can cause an error in a later line.
+func syntaxError(err error, data []byte) error {
+	e, ok := errors.AsType[*yaml.LoadError](err)
+	err = reworded(err)
+	lines := strings.Split(string(data), "\n")
+	if ok && e.Mark.Line > 0 && e.Mark.Line <= len(lines) {
+		err = fmt.Errorf("%w: %.60q", err, strings.TrimRight(lines[e.Mark.Line-1], "\r"))
+	}
+	if i := slices.IndexFunc(lines, func(line string) bool { return strings.Contains(line, "\u00a0") }); i >= 0 {
+		err = fmt.Errorf("%w; line %d has a no-break space, which is no space in YAML", err, i+1)
+	}
+	return err
+}
+
+// checkKeys refuses a mapping with an empty or repeated key, or too many. The library compares each key
+// with every other, which would take minutes for a large file of the wrong kind.
+func checkKeys(n *yaml.Node) error {
+	const maxKeys = 1000
+	lineOf := map[string]int{}
+	for i, child := range n.Content {
+		if isKey := n.Kind == yaml.MappingNode && i%2 == 0; isKey {
+			if child.Value == "" || isNull(child) {
+				return fmt.Errorf("line %d: want a name as the key", child.Line)
+			}
+			if line := lineOf[child.Value]; line > 0 {
+				return fmt.Errorf("line %d: %q is already set in line %d", child.Line, child.Value, line)
+			}
+			if i/2 == maxKeys {
+				return fmt.Errorf("line %d: the mapping has more than %d keys", n.Line, maxKeys)
+			}
+			lineOf[child.Value] = child.Line
 		}
-	}
-	return nil
-}
-
-// resolveList makes n a list with the given values.
-func (a anchors) resolveList(n *node, values []ast.Node) error {
-	n.kind = list
-	n.items = make([]*node, len(values))
-	for i, value := range values {
-		item, err := a.resolve(value)
-		if err != nil {
+		if err := checkKeys(child); err != nil {
 			return err
 		}
-		n.items[i] = item
 	}
 	return nil
 }
 
-// resolveMapping makes n a mapping with the given entries. The entries that a merge key (<<)
-// supplies come last, and do not override a key that n already has.
-func (a anchors) resolveMapping(n *node, entries []*ast.MappingValueNode) error {
-	n.kind = mapping
-	hasKey := make(map[string]bool)
-	addIfNew := func(key, value *node) {
-		if !hasKey[key.text] {
-			hasKey[key.text] = true
-			n.keys = append(n.keys, key)
-			n.items = append(n.items, value)
-		}
+// reworded gives an error of the library the form of the others, without the names of its internals.
+func reworded(err error) error {
+	if list, ok := errors.AsType[*yaml.LoadErrors](err); ok && len(list.Errors) > 0 {
+		err = list.Errors[0]
 	}
-	var mergeSources []*node
-	for _, entry := range entries { // the parser has rejected duplicate keys
-		key, keyErr := a.resolve(entry.Key)
-		value, valueErr := a.resolve(entry.Value)
-		if keyErr != nil || valueErr != nil {
-			return errors.Join(keyErr, valueErr)
-		}
-		switch {
-		case !entry.Key.IsMergeKey():
-			addIfNew(key, value)
-		case value.kind == list: // <<: [*a, *b]
-			mergeSources = append(mergeSources, value.items...)
-		default: // <<: *a
-			mergeSources = append(mergeSources, value)
-		}
+	e, ok := errors.AsType[*yaml.LoadError](err)
+	switch {
+	case !ok:
+		return err
+	case e.Mark.Line == 0:
+		return errors.New(e.Message)
+	case e.ContextMsg != "" && e.ContextMark.Line != e.Mark.Line:
+		return fmt.Errorf("line %d: %s, %s from line %d", e.Mark.Line, e.Message, e.ContextMsg, e.ContextMark.Line)
 	}
-	for _, source := range mergeSources {
-		if source.kind != mapping {
-			return fmt.Errorf("line %d: <<: got %s, want a mapping", source.line, source.kind)
-		}
-		for i, key := range source.keys {
-			addIfNew(key, source.items[i])
-		}
-	}
-	return nil
+	return fmt.Errorf("line %d: %s", e.Mark.Line, e.Message)
 }
 
-// decode stores n in v. A null node leaves v unchanged. name identifies the value in error
-// messages, and check holds the options of the struct tag "check"; see DecodeYAML.
-func (n *node) decode(v reflect.Value, name, check string) error {
-	if n.kind == null {
+func isNull(n *yaml.Node) bool { return n.ShortTag() == "!!null" }
+
+// A field is the place of a value: its name for error messages, and its struct tag "check".
+type field struct{ name, check string }
+
+var kindNames = map[yaml.Kind]string{
+	yaml.ScalarNode: "a single value", yaml.SequenceNode: "a list", yaml.MappingNode: "a mapping",
+}
+
+// decode stores n in v. An empty value leaves v unchanged.
+func (f field) decode(n *yaml.Node, v reflect.Value) error {
+	n = cmp.Or(n.Alias, n)
+	if isNull(n) {
 		return nil
 	}
 	if v.Kind() == reflect.Pointer {
 		v.Set(reflect.New(v.Type().Elem()))
-		return n.decode(v.Elem(), name, check)
+		v = v.Elem()
 	}
 	target := v.Addr().Interface()
 	if unmarshaler, ok := target.(interface{ UnmarshalYAML(func(any) error) error }); ok {
-		decodeInto := func(pointer any) error { return n.decode(reflect.ValueOf(pointer).Elem(), name, check) }
-		return unmarshaler.UnmarshalYAML(decodeInto)
+		return unmarshaler.UnmarshalYAML(func(into any) error { return f.decode(n, reflect.ValueOf(into).Elem()) })
 	}
-	if v.Kind() == reflect.Interface { // v becomes a string, a []any or a map[string]any
-		value := reflect.New(defaultTypeOf[n.kind]).Elem()
-		err := n.decode(value, name, check)
-		v.Set(value) // even after an error, to keep the valid items
-		return err
+	_, hasTextForm := target.(encoding.TextUnmarshaler)
+	want := yaml.ScalarNode
+	switch kind := v.Kind(); {
+	case kind == reflect.Interface:
+		return n.Load(target)
+	case kind == reflect.Slice && (!hasTextForm || n.Kind != yaml.ScalarNode):
+		want = yaml.SequenceNode
+	case (kind == reflect.Struct || kind == reflect.Map) && !hasTextForm:
+		want = yaml.MappingNode
 	}
-	if want := n.requiredKind(v); n.kind != want {
-		return fmt.Errorf("line %d: %s: got %s, want %s", n.line, name, n.kind, want)
-	}
-	return n.decodeContent(v, name, check)
-}
-
-// requiredKind returns the kind of YAML value that n must be in order to be stored in v. In
-// general, a slice needs a list, a struct or a map needs a mapping, and any other type needs a
-// scalar. A type with an UnmarshalText method takes a scalar instead; if it is a slice, it takes
-// either.
-func (n *node) requiredKind(v reflect.Value) nodeKind {
-	_, hasTextForm := v.Addr().Interface().(encoding.TextUnmarshaler)
-	switch v.Kind() {
-	case reflect.Slice:
-		if hasTextForm && n.kind == scalar {
-			return scalar
-		}
-		return list
-	case reflect.Struct, reflect.Map:
-		if !hasTextForm {
-			return mapping
-		}
-	}
-	return scalar
-}
-
-// decodeContent stores a scalar, a list or a mapping in v. The caller, decode, has checked that the
-// kind of n suits the type of v. It continues after an invalid item, to report all errors at once.
-func (n *node) decodeContent(v reflect.Value, name, check string) error {
-	var errs []error
+	var err error
 	switch {
-	case n.kind == scalar:
-		if err := decodeScalar(n.text, v, check); err != nil {
-			return fmt.Errorf("line %d: %s: %w", n.line, name, err)
-		}
-	case n.kind == list:
-		v.Set(reflect.MakeSlice(v.Type(), len(n.items), len(n.items)))
-		for i, item := range n.items {
-			errs = append(errs, item.decode(v.Index(i), name, noCheck))
-		}
-	case v.Kind() == reflect.Map:
+	case n.Kind != want:
+		err = fmt.Errorf("got %s, want %s", kindNames[n.Kind], kindNames[want])
+	case want == yaml.SequenceNode:
+		return f.decodeList(n, v)
+	case want == yaml.MappingNode:
+		return decodeMapping(n, v)
+	default:
+		err = f.decodeScalar(*n, v)
+	}
+	if err != nil {
+		return fmt.Errorf("line %d: %s: %w", n.Line, f.name, err)
+	}
+	return nil
+}
+
+// decodeList stores a list in the slice v. Unlike the library, it keeps an empty item.
+func (f field) decodeList(n *yaml.Node, v reflect.Value) error {
+	var errs []error
+	v.Set(reflect.MakeSlice(v.Type(), len(n.Content), len(n.Content)))
+	for i, item := range n.Content {
+		errs = append(errs, field{name: f.name}.decode(item, v.Index(i)))
+	}
+	return errors.Join(errs...)
+}
+
+// decodeMapping stores a mapping in v, which is a struct or a map with strings as keys.
+func decodeMapping(n *yaml.Node, v reflect.Value) error {
+	var entries map[string]yaml.Node
+	if err := n.Load(&entries); err != nil {
+		return reworded(err)
+	}
+	if v.Kind() == reflect.Map {
 		v.Set(reflect.MakeMap(v.Type()))
-		for i, key := range n.keys {
-			mapKey := reflect.New(v.Type().Key()).Elem()
-			mapValue := reflect.New(v.Type().Elem()).Elem()
-			keyErr := key.decode(mapKey, name, noCheck)
-			valueErr := n.items[i].decode(mapValue, key.text, noCheck)
-			errs = append(errs, keyErr, valueErr)
-			v.SetMapIndex(mapKey, mapValue)
+	}
+	var errs []error
+	byLine := func(a, b string) int { return cmp.Or(entries[a].Line-entries[b].Line, cmp.Compare(a, b)) }
+	for _, key := range slices.SortedFunc(maps.Keys(entries), byLine) {
+		value := entries[key]
+		if v.Kind() == reflect.Map {
+			item := reflect.New(v.Type().Elem()).Elem()
+			errs = append(errs, field{name: key}.decode(&value, item))
+			v.SetMapIndex(reflect.ValueOf(key), item)
+			continue
 		}
-	default: // v is a struct
-		for i, key := range n.keys {
-			errs = append(errs, n.items[i].decodeField(v, key))
+		if f, known := structField(v.Type(), key); known == nil {
+			errs = append(errs, field{key, f.Tag.Get("check")}.decode(&value, v.FieldByIndex(f.Index)))
+		} else {
+			errs = append(errs, fmt.Errorf("line %d: unknown field %q%s", keyLine(n, key, value.Line), key, Suggestion(key, known)))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// defaultTypeOf gives the type in which an interface value receives a node.
-var defaultTypeOf = map[nodeKind]reflect.Type{
-	scalar: reflect.TypeFor[string](), list: reflect.TypeFor[[]any](), mapping: reflect.TypeFor[map[string]any](),
-}
-
-// decodeField stores n in the field of the struct v whose "yaml" tag equals key. If there is no
-// such field, the error suggests a similar name.
-func (n *node) decodeField(v reflect.Value, key *node) error {
-	var knownNames []string
-	for _, field := range reflect.VisibleFields(v.Type()) {
-		name, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
-		switch name {
+// structField returns the field of t whose "yaml" tag has the name, or else the names that there are.
+func structField(t reflect.Type, name string) (_ reflect.StructField, known []string) {
+	known = []string{}
+	for _, f := range reflect.VisibleFields(t) {
+		switch tag := f.Tag.Get("yaml"); tag {
 		case "", "-": // a file cannot set this field
-		case key.text:
-			return n.decode(v.FieldByIndex(field.Index), name, field.Tag.Get("check"))
+		case name:
+			return f, nil
 		default:
-			knownNames = append(knownNames, name)
+			known = append(known, tag)
 		}
 	}
-	return fmt.Errorf("line %d: unknown field %q%s", key.line, key.text, Suggestion(key.text, knownNames))
+	return reflect.StructField{}, known
 }
 
-// decodeScalar stores text in v, according to the options in the struct tag check. With "rate",
-// text may end in a suffix such as "/s". With "positive", zero is an error.
-func decodeScalar(text string, v reflect.Value, check string) error {
-	isRate := strings.Contains(check, "rate")
+// keyLine returns the line of a key in a mapping, or valueLine if the key was merged into it.
+func keyLine(mapping *yaml.Node, key string, valueLine int) int {
+	for entry := range slices.Chunk(mapping.Content, 2) {
+		if entry[0].Value == key {
+			return entry[0].Line
+		}
+	}
+	return valueLine
+}
+
+// decodeScalar stores a single value in v, and applies the options of the tag "check".
+func (f field) decodeScalar(n yaml.Node, v reflect.Value) (err error) {
+	isRate := strings.Contains(f.check, "rate")
 	if isRate {
-		text = perSecondSuffix.ReplaceAllString(text, "")
-	}
-	if err := parseScalar(text, v, isRate); err != nil {
-		return err
-	}
-	if v.IsZero() && strings.Contains(check, "positive") {
-		return fmt.Errorf("got %s, want more than 0; omit the field to use the default", text)
-	}
-	return nil
-}
-
-// parseScalar parses text according to the type of v, and sets v. If isRate is set, text is an
-// amount per second without its "/s". After an error, the value of v is meaningless.
-func parseScalar(text string, v reflect.Value, isRate bool) error {
-	explainError := func(err error, expectedForm string) error {
-		if err != nil {
-			return fmt.Errorf("got %q, want %s", text, expectedForm)
-		}
-		return nil
+		n.Value = perSecondSuffix.ReplaceAllString(n.Value, "")
 	}
 	unmarshaler, hasTextForm := v.Addr().Interface().(encoding.TextUnmarshaler)
 	switch {
 	case isRate && v.Type() == reflect.TypeFor[Bytes]():
-		n, err := ParseByteRate(text + "/s")
-		if err != nil {
-			return err
-		}
-		v.SetInt(n)
-		return nil
+		var perSecond int64
+		perSecond, err = ParseByteRate(n.Value + "/s")
+		v.SetInt(perSecond)
 	case hasTextForm:
-		return unmarshaler.UnmarshalText([]byte(text))
-	case v.Kind() == reflect.String:
-		v.SetString(text)
-		return nil
-	case v.Kind() == reflect.Bool:
-		b, err := strconv.ParseBool(text)
-		v.SetBool(b)
-		return explainError(err, "true or false")
-	case v.CanInt():
-		i, err := strconv.ParseInt(text, 0, v.Type().Bits())
-		v.SetInt(i)
-		return explainError(err, "a whole number")
-	case v.CanUint():
-		i, err := strconv.ParseUint(text, 0, v.Type().Bits())
-		v.SetUint(i)
-		return explainError(err, "a whole number of 0 or more")
+		err = unmarshaler.UnmarshalText([]byte(n.Value))
 	case isRate:
-		f, err := parseCount(text)
-		v.SetFloat(f)
-		return explainError(err, "a number per second such as 500 or 50k")
+		perSecond, parseErr := parseCount(n.Value)
+		if v.SetFloat(perSecond); parseErr != nil {
+			err = fmt.Errorf("got %q, want a number per second such as 500 or 50k", n.Value)
+		}
+	case v.Kind() == reflect.String:
+		v.SetString(n.Value)
 	default:
-		f, err := strconv.ParseFloat(text, 64)
-		v.SetFloat(f)
-		return explainError(err, "a number")
+		err = loadNumberOrBool(n.Value, v)
 	}
+	if err == nil && v.IsZero() && strings.Contains(f.check, "positive") {
+		return fmt.Errorf("got %s, want more than 0; omit the field to use the default", n.Value)
+	}
+	return err
+}
+
+// loadNumberOrBool converts a value as if it had no quotes.
+func loadNumberOrBool(text string, v reflect.Value) error {
+	plain, want := &yaml.Node{Kind: yaml.ScalarNode, Value: text}, "a number"
+	switch {
+	case v.CanInt():
+		want = "a whole number"
+	case v.CanUint():
+		want = "a whole number of 0 or more"
+	case v.Kind() == reflect.Bool:
+		want = "true or false"
+		if b, err := strconv.ParseBool(text); err == nil { // such as 1
+			plain.Value = strconv.FormatBool(b)
+		}
+	}
+	if isNull(plain) || plain.Load(v.Addr().Interface()) != nil {
+		return fmt.Errorf("got %q, want %s", text, want)
+	}
+	return nil
 }
