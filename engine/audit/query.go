@@ -36,6 +36,9 @@ func (l *logWalk) intactRecordAt(offset int64) (rec message.Record, foundInstead
 	if err != nil || foundInstead == "" {
 		return rec, foundInstead, err
 	}
+	if err := l.addNewFiles(offset); err != nil {
+		return rec, "", err
+	}
 	l.lookupBuffer.invalidate()
 	return l.checkedRecordAt(offset, message.ChecksumStrongest)
 }

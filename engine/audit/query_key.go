@@ -16,8 +16,17 @@ import (
 func (q Query) ByKey(ctx context.Context, path, key string, line func(fmt.Stringer) error) error {
 	dir, unpin := pin(path)
 	defer unpin()
-	log, err := openLogForQuery(dir)
-	if err != nil {
+	s := keySearch{query: q, key: key, hash: message.KeyHash(q.Topic, key), lastShown: noLimit}
+	return q.run(line, func(showRecord, showFault lineFunc) error {
+		s.showRecord, s.showFault = showRecord, showFault
+		return s.pass(ctx, dir)
+	})
+}
+
+// pass is a queryPass.
+func (s *keySearch) pass(ctx context.Context, dir string) (err error) {
+	s.seenOffsets, s.below = make(map[int64]bool), s.lastShown
+	if s.log, err = openLogForQuery(dir); err != nil {
 		return err
 	}
 	report := newReport(dir)
@@ -26,30 +35,19 @@ func (q Query) ByKey(ctx context.Context, path, key string, line func(fmt.String
 		return err
 	}
 	for _, f := range report.Faults { // files that are too short to be searched
-		if err := line(faultLine(Index, f.File, f.Position, "%s", f.What)); err != nil {
+		if err := s.showFault(faultLine(Index, f.File, f.Position, "%s", f.What)); err != nil {
 			return err
 		}
 	}
-	openOrCrashed, err := storedir.Layout(dir).AbortMarker().Present()
-	if err != nil {
+	if s.openOrCrashed, err = storedir.Layout(dir).AbortMarker().Present(); err != nil {
 		return err
-	}
-	search := keySearch{
-		query:         q,
-		key:           key,
-		hash:          message.KeyHash(q.Topic, key),
-		log:           log,
-		openOrCrashed: openOrCrashed,
-		seenOffsets:   make(map[int64]bool),
-		showRecord:    Dump{Limit: q.Limit}.withLimit(line),
-		showFault:     line,
 	}
 	for _, f := range slices.Backward(files) {
 		if f.Empty() {
 			continue
 		}
-		if err := search.searchFile(ctx, f); err != nil {
-			return ignoreLimit(err)
+		if err := s.searchFile(ctx, f); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -63,7 +61,9 @@ type keySearch struct {
 	log           *logWalk
 	openOrCrashed bool           // the store has an abort marker
 	layout        index.Layout   // of the latest file, and probably of the next
-	seenOffsets   map[int64]bool // log offsets of the records that have been read
+	seenOffsets   map[int64]bool // log offsets of the records that this pass has read
+	lastShown     int64          // log offset of the last record shown
+	below         int64          // earlier passes have covered the log from this offset on
 
 	showRecord, showFault lineFunc
 }
@@ -137,7 +137,8 @@ func (s *keySearch) showMatch(item index.Item) (fault string, err error) {
 	if s.layout.SlotOf(item.Hash) != slot {
 		return fmt.Sprintf("has hash %d, which does not belong in the chain of slot %d", item.Hash, slot), nil
 	}
-	if item.Hash != s.hash || s.seenOffsets[item.Physical] || s.log.isOmitted(item.Physical) {
+	covered := s.seenOffsets[item.Physical] || s.below != noLimit && item.Physical >= s.below
+	if item.Hash != s.hash || covered || s.log.isOmitted(item.Physical) {
 		return "", nil
 	}
 	s.seenOffsets[item.Physical] = true
@@ -150,6 +151,7 @@ func (s *keySearch) showMatch(item index.Item) (fault string, err error) {
 	case !index.HasHash(&rec, item.Hash):
 		return fmt.Sprintf("points to log offset %d, whose record has no such key", item.Physical), nil
 	case rec.Topic.Is(s.query.Topic) && rec.Properties.HasKey(s.key) && !s.log.report.State.DeletedTopics.Hides(&rec):
+		s.lastShown = item.Physical
 		return "", s.showRecord(s.query.recordLine(&rec))
 	}
 	return "", nil // another key has the same hash

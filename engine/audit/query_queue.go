@@ -50,6 +50,24 @@ func (reached queueStart) search(log *logWalk, q *queue) (int64, error) {
 
 // list passes the messages of a queue to the line function, from the given start on.
 func (q Query) list(ctx context.Context, dir string, id int32, reached queueStart, line lineFunc) error {
+	listing := queueListing{query: q, dir: dir, id: id, reached: reached}
+	return q.run(line, func(showRecord, showFault lineFunc) error { return listing.pass(ctx, showRecord, showFault) })
+}
+
+// A queueListing is the state of one call of ByOffset or ByTime.
+type queueListing struct {
+	query   Query
+	dir     string
+	id      int32
+	reached queueStart
+	// end is the queue offset at which the files ended in the first pass, or 0 before that. Later
+	// passes stop there, so that the listing of a growing queue ends.
+	end int64
+}
+
+// pass is a queryPass.
+func (l *queueListing) pass(ctx context.Context, showRecord, showFault lineFunc) error {
+	q, dir, id, reached := l.query, l.dir, l.id, l.reached
 	log, err := openLogForQuery(dir)
 	if err != nil {
 		return err
@@ -59,18 +77,25 @@ func (q Query) list(ctx context.Context, dir string, id int32, reached queueStar
 		return err
 	}
 	queue := queues.byName[q.Topic][id]
-	if queue == nil {
+	switch {
+	case queue == nil && l.end > 0: // its topic has just been deleted
+		return nil
+	case queue == nil:
 		return fmt.Errorf("audit: %s has no consume queue %s/%d", dir, q.Topic, id)
+	case l.end == 0:
+		l.end = queue.filesEndOffset
 	}
 	begin, err := reached.search(log, queue)
 	if err != nil {
 		return err
 	}
-	show := Dump{Limit: q.Limit}.withLimit(line)
 	shownAny := false
-	err = queue.eachEntry(begin, line, func(offset int64, e consumequeue.Entry) error {
+	return queue.eachEntry(begin, showFault, func(offset int64, e consumequeue.Entry) error {
 		if err := ctx.Err(); err != nil {
 			return err
+		}
+		if offset >= l.end {
+			return errLimitReached
 		}
 		afterUnexpired := shownAny // a message that was shown is still in the log
 		rec, fault, err := log.recordOfEntry(queue, offset, e, afterUnexpired)
@@ -80,14 +105,14 @@ func (q Query) list(ctx context.Context, dir string, id int32, reached queueStar
 		case !shownAny && !reached(offset, &rec): // corruption made the search start too early
 			return nil
 		case fault != "":
-			return line(queue.faultLineAt(offset, "the entry at queue offset %d %s", offset, fault))
+			return showFault(queue.faultLineAt(offset, "the entry at queue offset %d %s", offset, fault))
 		case rec.Size == 0, log.report.State.DeletedTopics.Hides(&rec): // deleted or skipped
 			return nil
 		}
 		shownAny = true
-		return show(q.recordLine(&rec))
+		l.reached = func(at int64, _ *message.Record) bool { return at > offset } // for the next pass
+		return showRecord(q.recordLine(&rec))
 	})
-	return ignoreLimit(err)
 }
 
 // recordOfEntry returns the record that e, the entry at a queue offset of q, points to. If the

@@ -74,6 +74,9 @@ func List(dir string) (files []Listed, others []string, err error) {
 			continue
 		}
 		f, err := readListed(path)
+		if errors.Is(err, os.ErrNotExist) { // a running store has just deleted it
+			continue
+		}
 		if err != nil {
 			return nil, nil, fmt.Errorf("index: read header of %s: %w", path, err)
 		}
