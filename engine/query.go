@@ -25,8 +25,6 @@ type Query struct {
 	// pages, repeat the query with the offset of its last result until it finds nothing:
 	//
 	//	q.Before = new(r.Messages[len(r.Messages)-1].PhysicalOffset)
-	//
-	// Each page passes over the index items of the earlier pages, so prefer a high Limit.
 	Before *int64
 }
 
@@ -163,7 +161,11 @@ func (s *Store) queryInterleaved(r *Result, queries []Query, firstIndex int, fir
 func (s *Store) indexCursor(q *Query) index.Cursor {
 	// In a Query, a time of 0 means no bound.
 	beginMs, endMs := cmp.Or(q.BeginMs, math.MinInt64), cmp.Or(q.EndMs, math.MaxInt64)
-	return s.index.Search(message.KeyHash(q.Topic, q.Key), beginMs, endMs)
+	cursor := s.index.Search(message.KeyHash(q.Topic, q.Key), beginMs, endMs)
+	if q.Before != nil {
+		cursor.Below(*q.Before)
+	}
+	return cursor
 }
 
 // addMatches runs one query. It reads each record that the index cursor points to, and adds up to
@@ -178,9 +180,6 @@ func (s *Store) addMatches(r *Result, cursor *index.Cursor, q *Query, queryIndex
 	deleted := s.dispatch.Deleted()
 	topicDeletedAt := deleted[q.Topic].Before
 	for len(r.Messages)-firstMatch < q.Limit && cursor.Next() {
-		if q.Before != nil && cursor.Physical() >= *q.Before {
-			continue
-		}
 		if at := cursor.Physical(); 0 <= at && at < topicDeletedAt { // saves reading the record
 			continue
 		}

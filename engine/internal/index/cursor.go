@@ -23,6 +23,8 @@ type Cursor struct {
 	set            *Set
 	hash           int32
 	beginMs, endMs int64
+	bounded        bool // see Below
+	below          int64
 	files          []*File // files not yet searched; the last is searched next
 
 	file     *File
@@ -32,6 +34,7 @@ type Cursor struct {
 	sizeHint int64
 	peeked   bool  // the next call of Next returns the same candidate
 	item     int32 // number of the candidate's item
+	passed   int   // number of items visited that are not below the bound
 	fault    *Fault
 	err      error
 }
@@ -102,19 +105,19 @@ func (c *Cursor) Next() (ok bool) {
 func (c *Cursor) visit(n int32) (found bool) {
 	f := c.file
 	position := f.layout.itemPosition(int(n))
-	encoded := c.view.Bytes()[position : position+ItemBytes]
-	cold := f.isCold(position) // probably not in the page cache
-	if cold {
-		encoded = f.readCold(encoded, position)
-	}
-	item := decodeItem(encoded)
-
+	item, cold := c.itemAt(position)
 	c.nextItem = item.Previous
 	if c.nextItem < 0 || c.nextItem >= n { // a link must lead to an older item
 		c.abandonChain(position, fmt.Errorf("item %d links to item %d", n, c.nextItem))
 	}
 	if item.Hash != c.hash {
 		c.checkBelongsInChain(n, item)
+	}
+	if c.isPastBound(item.Physical) {
+		c.passOver()
+		return false
+	}
+	if item.Hash != c.hash {
 		return false
 	}
 	earliest, latest := f.storeTimeBounds(n, item.Seconds)
@@ -140,6 +143,17 @@ func (c *Cursor) visit(n int32) (found bool) {
 		c.sizeHint = c.estimateRecordSize(n, item.Physical)
 	}
 	return true
+}
+
+// itemAt returns the item at a position in the current file, and whether it was probably not in the
+// page cache. It may cause a memory fault.
+func (c *Cursor) itemAt(position int) (item Item, cold bool) {
+	encoded := c.view.Bytes()[position : position+ItemBytes]
+	cold = c.file.isCold(position)
+	if cold {
+		encoded = c.file.readCold(encoded, position)
+	}
+	return decodeItem(encoded), cold
 }
 
 // checkBelongsInChain reports corruption if item n is zeroed or belongs to another slot.
@@ -183,7 +197,7 @@ func (c *Cursor) moveToOlderFile() {
 	for len(c.files) > 0 {
 		f := c.files[len(c.files)-1]
 		c.files = c.files[:len(c.files)-1]
-		if f.outsideTimeRange(c.beginMs, c.endMs) {
+		if f.outsideTimeRange(c.beginMs, c.endMs) || c.isPastBound(f.beginPhysical.Load()) {
 			continue
 		}
 		c.view.Release()
