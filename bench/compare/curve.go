@@ -43,6 +43,9 @@ func (c *Comparison) Curve(side int, m result.Metric) (curve []CurvePoint) {
 		return nil
 	}
 	add := func(percentile, oneIn float64) {
+		if s.Lacks(percentile) {
+			return
+		}
 		var ns []float64
 		for _, latencyAt := range runs {
 			ns = append(ns, float64(latencyAt(percentile)))
@@ -78,8 +81,11 @@ func (c *Comparison) Distribution(side int, m result.Metric) *hist.Dist {
 }
 
 // Values returns every value of a metric in the runs of a side, in nanoseconds. ok is false if there
-// are more than limit, or if a run has several but no latency log.
+// are more than limit, or if a run does not have the single values.
 func (c *Comparison) Values(side int, m result.Metric, limit int64) (values []float64, ok bool) {
+	if c.Sides[side].interpolated {
+		return nil, false
+	}
 	for _, run := range c.Sides[side].runs {
 		step := stepIndex(run, c.Load)
 		summary := run.Steps[step].Latency[m]

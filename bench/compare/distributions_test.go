@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/bench/internal/latencyfile"
 	"commitlab/bench/result"
 	"commitlab/bench/result/hist"
 )
@@ -80,7 +81,8 @@ func TestGate_RarelyFailsEqualDistributions(t *testing.T) {
 			for range 1000 {
 				values.Record(int64(median*math.Exp(1.5*random.NormFloat64())), 1)
 			}
-			all = append(all, log{intervalsByTag: map[string][]result.Interval{Untagged: {{Values: values.Clone()}}}})
+			intervals := map[string][]result.Interval{Untagged: {{Values: values.Clone()}}}
+			all = append(all, log{File: &latencyfile.File{Intervals: intervals}})
 		}
 		return all
 	}
@@ -135,8 +137,8 @@ func TestCompare_ReadsAListOfLatencies(t *testing.T) {
 		t.Errorf("got %+v, want three values of up to 10ms", cell)
 	}
 	for text, want := range map[string]string{
-		"1\n-2\n": "line 2", "1\nNaN\n": "line 2", "1\n2\n3ms\n": "line 3", "1\n1e300\n": "line 2", "0.001\n": "--unit",
-		"time,latency\n1,2\n": readableFormats, `{"p99": 1}`: readableFormats,
+		"1\n-2\n": "line 2", "1\nNaN\n": "line 2", "1\n2\n3kg\n": "line 3", "1\n1e300\n": "line 2", "0.001\n": "--unit",
+		"p50,p99\n1,2\n": "summaries", `{"p99": 1}`: "JSON",
 	} {
 		if _, err := Compare(list, writeFile(t, dir, "bad", text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want an error with %q", text, err, want)
@@ -149,7 +151,7 @@ func TestCompare_ReadsAListOfLatencies(t *testing.T) {
 }
 
 func TestCompare_RejectsOtherFilesAmongLists(t *testing.T) {
-	for name, text := range map[string]string{"6.csv": "latency\n1\n", "run.pid": "4711\n"} {
+	for name, text := range map[string]string{"6.csv": "no latency\n", "run.pid": "4711\n"} {
 		lists := writeLists(t, 10, func(int, int) int { return 1 })
 		writeFile(t, lists.Path, name, text)
 		if _, err := Compare(lists, lists); err == nil || !strings.Contains(err.Error(), name) {
@@ -173,7 +175,7 @@ func TestCompare_ShortensALongLogAndKeepsItsStall(t *testing.T) {
 	c := loadLogs(t, source, source).Comparisons[0]
 	run := c.WorstRun(0, tagMetric)
 	at := TimeOfMax(run, 0, tagMetric)
-	if len(run.Intervals) > 4*keptIntervals || c.Distribution(0, tagMetric).Count() != seconds || int(at.Seconds()) != stallAt {
+	if len(run.Intervals) > seconds/5 || c.Distribution(0, tagMetric).Count() != seconds || int(at.Seconds()) != stallAt {
 		t.Errorf("got %d intervals, with the stall at %v", len(run.Intervals), at)
 	}
 }

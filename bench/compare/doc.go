@@ -12,6 +12,6 @@
 // ±10 %. Otherwise the result is inconclusive. Fewer than six blocks give no verdict. The reported
 // [Ratio] is the quotient of the two medians. Better and worse require that it agrees.
 //
-// [Compare] applies the same comparison to separate results, and to the HdrHistogram logs of any
-// tool.
+// [Compare] applies the same comparison to separate results, and to the latency files of other
+// tools. A [Doubt] then says what the verdicts may hide.
 package compare

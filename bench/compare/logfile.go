@@ -1,7 +1,6 @@
 package compare
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -9,29 +8,21 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
+	"commitlab/bench/internal/latencyfile"
 	"commitlab/bench/internal/textfile"
 	"commitlab/bench/result"
-	"commitlab/bench/result/hist"
 )
 
-// Untagged is the name given to log lines that have no tag.
-const Untagged = "untagged"
+// Untagged is the name given to latencies that have no tag.
+const Untagged = latencyfile.Untagged
 
-// readableFormats ends the error for an input that is not a log.
-const readableFormats = "any tool can be compared through a text file with one latency per line"
-
-// A log is the selected part of an interval log, or a list of latencies. It is one run, because its
-// intervals are not independent samples.
+// A log is the selected part of a file of latencies. It is one run, because its values are not
+// independent samples.
 type log struct {
-	result.LogHeader
-	path             string
-	tagPrefix        string                       // such as "tuned/" in the directory of that configuration
-	intervalsByTag   map[string][]result.Interval // none is empty; times count from the first
-	count            int64                        // of all values
-	resolution       hist.Resolution
-	missingTechnique bool // see Table.missedRequiredFeature; set in the first log of a source
+	*latencyfile.File
+	tagPrefix        string // such as "tuned/" in the directory of that configuration
+	missingTechnique bool   // see Table.missedRequiredFeature; set in the first log of a source
 }
 
 // hasOnlyTags reports whether l is the log of another tool or of a benchmark, and so has no steps.
@@ -41,79 +32,95 @@ func (l log) hasOnlyTags() bool {
 	return fromOtherTool || fromBenchmark
 }
 
-// readLogs returns the logs of a source. It leaves out, with a note, the logs of unfinished runs
-// and those without values in the selected time. It is an error if no log remains.
-func (s *Sources) readLogs(source Source) (logs []log, err error) {
-	files, err := logFiles(source.Path)
-	if err != nil {
-		return nil, err
-	}
-	// The Go benchmarks keep their logs one level deeper, in a directory for each configuration.
-	fromBenchmarks := len(files) == 0
-	if fromBenchmarks {
-		files, err = benchmarkLogs(source.Path)
+// readLogs returns the logs of each source. Sources with the same path share one pass over its files,
+// which is all that a pipe allows.
+func (s *Sources) readLogs(sources []Source) ([][]log, error) {
+	logsBySource := make([][]log, len(sources))
+	for first, source := range sources {
+		if logsBySource[first] != nil {
+			continue
+		}
+		var indexes []int
+		var options []latencyfile.Options
+		for i, other := range sources {
+			if other.Path == source.Path {
+				indexes, options = append(indexes, i), append(options, other.options())
+			}
+		}
+		paths, fromBenchmarks, err := logFiles(source.Path)
 		if err != nil {
 			return nil, err
 		}
-	}
-	for _, path := range files {
-		l, err := s.readLog(path, source)
-		if err != nil {
-			return nil, err
+		for _, path := range paths {
+			files, err := latencyfile.Read(path, options...)
+			if errors.Is(err, latencyfile.ErrOtherMeasure) && len(paths) > 1 {
+				s.addNote("fio's logs of rates, and its empty logs of submission times, are left out.")
+				continue
+			} else if err != nil {
+				return nil, err
+			}
+			for j, file := range files {
+				l := log{File: file}
+				if fromBenchmarks {
+					l.tagPrefix = filepath.Base(filepath.Dir(path)) + "/"
+				}
+				if l.Partial && len(paths) == 1 {
+					return nil, fmt.Errorf("%w: the run of %s has not finished", ErrNothing, path)
+				}
+				if s.admit(l) {
+					logsBySource[indexes[j]] = append(logsBySource[indexes[j]], l)
+				}
+			}
 		}
-		if fromBenchmarks {
-			l.tagPrefix = filepath.Base(filepath.Dir(path)) + "/"
-		}
-		switch {
-		case l.Partial && len(files) == 1:
-			return nil, fmt.Errorf("%w: the run of %s has not finished", ErrNothing, path)
-		case l.Partial:
-			s.addNote("%s is left out, because its run has not finished.", path)
-			s.missingData = append(s.missingData, path+": partial")
-		case l.count == 0:
-			s.addNote("%s has no values to compare.", path)
-			s.missingData = append(s.missingData, path+": no values")
-		default:
-			logs = append(logs, l)
+		for _, i := range indexes {
+			if logsBySource[i] == nil {
+				return nil, noValuesError(sources[i])
+			}
 		}
 	}
-	if len(logs) == 0 {
-		return nil, noLogsError(source, files)
-	}
-	return logs, nil
+	return logsBySource, nil
 }
 
-// noLogsError explains why the log files of a source, if it has any, gave nothing to compare.
-func noLogsError(source Source, files []string) error {
-	if len(files) == 0 && result.IsWhole(source.Path) {
-		return fmt.Errorf("%s is a whole result, which can be compared only with another result, "+
-			"and without --tag, --from and --to; or choose a configuration in %s",
-			source.Path, filepath.Join(source.Path, "runs"))
+// admit reports whether a log can be compared, and records what is missing from it.
+func (s *Sources) admit(l log) bool {
+	s.Notes = result.AppendNew(s.Notes, l.Notes...)
+	gaps, usable := l.Gaps, false
+	switch {
+	case l.Partial:
+		s.addNote("%s is left out, because its run has not finished.", l.Path)
+		gaps = []string{"partial"}
+	case len(l.Intervals) == 0:
+		s.addNote("%s has no values to compare.", l.Path)
+		gaps = []string{"no values"}
+	default:
+		usable = true
 	}
-	if wrongKind := textfile.WrongKindError(source.Path, textfile.IntervalLog); wrongKind != nil {
-		return fmt.Errorf("%w; %s", wrongKind, readableFormats)
+	for _, gap := range gaps {
+		s.missingData = result.AppendNew(s.missingData, l.Path+": "+gap)
 	}
+	return usable
+}
+
+func noValuesError(source Source) error {
 	timeSuffix := ""
 	if source.From > 0 || source.To > 0 {
 		timeSuffix = " in the selected time"
 	}
-	return fmt.Errorf("%w: %s has no HdrHistogram log with values%s; %s",
-		ErrNothing, source.Path, timeSuffix, readableFormats)
+	return fmt.Errorf("%w: %s has no latencies%s", ErrNothing, latencyfile.Name(source.Path), timeSuffix)
 }
 
-// logFiles returns path itself if it is a file. For a directory, it returns the logs directly in
-// it, and the latency.hlog of each subdirectory. If there are none, it returns the lists of latencies.
-func logFiles(path string) (files []string, err error) {
-	info, err := os.Stat(path)
-	if err != nil {
-		return nil, err
-	}
-	if !info.IsDir() {
-		return []string{path}, nil
+// logFiles returns path itself, unless it is a directory. There it looks in turn for
+//
+//   - interval logs, and the latency.hlog of each subdirectory
+//   - the logs of the Go benchmarks, which have a subdirectory for each configuration
+//   - any other files
+func logFiles(path string) (files []string, fromBenchmarks bool, err error) {
+	if info, err := os.Stat(path); path == latencyfile.Stdin || err != nil || !info.IsDir() {
+		return []string{path}, false, nil // reading it reports the error
 	}
 	entries, err := os.ReadDir(path)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	var others []string
 	for _, e := range entries {
@@ -127,28 +134,34 @@ func logFiles(path string) (files []string, err error) {
 			others = append(others, entryPath)
 		}
 	}
-	if len(files) == 0 {
-		return listFiles(others)
+	if len(files) > 0 {
+		return files, false, nil
 	}
-	return files, nil
+	if files, err = benchmarkLogs(path); err != nil || len(files) > 0 {
+		return files, true, err
+	}
+	return others, false, checkOtherFiles(path, others)
 }
 
-// listFiles returns the files of a directory if they are lists of latencies, and nothing if none is.
-// A mixture is an error, because a list has no header that distinguishes it from other numbers, such
-// as a process ID.
-func listFiles(files []string) ([]string, error) {
-	isList := func(path string) bool { return textfile.KindOf(path) == textfile.LatencyList }
-	first := slices.IndexFunc(files, isList)
-	if first < 0 {
-		return nil, nil
+// checkOtherFiles returns an error unless the files of a directory can all be runs. They need the same
+// extension, because nothing else distinguishes a list of latencies from a process ID, for example.
+func checkOtherFiles(dir string, files []string) error {
+	if result.IsWhole(dir) {
+		return fmt.Errorf("%s is a whole result, which can be compared only with another result, "+
+			"and without --tag, --from and --to; or choose a configuration in %s", dir, filepath.Join(dir, "runs"))
 	}
-	for _, path := range files {
-		if !isList(path) || filepath.Ext(path) != filepath.Ext(files[first]) {
-			return nil, fmt.Errorf("%s is not a list of latencies like %s; all files of such a directory "+
-				"must have one latency per line, and the same extension", path, files[first])
-		}
+	if err := textfile.WrongKindError(dir, textfile.Latencies); err != nil {
+		return err
 	}
-	return files, nil
+	extension := func(path string) string {
+		name := strings.TrimSuffix(strings.ToLower(path), ".gz")
+		return strings.TrimRight(filepath.Ext(name), ".0123456789")
+	}
+	if i := slices.IndexFunc(files, func(path string) bool { return extension(path) != extension(files[0]) }); i >= 0 {
+		return fmt.Errorf("%s and %s are different kinds of file; each file of such a directory is one run, "+
+			"so all must have the same extension", files[0], files[i])
+	}
+	return nil
 }
 
 // benchmarkLogs returns the logs of go test -bench -hlog, which has a directory for each
@@ -169,79 +182,5 @@ func benchmarkLogs(dir string) (files []string, err error) {
 // isLog reports whether a file is an interval log. The name counts too, so that an empty or corrupt
 // log is reported.
 func isLog(path string) bool {
-	return strings.HasSuffix(strings.TrimSuffix(path, ".gz"), ".hlog") || textfile.KindOf(path) == textfile.IntervalLog
-}
-
-// readLog reads one log or list, within the time that the source selects. An incomplete last line
-// of a log is skipped with a note, unless it is the only interval.
-func (s *Sources) readLog(path string, source Source) (log, error) {
-	text, err := textfile.ReadFile(path)
-	if err != nil {
-		return log{}, err
-	}
-	l := log{LogHeader: result.ReadLogHeader(text), path: path, intervalsByTag: map[string][]result.Interval{}}
-	if l.InNanoseconds { // the unit that the log declares overrides the user's
-		source.Unit = time.Nanosecond
-	}
-	source.Unit = cmp.Or(source.Unit, time.Nanosecond)
-	kind := textfile.KindOfText(text)
-	if kind == textfile.LatencyList {
-		err := l.addList(text, source)
-		return l, err
-	}
-	var firstStart *time.Duration // nil until an interval has been read
-	err = result.ScanLog(text, source.Unit, func(line result.LogLine) error {
-		if firstStart == nil {
-			firstStart = new(line.Start)
-		}
-		line.Start = max(line.Start-*firstStart, 0) // a later line may start before the first
-		line.End = max(line.End-*firstStart, line.Start)
-		if !source.selects(line.Start) || line.Values.Count() == 0 {
-			return nil
-		}
-		return l.add(line)
-	})
-	if errors.Is(err, result.ErrTornLog) && firstStart != nil {
-		s.addNote("The last line of %s is incomplete, so that interval is missing.", path)
-		s.missingData = append(s.missingData, path+": incomplete")
-	} else if err != nil {
-		err = fmt.Errorf("read %s as an HdrHistogram interval log: %w", path, err)
-		if kind != textfile.IntervalLog {
-			err = fmt.Errorf("%w; %s", cmp.Or(textfile.WrongKindError(path, textfile.IntervalLog), err), readableFormats)
-		}
-		return l, err
-	}
-	return l, nil
-}
-
-// addList adds the values of a list of latencies.
-func (l *log) addList(text []byte, source Source) error {
-	if source.From != 0 || source.To != 0 {
-		return fmt.Errorf("%s is a list of latencies, which has no times; omit --from and --to", l.path)
-	}
-	line, err := result.ParseList(text, source.Unit)
-	if err != nil {
-		return fmt.Errorf("read %s as a list of latencies, whose unit --unit sets: %w", l.path, err)
-	}
-	line.Values = line.Values.Clone() // a clone uses less memory
-	return l.add(line)
-}
-
-// keptIntervals is the number of intervals to which a long log is reduced. A plot shows fewer.
-const keptIntervals = 500
-
-// add adds a line to the intervals of its tag. It fails if the log then has too many values. The
-// log keeps the coarsest resolution of its lines.
-func (l *log) add(line result.LogLine) error {
-	if l.count += line.Values.Count(); l.count > hist.MaxCount {
-		return fmt.Errorf("got more than %d values", hist.MaxCount)
-	}
-	tag := cmp.Or(line.Tag, Untagged)
-	intervals := append(l.intervalsByTag[tag], result.Interval{Start: line.Start, End: line.End, Values: line.Values})
-	if len(intervals)%(4*keptIntervals) == 0 {
-		intervals = result.Coarsen(intervals, line.Start/keptIntervals+1)
-	}
-	l.intervalsByTag[tag] = intervals
-	l.resolution = l.resolution.Coarser(line.Resolution)
-	return nil
+	return strings.HasSuffix(strings.TrimSuffix(path, ".gz"), ".hlog") || textfile.IsIntervalLogFile(path)
 }

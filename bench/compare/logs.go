@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"commitlab/bench/internal/latencyfile"
 	"commitlab/bench/result"
 	"commitlab/bench/result/hist"
 )
@@ -19,13 +20,16 @@ var tagStatistics = []Statistic{{tagMetric, 50}, {tagMetric, 99}, {tagMetric, 99
 // compareLogs compares sources that are interval logs. If all logs come from the lab's runs and no
 // tag is selected, they are compared by their steps. Otherwise they are compared by tag.
 func (s *Sources) compareLogs(sources []Source) error {
-	var logsBySource [][]log
+	logsBySource, err := s.readLogs(sources)
+	if err != nil {
+		return err
+	}
+	if err := checkUnits(slices.Concat(logsBySource...)); err != nil {
+		return err
+	}
 	bySteps := true
 	for i, source := range sources {
-		logs, err := s.readLogs(source)
-		if err != nil {
-			return err
-		}
+		logs := logsBySource[i]
 		// A store gets no verdict if a technique that it needs, such as mlock, was not in effect.
 		// Logs do not record that, so read it from the result directory that contains them.
 		if _, _, inResult := result.Locate(source.Path); inResult {
@@ -38,7 +42,6 @@ func (s *Sources) compareLogs(sources []Source) error {
 				logs[0].missingTechnique = g.missingTechnique
 			}
 		}
-		logsBySource = append(logsBySource, logs)
 		if source.Tag != "" || slices.ContainsFunc(logs, log.hasOnlyTags) {
 			bySteps = false
 		}
@@ -47,6 +50,18 @@ func (s *Sources) compareLogs(sources []Source) error {
 		return s.compareSteps(logsBySource)
 	}
 	return s.compareTags(sources, logsBySource)
+}
+
+// checkUnits returns an error if the unit that is assumed for one log is not that of another.
+func checkUnits(logs []log) error {
+	for _, l := range logs {
+		other := slices.IndexFunc(logs, func(other log) bool { return other.Unit != l.Unit })
+		if l.UnitAssumed && other >= 0 {
+			return fmt.Errorf("%s does not record its unit, and %s seems to be in %s; give --unit",
+				l.Path, logs[other].Path, latencyfile.UnitName(logs[other].Unit))
+		}
+	}
+	return nil
 }
 
 // compareTags compares each tag that the logs of all sources have.
@@ -98,14 +113,14 @@ func (l log) asRun() (*result.Run, error) {
 		return nil, fmt.Errorf("%w: %s is from an earlier version and does not record its loads, "+
 			"which may differ from those of the other logs; "+
 			"compare the result directories, or choose a step with --tag, such as %s",
-			ErrNothing, l.path, sortedKeys(l.intervalsByTag)[0])
+			ErrNothing, l.Path, sortedKeys(l.Intervals)[0])
 	}
-	run := &result.Run{Config: filepath.Base(l.path), Steps: l.Steps}
-	for tag, intervals := range l.intervalsByTag {
+	run := &result.Run{Config: filepath.Base(l.Path), Steps: l.Steps}
+	for tag, intervals := range l.Intervals {
 		step, metric, err := result.ParseTag(tag)
 		if err != nil || step >= len(run.Steps) {
 			return nil, fmt.Errorf("read %s: got the tag %q, "+
-				"want one of its %d steps and a metric, such as step1.append", l.path, tag, len(run.Steps))
+				"want one of its %d steps and a metric, such as step1.append", l.Path, tag, len(run.Steps))
 		}
 		addIntervals(run, step, metric, intervals)
 	}
@@ -137,15 +152,19 @@ func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error
 	logsPerPrefix := map[string]int{}
 	for _, l := range logs {
 		logsPerPrefix[l.tagPrefix]++
-		s.noteAssumptions(source, l)
-		for tag, intervals := range l.intervalsByTag {
-			run := &result.Run{Config: filepath.Base(l.path), Steps: []result.Step{{MetObjective: true}}}
+		s.noteAssumptions(l)
+		for tag, intervals := range l.Intervals {
+			run := &result.Run{Config: filepath.Base(l.Path), Steps: []result.Step{{MetObjective: true}}}
 			addIntervals(run, 0, tagMetric, intervals)
+			missing := l.Missing[tag]
 			tag = strings.TrimSuffix(l.tagPrefix+tag, "/"+Untagged)
 			prefixByTag[tag] = l.tagPrefix
 			g := groups[tag]
 			g.runs = append(g.runs, run)
-			g.resolution = g.resolution.Coarser(l.resolution)
+			g.resolution = g.resolution.Coarser(l.Resolution)
+			g.missingPercentiles = append(g.missingPercentiles, missing...)
+			g.interpolated = g.interpolated || l.Interpolated
+			g.CountUnknown = g.CountUnknown || l.CountUnknown
 			g.missingTechnique = logs[0].missingTechnique // the first log holds it for all logs
 			groups[tag] = g
 		}
@@ -167,10 +186,12 @@ func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error
 
 // noteAssumptions adds a note if the unit of a log had to be assumed, or if the log records loads,
 // which a comparison by tag ignores.
-func (s *Sources) noteAssumptions(source Source, l log) {
-	unitUnknown := source.Unit == 0 && !l.InNanoseconds
-	if unitUnknown {
-		s.addNote("Logs do not record their unit, so nanoseconds are assumed; --unit sets it.")
+func (s *Sources) noteAssumptions(l log) {
+	if l.Interpolated {
+		s.addNote("Between the percentiles that a file lists, its values are interpolated.")
+	}
+	if l.UnitAssumed {
+		s.addNote("The files do not record their unit, so %s is assumed; --unit sets it.", latencyfile.UnitName(l.Unit))
 	} else if l.WrittenByLab {
 		s.addNote("The loads of the steps are not checked when tags are compared.")
 	}
@@ -180,6 +201,7 @@ func (s *Sources) noteAssumptions(source Source, l log) {
 func (s *Sources) noteTagProblems(source Source, tag string, runs []*result.Run, logCount int) {
 	if len(runs) < logCount {
 		s.addNote("Only %d of the %d logs in %s have values for %s.", len(runs), logCount, source.Path, tag)
+		s.surplus = append(s.surplus, fmt.Sprintf("%s: only %d of the %d logs in %s have it", tag, len(runs), logCount, source.Path))
 	}
 	outOfRange := func(run *result.Run) bool { return run.Steps[0].Latency[tagMetric].Max > hist.HighestNs }
 	if slices.ContainsFunc(runs, outOfRange) {

@@ -113,10 +113,6 @@ func TestCompare_ReadsCompressedLogs(t *testing.T) {
 	if cells := c.Rows[0].Cells; cells[0].Count == 0 || cells[0].Count != cells[1].Count {
 		t.Errorf("got %+v, want the same values from the directory and the file", cells)
 	}
-	_, err := Compare(Source{Path: dir}, Source{Path: dir + "/percentile-table.hgrm"})
-	if err == nil || !strings.Contains(err.Error(), "percentile") || !strings.Contains(err.Error(), "interval log") {
-		t.Errorf("got the error %v for a table of percentiles", err)
-	}
 }
 
 // These logs of an earlier version had different loads in their third steps, and were once compared

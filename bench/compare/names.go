@@ -1,12 +1,14 @@
 package compare
 
 import (
+	"cmp"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
+	"commitlab/bench/internal/latencyfile"
 	"commitlab/bench/result"
 )
 
@@ -32,14 +34,18 @@ func distinctNames(sources []Source) []string {
 	paths := each(func(s Source) string { return withoutExtension(filepath.Clean(s.Path)) })
 	directories := differingParts(paths, pathElement)
 	words := differingParts(directories, nameWord)
+	var selections []string
+	if len(result.AppendNew(nil, paths...)) == 1 { // only the column or the tag can differ
+		selections = each(func(s Source) string { return cmp.Or(s.Column, s.Tag) })
+		words = differingParts(selections, nameWord)
+	}
 	for _, names := range [][]string{
-		each(studyOrBase), each(baseName), each(studyName), directories, words,
-		each(func(s Source) string { return s.Tag }),
+		each(studyOrBase), each(baseName), each(studyName), selections, directories, words,
 		shortened(words, func(name []rune) string { return string(name[:maxNameLength-1]) + "…" }),
 		shortened(words, func(name []rune) string { return "…" + string(name[len(name)-maxNameLength+1:]) }),
 	} {
 		unfit := func(name string) bool { return name == "" || len([]rune(name)) > maxNameLength }
-		if !slices.ContainsFunc(names, unfit) && len(result.AppendNew(nil, names...)) == len(names) {
+		if !slices.ContainsFunc(names, unfit) && len(result.AppendNew(nil, names...)) == len(sources) {
 			return names
 		}
 	}
@@ -92,7 +98,12 @@ func shortened(names []string, cut func([]rune) string) (short []string) {
 	return short
 }
 
-func baseName(s Source) string { return withoutExtension(filepath.Base(s.Path)) }
+func baseName(s Source) string {
+	if s.Path == latencyfile.Stdin {
+		return "stdin"
+	}
+	return withoutExtension(filepath.Base(s.Path))
+}
 
 func withoutExtension(path string) string { return logExtension.ReplaceAllString(path, "") }
 
@@ -133,7 +144,7 @@ func (s *Sources) separateOperations(logsBySource [][]log) {
 		}
 		operationByTag := map[string]string{}
 		for i, l := range logs {
-			for tag := range l.intervalsByTag {
+			for tag := range l.Intervals {
 				other, seen := operationByTag[l.tagPrefix+tag]
 				mixed = mixed || seen && other != names[i]
 				operationByTag[l.tagPrefix+tag] = names[i]
@@ -162,7 +173,7 @@ var commitOrID = regexp.MustCompile(`\b[0-9a-f]{6,}\b`)
 // omits those that all have.
 func operationNames(logs []log) (names []string) {
 	for _, l := range logs {
-		name := strings.ReplaceAll(withoutExtension(filepath.Base(l.path)), "_", "-")
+		name := strings.ReplaceAll(withoutExtension(filepath.Base(l.Path)), "_", "-")
 		words := strings.FieldsFunc(commitOrID.ReplaceAllString(name, ""), func(r rune) bool { return !unicode.IsLetter(r) })
 		words = slices.DeleteFunc(words, func(word string) bool { return len(word) == 1 })
 		names = append(names, strings.Join(words, "-"))

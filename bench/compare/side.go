@@ -28,6 +28,10 @@ type Side struct {
 	resolution       hist.Resolution
 	missingTechnique bool // see Table.missedRequiredFeature
 
+	// These are set for files that have only percentiles. With CountUnknown, the counts of the cells are
+	// lower bounds, and must not be shown.
+	CountUnknown       bool
+	interpolated       bool
 	missingPercentiles []float64
 }
 

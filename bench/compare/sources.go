@@ -7,17 +7,21 @@ import (
 	"strings"
 	"time"
 
+	"commitlab/bench/internal/latencyfile"
 	"commitlab/bench/result"
 )
 
 // A Source is one side of a comparison of things that were measured separately.
 type Source struct {
-	// Path is a result, the directory of a configuration or run within one, an HdrHistogram
-	// interval log, a list of latencies, or a directory in which each of those is one run.
+	// Path is a result, the directory of a configuration or run within one, a file of latencies, a
+	// directory in which each such file is one run, or "-" for standard input.
 	Path string
 
-	// Unit is that of the values in the logs of other tools. Without it, nanoseconds are assumed.
+	// Unit is that of the values in files that do not give their own.
 	Unit time.Duration
+	// In a table, Column has the latencies and By the operations. Decimal is its decimal mark.
+	Column, By string
+	Decimal    rune
 	// With Tag, From or To, a part of a result is read as logs. Tag is the only tag to compare.
 	Tag string
 	// Only the intervals that start in [From, To) are used, counted from the start of each log's
@@ -25,10 +29,10 @@ type Source struct {
 	From, To time.Duration
 }
 
-// selects reports whether an interval that starts at the given time is used.
-func (s Source) selects(start time.Duration) bool {
-	tooLate := s.To > 0 && start >= s.To
-	return start >= s.From && !tooLate
+func (s Source) options() latencyfile.Options {
+	return latencyfile.Options{
+		Unit: s.Unit, Tag: s.Tag, From: s.From, To: s.To, Column: s.Column, By: s.By, Decimal: s.Decimal,
+	}
 }
 
 // Sources is the comparison of several sources with the first.
@@ -47,7 +51,7 @@ type Sources struct {
 	Notes []string
 
 	missingData []string // failed runs and missing measurements, with which no Gate passes
-	surplus     []string // what only a later source has; a Gate passes with a caveat
+	surplus     []string // what only some logs have, or only a later source; a Gate passes with a caveat
 }
 
 // Omissions lists what could not be compared, such as a failed run or a tag that only one side has.
@@ -68,13 +72,13 @@ type group struct {
 //
 // For results, it compares the latencies listed in [Statistics], at the highest load that all
 // sustained. Runs of the same study are paired. If any source is outside a result, or selects a tag
-// or a time range, all sources are instead read as HdrHistogram logs. The logs of the lab's runs
+// or a time range, all sources are instead read as files of latencies. The logs of the lab's runs
 // are compared by their steps, unless a tag is selected. All others are compared tag by tag.
 func Compare(sources ...Source) (*Sources, error) {
 	s := new(Sources)
 	asLogs := false
 	for _, source := range sources {
-		if _, err := os.Stat(source.Path); err != nil {
+		if _, err := os.Stat(source.Path); err != nil && source.Path != latencyfile.Stdin {
 			return nil, err
 		}
 		s.Paths = append(s.Paths, source.Path)

@@ -54,7 +54,7 @@ type jsonLatency struct {
 	Config     string          `json:"config"`
 	Disk       string          `json:"disk,omitempty"`
 	Offered    float64         `json:"offered"`
-	Count      int64           `json:"count"` // in all runs together
+	Count      *int64          `json:"count"` // in all runs together; null if the files do not have it
 	Value      *time.Duration  `json:"value_ns,omitempty"`
 	Lateness   time.Duration   `json:"lateness_ns,omitempty"`
 	Baseline   string          `json:"baseline,omitempty"`
@@ -78,13 +78,15 @@ func jsonLatencies(c *compare.Comparison) (latencies []jsonLatency) {
 				Config:      c.Sides[i].Name,
 				Disk:        c.Disk.Label(),
 				Offered:     c.Load.Offered,
-				Count:       cell.Count,
 				Lateness:    cell.Lateness,
 				Verdict:     cell.Verdict,
 				Unsupported: cell.Unsupported,
 			}
 			if c.OfDisks {
 				entry.Config, entry.Disk = c.Subject, c.Sides[i].Name
+			}
+			if !c.Sides[i].CountUnknown {
+				entry.Count = &cell.Count
 			}
 			if cell.Count > 0 {
 				entry.Value = &cell.Value

@@ -121,7 +121,12 @@ func latencyGrid(c *compare.Comparison, withIntervals bool) *grid {
 		for _, row := range c.Rows {
 			g.addLatencyRow(c, row, withIntervals)
 		}
-		g.addValuesRow(c, "count", func(side int) cell { return countCell(c.Rows[0].Cells[side].Count) })
+		g.addValuesRow(c, "count", func(side int) cell {
+			if c.Sides[side].CountUnknown {
+				return cell{Text: chart.NoData}
+			}
+			return countCell(c.Rows[len(c.Rows)-1].Cells[side].Count) // every file has a maximum
+		})
 		g.addValuesRow(c, "logs", func(side int) cell { return countCell(int64(c.Sides[side].RunCount)) })
 		return g
 	}

@@ -126,6 +126,9 @@ func tooFewValuesNote(c *compare.Comparison, row compare.LatencyRow) string {
 	if lowestCount == neededCount { // no side has fewer than it needs
 		return ""
 	}
+	if slices.ContainsFunc(c.Sides, func(s compare.Side) bool { return s.CountUnknown }) {
+		return tooFewNote
+	}
 	return fmt.Sprintf("%s %s has %s of the %s values that it needs; %s.", tooFewMark, rowName(c, row.Statistic),
 		chart.Count(lowestCount), chart.Count(neededCount), moreValuesAdvice(c, row.Statistic, lowestCount))
 }

@@ -1,6 +1,7 @@
 package result
 
 import (
+	"bytes"
 	"errors"
 	"math/rand/v2"
 	"os"
@@ -157,7 +158,7 @@ func FuzzScanLog(f *testing.F) {
 	f.Add(encodeLog(testRun("a", 1)))
 	f.Add([]byte("Tag=a,0.1,1,2,HISTFAAAAEV42pNpmSzMwMCgyAABTBDKT4GB"))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		err := ScanLog(text, time.Microsecond, func(l LogLine) error {
+		_, err := ScanLog(bytes.NewReader(text), time.Microsecond, func(l LogLine) error {
 			again, err := decodeLog(encodeLog(&Run{Intervals: []Interval{{Metric: Append, Values: l.Values}}}))
 			if must(t, err); l.Values.Count() > 0 && Summarize(again[0].Values).Count != l.Values.Count() {
 				t.Errorf("got %d values, want %d", again[0].Values.Count(), l.Values.Count())

@@ -1,9 +1,12 @@
 package result
 
 import (
+	"bufio"
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"slices"
 	"strconv"
@@ -26,40 +29,63 @@ type LogLine struct {
 // ErrTornLog reports that a log ends within a line, as it does while it is being written.
 var ErrTornLog = errors.New("the last line is incomplete")
 
-// ScanLog calls visit for each line of an interval log of any tool, and stops at the first error. A
-// log does not record the unit of its values, so the caller must give it. An error gives the number
-// of the line, and wraps ErrTornLog if only an incomplete last line cannot be parsed.
-func ScanLog(text []byte, unit time.Duration, visit func(LogLine) error) error {
+// maxLineBytes limits a line of a log. A histogram with five digits needs less than a tenth of it.
+const maxLineBytes = 16 << 20
+
+// ScanLog calls visit for each line of an interval log of any tool, and stops at the first error. It
+// also returns what the log's comments say. The values are multiples of unit, unless a comment before
+// them gives another. An error gives the number of the line, and wraps ErrTornLog if only an incomplete
+// last line cannot be parsed.
+func ScanLog(r io.Reader, unit time.Duration, visit func(LogLine) error) (h LogHeader, err error) {
 	var decoder hist.Decoder
-	lineNumber := 0
-	for raw := range bytes.Lines(text) {
-		lineNumber++
-		line := bytes.TrimSpace(raw)
+	lines := bufio.NewScanner(r)
+	lines.Buffer(nil, maxLineBytes)
+	unterminated, searched := false, 0
+	lines.Split(func(data []byte, atEOF bool) (int, []byte, error) {
+		unterminated = bytes.IndexByte(data[searched:], '\n') < 0
+		if unterminated && !atEOF {
+			searched = len(data) // so that a long line is not searched again after each read
+			return 0, nil, nil
+		}
+		searched = 0
+		return bufio.ScanLines(data, atEOF)
+	})
+	lineNumber := 1
+	for ; lines.Scan(); lineNumber++ {
+		line := bytes.TrimSpace(lines.Bytes())
 		if !isInterval(line) {
+			h.addComment(string(line) + "\n")
 			continue
 		}
-		parsed, err := parseLogLine(&decoder, line, unit)
-		if err != nil {
-			if !bytes.HasSuffix(raw, []byte("\n")) {
-				err = fmt.Errorf("%w: %w", ErrTornLog, err)
-			}
-			return fmt.Errorf("line %d: %w", lineNumber, err)
+		if h.InNanoseconds {
+			unit = time.Nanosecond
 		}
-		if err := visit(parsed); err != nil {
-			return fmt.Errorf("line %d: %w", lineNumber, err)
+		parsed, err := parseLogLine(&decoder, line, unit)
+		if err == nil {
+			err = visit(parsed)
+		} else if unterminated {
+			err = cmp.Or(lines.Err(), fmt.Errorf("%w: %w", ErrTornLog, err))
+		}
+		if err != nil {
+			return h, fmt.Errorf("line %d: %w", lineNumber, err)
 		}
 	}
-	return nil
+	if errors.Is(lines.Err(), bufio.ErrTooLong) {
+		return h, fmt.Errorf("line %d is longer than %d MiB", lineNumber, maxLineBytes>>20)
+	}
+	return h, lines.Err()
 }
 
 // isInterval reports whether a trimmed line is neither empty, a comment nor the names of the
 // columns.
 func isInterval(line []byte) bool {
-	return len(line) > 0 && line[0] != '#' && !bytes.HasPrefix(line, []byte(`"StartTimestamp"`))
+	line = bytes.TrimLeft(line, `",`) // which a spreadsheet may have added
+	return len(line) > 0 && line[0] != '#' && !bytes.HasPrefix(line, []byte("StartTimestamp"))
 }
 
 // parseLogLine parses "[Tag=TAG,]START,LENGTH,MAX,HISTOGRAM". START and LENGTH are in seconds, and
-// the values of the histogram are multiples of unit.
+// the values of the histogram are multiples of unit. Some libraries write START since the epoch in a
+// smaller unit, or the end in place of LENGTH.
 func parseLogLine(decoder *hist.Decoder, line []byte, unit time.Duration) (l LogLine, err error) {
 	if rest, tagged := bytes.CutPrefix(line, []byte("Tag=")); tagged {
 		var tag []byte
@@ -78,8 +104,17 @@ func parseLogLine(decoder *hist.Decoder, line []byte, unit time.Duration) (l Log
 			return l, fmt.Errorf("field %d is %.20q, want a number", i+1, fields[i])
 		}
 	}
-	l.Start = toDuration(numbers[startField], time.Second)
-	l.End = l.Start + toDuration(numbers[lengthField], time.Second)
+	const earliestEpoch, latestEpoch = 1e8, 9e9 // in seconds; the years 1973 and 2255
+	start, length := numbers[startField], numbers[lengthField]
+	isEnd := start > earliestEpoch && length >= start
+	for start > latestEpoch {
+		start, length = start/1000, length/1000
+	}
+	if isEnd {
+		length -= start
+	}
+	l.Start = toDuration(start, time.Second)
+	l.End = l.Start + toDuration(length, time.Second)
 	l.max = numbers[maxField]
 	l.Values, l.Resolution, err = decoder.Decode(fields[histogramField], unit)
 	return l, err
@@ -108,39 +143,24 @@ type LogHeader struct {
 	// Partial says that the log ends within a step, because its run was stopped or is still going
 	// on.
 	Partial bool
+
+	startedSteps int // according to the last period
 }
 
-// ReadLogHeader returns what the comments of an interval log say about its run: the unit, the
-// steps, and whether the log is partial. It scans the whole log, which may come from any tool.
-func ReadLogHeader(text []byte) (h LogHeader) {
-	for raw := range bytes.Lines(text) {
-		if !bytes.HasPrefix(raw, []byte("#")) {
-			continue
-		}
-		// labLogComment and stepCommentFormat end in exactly one newline, so the line must too.
-		line := strings.TrimSpace(string(raw)) + "\n"
-		if line == labLogComment {
-			h.WrittenByLab = true
-			h.InNanoseconds = true
-		}
-		if strings.Trim(line, "# \n") == UnitComment {
-			h.InNanoseconds = true
-		}
-		number, step, err := parseStepComment(line)
-		isNextStep := err == nil && number == len(h.Steps)+1
-		if isNextStep {
-			h.Steps = append(h.Steps, step)
-		}
+// addComment updates h with a line that ends in exactly one newline, as the lab's comments do.
+func (h *LogHeader) addComment(line string) {
+	if line == labLogComment {
+		h.WrittenByLab = true
 	}
-	h.Partial = h.WrittenByLab && endsInUnfinishedStep(text, len(h.Steps))
-	return h
-}
-
-// endsInUnfinishedStep reports whether the last period in a log comes after its finished steps.
-func endsInUnfinishedStep(log []byte, finishedSteps int) (unfinished bool) {
-	// A partly written comment just ends the scan, so the error is ignored.
-	_ = scanComments(log, periodPrefix, func(p Period) { unfinished = p.Step >= finishedSteps })
-	return unfinished
+	if line == labLogComment || strings.Trim(line, "# \n") == UnitComment {
+		h.InNanoseconds = true
+	}
+	if number, step, err := parseStepComment(line); err == nil && number == len(h.Steps)+1 {
+		h.Steps = append(h.Steps, step)
+	}
+	// A partly written comment says nothing, so the error is ignored.
+	_ = scanComments([]byte(line), periodPrefix, func(p Period) { h.startedSteps = p.Step + 1 })
+	h.Partial = h.WrittenByLab && h.startedSteps > len(h.Steps)
 }
 
 // parseStepComment parses a line that encodeSteps wrote. The number counts from 1.

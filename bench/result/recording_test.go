@@ -1,6 +1,7 @@
 package result
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"testing"
@@ -73,7 +74,9 @@ func TestRead_ReturnsThePeriodsOfAFinishedRun(t *testing.T) {
 	}
 	log, err := os.ReadFile(filepath.Join(w.dir, LogFile))
 	must(t, err)
-	if steps := ReadLogHeader(log).Steps; len(steps) != 1 || steps[0].Achieved != 10 {
+	header, err := ScanLog(bytes.NewReader(log), 1, func(LogLine) error { return nil })
+	must(t, err)
+	if steps := header.Steps; len(steps) != 1 || steps[0].Achieved != 10 {
 		t.Errorf("the log alone has the steps %+v", steps)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/alecthomas/kong"
@@ -20,11 +21,15 @@ type compareCommand struct {
 	outputFlags
 	Format string `default:"text" enum:"text,markdown,json" help:"Output format: text, markdown or json."`
 
-	Paths []string      `arg:"" name:"path" help:"What to compare, baseline first: results, directories of configurations within results, HdrHistogram logs, text files with one latency per line, or directories with one such file for each run."`
-	Unit  []string      `placeholder:"UNIT" help:"Unit of the values in the logs of other tools, or one for each path: ns, us, ms or s. Without it, the report warns that it assumes ns."`
+	Paths []string      `arg:"" name:"path" help:"What to compare, baseline first: results, directories of configurations within results, HdrHistogram logs or tables of percentiles, OpenMessaging results, tables of single latencies (CSV, TSV, text, fio), or directories with one such file for each run. - is standard input."`
+	Unit  []string      `placeholder:"UNIT" help:"Unit of the values in files that do not give their own, or one for each path: ns, us, ms or s. Without it, the report says what it assumes."`
 	Tag   []string      `placeholder:"TAG" help:"Compare only this tag of the logs, or one tag for each path. Lines without a tag are called untagged."`
 	From  time.Duration `placeholder:"DURATION" help:"Skip this much at the start of each log, such as a warm-up of 30s."`
 	To    time.Duration `placeholder:"DURATION" help:"Stop at this time after the start of each log."`
+
+	Column  []string `placeholder:"COLUMN" help:"Name or number of a table's column of latencies, or one for each path. With one path, several columns are compared."`
+	By      []string `placeholder:"COLUMN" help:"Name or number of the column whose operations become the tags, or none; or one for each path."`
+	Decimal []string `placeholder:"MARK" help:"Decimal mark in tables that leave it unclear, or one for each path: point or comma."`
 }
 
 var logUnits = map[string]time.Duration{
@@ -35,27 +40,16 @@ var logUnits = map[string]time.Duration{
 	"s":  time.Second,
 }
 
+var decimalMarks = map[string]rune{"point": '.', "comma": ','}
+
 // Run prints the comparison. With --fail-if-worse, it returns an error for a regression.
 func (c *compareCommand) Run(stdout io.Writer, parsed *kong.Context) error {
-	units, unitErr := c.valuePerPath("--unit", c.Unit)
-	tags, tagErr := c.valuePerPath("--tag", c.Tag)
-	if err := errors.Join(unitErr, tagErr); err != nil {
+	sources, err := c.sources()
+	if err != nil {
 		return usageError{err}
 	}
 	if err := c.checkFormat(c.Format); err != nil {
 		return err
-	}
-	emptyRange := c.To != 0 && c.To <= c.From // without --to, c.To is 0
-	if c.From < 0 || emptyRange {
-		return usageError{fmt.Errorf("got --from %v and --to %v, want 0 ≤ from < to", c.From, c.To)}
-	}
-	var sources []compare.Source
-	for i, path := range c.Paths {
-		unit, known := logUnits[units[i]] // without --unit, the name is "" and the unit is 0
-		if !known && units[i] != "" {
-			return usageError{fmt.Errorf("--unit: got %q, want ns, us, ms or s", units[i])}
-		}
-		sources = append(sources, compare.Source{Path: path, Unit: unit, Tag: tags[i], From: c.From, To: c.To})
 	}
 	comparison, err := compare.Compare(sources...)
 	if err != nil {
@@ -86,6 +80,39 @@ func (c *compareCommand) printAndSave(stdout io.Writer, comparison *compare.Sour
 	return c.save(stdout, c.Format,
 		func(path string) error { return report.WriteSourcesHTML(path, comparison) },
 		func(dir string) ([]string, error) { return report.SaveSourcesCharts(dir, comparison) })
+}
+
+// sources returns a source for each path, or for each column of the only path.
+func (c *compareCommand) sources() (sources []compare.Source, err error) {
+	emptyRange := c.To != 0 && c.To <= c.From // without --to, c.To is 0
+	if c.From < 0 || emptyRange {
+		return nil, fmt.Errorf("got --from %v and --to %v, want 0 ≤ from < to", c.From, c.To)
+	}
+	if len(c.Paths) == 1 && len(c.Column) > 1 {
+		c.Paths = slices.Repeat(c.Paths, len(c.Column))
+	}
+	units, unitErr := c.valuePerPath("--unit", c.Unit)
+	tags, tagErr := c.valuePerPath("--tag", c.Tag)
+	columns, columnErr := c.valuePerPath("--column", c.Column)
+	by, byErr := c.valuePerPath("--by", c.By)
+	marks, markErr := c.valuePerPath("--decimal", c.Decimal)
+	if err := errors.Join(unitErr, tagErr, columnErr, byErr, markErr); err != nil {
+		return nil, err
+	}
+	for i, path := range c.Paths {
+		unit, mark := logUnits[units[i]], decimalMarks[marks[i]] // 0 without the flag
+		if unit == 0 && units[i] != "" {
+			return nil, fmt.Errorf("--unit: got %q, want ns, us, ms or s", units[i])
+		}
+		if mark == 0 && marks[i] != "" {
+			return nil, fmt.Errorf("--decimal: got %q, want point or comma", marks[i])
+		}
+		sources = append(sources, compare.Source{
+			Path: path, Unit: unit, Tag: tags[i], From: c.From, To: c.To,
+			Column: strings.TrimSpace(columns[i]), By: by[i], Decimal: mark,
+		})
+	}
+	return sources, nil
 }
 
 // valuePerPath returns the value of a flag for each path. Without the flag, all values are empty. A

@@ -5,7 +5,7 @@
 //	report RESULT... --format markdown     print the answer for a pull request
 //	report RESULT... --svg DIR             save each chart as a file
 //	report export --format csv RESULT...   export as csv, json, bench, svg or hgrm
-//	report compare A B... [--html FILE]    compare results, or HdrHistogram logs of any tool
+//	report compare A B... [--html FILE]    compare results, or the latency files of other tools
 //	report profile A [B]                   show a profile, or the difference of two
 //
 // A RESULT is the directory of a study. Several of them must be shards of the same study.

@@ -20,7 +20,7 @@ type commandLine struct {
 
 	Show    showCommand    `cmd:"" default:"withargs" help:"Print the short answer of a study (the default)."`
 	Export  exportCommand  `cmd:"" help:"Export the results in a format for other programs."`
-	Compare compareCommand `cmd:"" help:"Compare the latencies of results, or of HdrHistogram logs of any tool."`
+	Compare compareCommand `cmd:"" help:"Compare the latencies of results, or the latency files of other tools."`
 	Profile profileCommand `cmd:"" passthrough:"" help:"Show a profile, or the difference between two, with pprof."`
 }
 

@@ -15,7 +15,7 @@ type Kind string
 // These are the kinds that some command reads.
 const (
 	IntervalLog Kind = "an HdrHistogram interval log"
-	LatencyList Kind = "a list of latencies"
+	Latencies   Kind = "a file of latencies"
 	BrokerConf  Kind = "a broker.conf"
 	Study       Kind = "a study file (YAML)"
 	Workload    Kind = "a workload file (YAML)"
@@ -34,6 +34,7 @@ const (
 	explainDir      Kind = `the output of "loadgen explain"`
 	htmlPage        Kind = "an HTML page"
 	gzipData        Kind = "gzip data"
+	zipFile         Kind = "a zip file or an Excel workbook"
 	binaryData      Kind = "binary data"
 	otherJSON       Kind = "JSON"
 	otherYAML       Kind = "YAML"
@@ -42,17 +43,17 @@ const (
 // hints says how to use a kind.
 var hints = map[Kind]string{
 	IntervalLog:     `"report compare" reads it`,
-	LatencyList:     `"report compare" reads it`,
 	BrokerConf:      `"loadgen doctor" checks it, and --config runs it`,
 	Study:           `"loadgen study" runs it`,
 	Workload:        "give it to loadgen as --workload",
 	ResultDir:       `"report" shows it, and its original command with --resume continues it`,
 	StoreDir:        `"loadgen store stat" and "loadgen workload" read it`,
-	percentileTable: `"report compare" needs the interval log (.hlog) from which the table was made`,
+	percentileTable: `"report compare" reads it`,
 	resultFile:      `"report" reads the whole directory, which contains study.json`,
 	goBenchmarks:    "benchstat reads it",
 	Profile:         `"report profile" reads it`,
 	explainDir:      `traced runs enter no verdict, so open its report.html, or use "report profile"`,
+	zipFile:         "unpack it, or save the sheet as CSV",
 	htmlPage:        "open it in a browser",
 }
 
@@ -61,13 +62,27 @@ type pattern struct {
 	*regexp.Regexp
 }
 
+// PercentilesHeader matches the header of HdrHistogram's table of percentiles. It captures the unit that
+// vegeta adds, and the separator.
+var PercentilesHeader = regexp.MustCompile(`(?im)^[ \t"]*Value ?(\(\w+\))?"? *([\s,;])[ \t"]*Percentile[\s,;"]+TotalCount`)
+
+var intervalLogLine = regexp.MustCompile(`(?m)^"?(#\[Histogram log format|StartTimestamp"?,|(Tag=[^,]*,)?[\d., ]+[, ]D?HIST)`)
+
+// IsIntervalLog reports whether a text starts like an HdrHistogram interval log.
+func IsIntervalLog(text []byte) bool { return intervalLogLine.Match(text[:min(len(text), headBytes)]) }
+
+// IsIntervalLogFile is like IsIntervalLog for a regular file, which may be compressed.
+func IsIntervalLogFile(path string) bool {
+	kind, _ := kindOf(path)
+	return kind == IntervalLog
+}
+
 // markers holds the patterns of which one match identifies a text. The first that matches applies.
 var markers = []pattern{
 	{htmlPage, regexp.MustCompile(`(?i)^\s*<(!doctype html|html)`)},
 	{resultFile, regexp.MustCompile(`^\{\s*("schema":\s*"commitlab/|"config":\s*".*?",\s*"(block|disk)":)`)},
-	{IntervalLog, regexp.MustCompile(`(?m)^(#\[Histogram log format|"StartTimestamp",|(Tag=[^,]*,)?[\d.,]+,HIST)`)},
-	{LatencyList, regexp.MustCompile(`^(\s*#.*\n)*\s*\.?\d[\d.eE+-]*[ \t\r]*(\n|$)`)},
-	{percentileTable, regexp.MustCompile(`(?m)^\s*"?Value"?[\s,]+"?Percentile"?[\s,]+"?TotalCount`)},
+	{IntervalLog, intervalLogLine},
+	{percentileTable, PercentilesHeader},
 	{goBenchmarks, regexp.MustCompile(`(?m)^Benchmark\S*\s+\d+\s+[\d.e+]+ \S`)},
 	{Study, regexp.MustCompile(`(?m)^(configs?|workload):`)},
 	{Workload, regexp.MustCompile(`(?m)^(topics|queues|size|producers|groups|lookups|catchUp|steps|producerRate):`)},
@@ -99,7 +114,7 @@ func WrongKindError(path string, want Kind) error {
 	}
 	if got == want || got == "" {
 		// The content is right or unknown, so only its compression can be the mistake.
-		gzipIsAccepted := want == IntervalLog || want == Profile
+		gzipIsAccepted := want == IntervalLog || want == Latencies || want == Profile
 		if !compressed || gzipIsAccepted {
 			return nil
 		}
@@ -114,12 +129,6 @@ func WrongKindError(path string, want Kind) error {
 // headBytes is how much of a file decides its kind.
 const headBytes = 64 << 10
 
-// KindOf guesses the kind of a file or directory from its content. It returns "" if it is unknown.
-func KindOf(path string) Kind {
-	kind, _ := kindOf(path)
-	return kind
-}
-
 // kindOf returns the kind of a directory or of a file's decompressed content, or "" if unknown.
 func kindOf(path string) (kind Kind, compressed bool) {
 	switch {
@@ -132,15 +141,16 @@ func kindOf(path string) (kind Kind, compressed bool) {
 	case !isRegularFile(filepath.Clean(path)):
 		return "", false
 	}
-	// After an error, classify what was read. The start of a truncated file is enough.
-	head, compressed, _ := readText(path, headBytes)
+	head, compressed := readHead(path)
 	isText := bytes.IndexByte(head, 0) < 0 // text has no NUL bytes
 	if isText {
-		return KindOfText(head), compressed
+		return kindOfText(head), compressed
 	}
 	// A pprof profile is a gzipped protobuf message that starts with one of these field tags.
 	const pprofFirstBytes = "\x0a\x48\x5a\x60"
 	switch {
+	case !compressed && bytes.HasPrefix(head, []byte("PK")):
+		return zipFile, false
 	case !compressed:
 		return binaryData, false
 	case strings.IndexByte(pprofFirstBytes, head[0]) >= 0:
@@ -159,11 +169,11 @@ func isDir(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// KindOfText guesses the kind of a text file, or returns "". It first looks for a marker, which is
+// kindOfText guesses the kind of a text file, or returns "". It first looks for a marker, which is
 // a pattern that identifies a kind by a single match. If there is none, each line votes for the
 // first kind in typicalLines that it matches, and the kind with the most votes wins.
-func KindOfText(content []byte) (mostFrequent Kind) {
-	text := string(content[:min(len(content), headBytes)])
+func kindOfText(content []byte) (mostFrequent Kind) {
+	text := string(content)
 	if kind, ok := firstMatch(markers, text); ok {
 		return kind
 	}

@@ -21,43 +21,50 @@ func NewReader(r io.Reader) io.Reader {
 	return transform.NewReader(r, unicode.BOMOverride(transform.Nop))
 }
 
-// maxBytes limits what ReadFile returns, because a small gzip file can expand to fill the memory.
-const maxBytes = 1 << 30
-
-// ReadFile returns the text of a file as NewReader does, after decompressing it if it is gzip data.
-// A text of more than 1 GiB is an error.
-func ReadFile(path string) ([]byte, error) {
-	text, compressed, err := readText(path, maxBytes+1) // the extra byte reveals a longer text
-	switch {
-	case err != nil && compressed:
-		return nil, fmt.Errorf("read %s: the gzip data is truncated or corrupt: %w", path, err)
-	case err != nil:
-		return nil, err
-	case len(text) > maxBytes:
-		return nil, fmt.Errorf("read %s: the text is larger than 1 GiB", path)
-	}
-	return text, nil
+// Decompress is like NewReader, but first decompresses gzip data.
+func Decompress(r io.Reader) (io.Reader, error) {
+	text, _, err := decompress(r)
+	return text, err
 }
 
-// readText returns at most limit bytes of a file's text, decompressed if the file is gzip data, and
-// without a byte order mark. With an error, it returns the text read so far.
-func readText(path string, limit int64) (text []byte, compressed bool, err error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, false, err
-	}
-	defer f.Close()
-	buffered := bufio.NewReader(f)
-	var r io.Reader = buffered
+func decompress(r io.Reader) (text io.Reader, compressed bool, err error) {
+	buffered := bufio.NewReaderSize(r, 64<<10)
 	const gzipMagic = "\x1f\x8b"
 	magic, _ := buffered.Peek(len(gzipMagic)) // a file that is too short or unreadable is not gzip data
-	compressed = string(magic) == gzipMagic
-	if compressed {
-		r, err = gzip.NewReader(buffered)
-		if err != nil {
-			return nil, true, err
-		}
+	if string(magic) != gzipMagic {
+		return NewReader(buffered), false, nil
 	}
-	text, err = io.ReadAll(io.LimitReader(NewReader(r), limit))
-	return text, compressed, err
+	unpacked, err := gzip.NewReader(buffered)
+	if err != nil {
+		return nil, true, fmt.Errorf(corruptGzip, err)
+	}
+	return NewReader(gzipReader{unpacked}), true, nil
+}
+
+const corruptGzip = "the gzip data is truncated or corrupt: %w"
+
+// A gzipReader says in its errors what is wrong.
+type gzipReader struct{ io.Reader }
+
+func (r gzipReader) Read(p []byte) (int, error) {
+	n, err := r.Reader.Read(p)
+	if err != nil && err != io.EOF {
+		err = fmt.Errorf(corruptGzip, err)
+	}
+	return n, err
+}
+
+// readHead returns the start of a file's text, as Decompress does. After an error, it returns what was
+// read until then.
+func readHead(path string) (head []byte, compressed bool) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, false
+	}
+	defer f.Close()
+	text, compressed, err := decompress(f)
+	if err == nil {
+		head, _ = io.ReadAll(io.LimitReader(text, headBytes))
+	}
+	return head, compressed
 }

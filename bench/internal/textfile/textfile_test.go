@@ -2,6 +2,7 @@ package textfile
 
 import (
 	"bytes"
+	"io"
 	"os"
 	"path/filepath"
 	"runtime/pprof"
@@ -18,16 +19,28 @@ func write(t *testing.T, name, text string) string {
 	return path
 }
 
-func TestReadFile_DecompressesAndDropsTheByteOrderMark(t *testing.T) {
-	if text, err := ReadFile("testdata/small.hlog.gz"); err != nil || !bytes.Contains(text, []byte(",HIST")) {
+func readAll(path string) ([]byte, error) {
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	text, err := Decompress(bytes.NewReader(data))
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(text)
+}
+
+func TestDecompress_DecompressesAndDropsTheByteOrderMark(t *testing.T) {
+	if text, err := readAll("testdata/small.hlog.gz"); err != nil || !bytes.Contains(text, []byte(",HIST")) {
 		t.Errorf("got %q, %v; want an interval log", text, err)
 	}
-	if text, err := ReadFile(write(t, "f", "\ufeffa")); err != nil || string(text) != "a" {
+	if text, err := readAll(write(t, "f", "\ufeffa")); err != nil || string(text) != "a" {
 		t.Errorf("got %q, %v; want a", text, err)
 	}
 	packed, _ := os.ReadFile("testdata/small.hlog.gz")
 	for _, n := range []int{3, 100, len(packed) - 1} {
-		_, err := ReadFile(write(t, "f", string(packed[:n])))
+		_, err := readAll(write(t, "f", string(packed[:n])))
 		if err == nil || !strings.Contains(err.Error(), "corrupt") {
 			t.Errorf("first %d bytes: got %v, want an error about corruption", n, err)
 		}

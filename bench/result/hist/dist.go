@@ -127,12 +127,7 @@ func (d *Dist) AscendingPercentiles() func(percent float64) (ns int64) {
 	c := d.cursor() // each call continues at the cell where the previous one stopped
 	var seen int64  // number of values up to and including the current cell
 	return func(percent float64) int64 {
-		share := min(max(percent, 0), 100) / 100
-		fractionalRank := share * float64(d.count)
-		// The rank is rounded up. Remove any floating-point error first, so that a product such as
-		// 7.000000000000001 gives the rank 7 and not 8.
-		const roundingError = 1e-14
-		rank := max(int64(math.Ceil(fractionalRank-roundingError*fractionalRank)), 1)
+		rank := Rank(percent, d.count)
 		for seen < rank && c.next() {
 			seen += c.count
 		}
@@ -141,4 +136,13 @@ func (d *Dist) AscendingPercentiles() func(percent float64) (ns int64) {
 		}
 		return min(cellMaxNs(c.cell), d.max)
 	}
+}
+
+// Rank returns the position of a percentile (0 to 100) among count ascending values, counted from 1.
+func Rank(percent float64, count int64) int64 {
+	fractionalRank := min(max(percent, 0), 100) / 100 * float64(count)
+	// The rank is rounded up. Remove any floating-point error first, so that a product such as
+	// 7.000000000000001 gives the rank 7 and not 8.
+	const roundingError = 1e-14
+	return max(int64(math.Ceil(fractionalRank-roundingError*fractionalRank)), 1)
 }
