@@ -30,3 +30,15 @@ func TestTracedSteps_StretchesShortStepsUnlessADurationIsGiven(t *testing.T) {
 		}
 	}
 }
+
+func TestAdaptPlan_RefusesConditionsWithTheirOwnWorkloads(t *testing.T) {
+	p := runnerOn(t, "quick", "real").plan
+	p.Disks[0] = p.Disks[0].UnderPressure("cpu-hog=1")
+	if _, err := adaptPlanToMachine(p, p.Machine); err != nil {
+		t.Errorf("got %v for a pressure", err)
+	}
+	p.Disks[0].Condition.Workload = &p.Workload
+	if _, err := adaptPlanToMachine(p, p.Machine); err == nil {
+		t.Error("the plan would run with the study's workload in place of the condition's")
+	}
+}
