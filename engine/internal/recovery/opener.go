@@ -137,6 +137,7 @@ func (o *Opener) Inspect() error {
 	if err := o.findEnd(); err != nil {
 		return err
 	}
+	o.findLostEnds()
 	if err := o.checkDisabledIndex(); err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package recovery
 import (
 	"errors"
 
+	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/service"
 )
@@ -40,6 +41,27 @@ func (o *Opener) rebuild() (err error) {
 	}
 	o.warnOfLostQueues()
 	return nil
+}
+
+// findLostEnds adds to o.QueueEnds the expired queues whose files are lost, which the log cannot
+// restore. After such a loss, recovery has always read the whole log.
+func (o *Opener) findLostEnds() {
+	logStart := o.Log.MinOffset()
+	if logStart == 0 || o.start.QueuesFrom > logStart {
+		return
+	}
+	expired, err := o.cfg.Dir.LoadExpiredQueues()
+	if err != nil {
+		o.cfg.Logger.Warn("the list of expired queues is ignored", "err", err)
+	}
+	for _, end := range expired {
+		q := o.Queues.Get(end.Topic, end.ID)
+		lost := q == nil || q.MaxPhysical() == 0
+		_, inLog := o.End.QueueSpans[commitlog.QueueKey{Topic: end.Topic, ID: end.ID}]
+		if lost && !inLog && end.LogEnd <= logStart {
+			o.QueueEnds = append(o.QueueEnds, end)
+		}
+	}
 }
 
 // warnOfLostQueues logs a warning if even the rebuilt queues do not match their digest in the

@@ -20,6 +20,9 @@ type QueueEnds struct {
 	queues  *consumequeue.Table
 	flusher Flusher
 	state   QueueEndsState
+
+	expired        []storedir.QueueEnd // what saveExpired has last saved
+	expiredSavedAt int64               // the start of the log at that time
 }
 
 // QueueEndsState says where the next offsets of the queues are on disk.
@@ -85,18 +88,10 @@ func (q *QueueEnds) save(logStart int64) error {
 	if logStart > q.state.DurableBelow {
 		var maxRecordEnd int64
 		for _, queue := range q.queues.All() {
-			// Keep this order: a concurrent Put updates MaxPhysical first, and then Max.
-			nextOffset := queue.Max()
-			lastRecordEnd := queue.MaxPhysical()
-			maxRecordEnd = max(maxRecordEnd, lastRecordEnd)
-			entryUnsynced := q.state.DurableBelow < lastRecordEnd
-			if entryUnsynced && lastRecordEnd <= logStart {
-				ends = append(ends, storedir.QueueEnd{
-					Topic:      queue.Topic,
-					ID:         queue.ID,
-					NextOffset: nextOffset,
-					LogEnd:     lastRecordEnd,
-				})
+			end := endOf(queue)
+			maxRecordEnd = max(maxRecordEnd, end.LogEnd)
+			if entryUnsynced := q.state.DurableBelow < end.LogEnd; entryUnsynced && end.LogEnd <= logStart {
+				ends = append(ends, end)
 			}
 		}
 		if maxRecordEnd > q.log.Flushed() {
@@ -115,9 +110,38 @@ func (q *QueueEnds) save(logStart int64) error {
 	return nil
 }
 
+func endOf(queue consumequeue.NamedQueue) storedir.QueueEnd {
+	// Keep this order: a concurrent Put updates MaxPhysical first, and then Max.
+	nextOffset := queue.Max()
+	return storedir.QueueEnd{Topic: queue.Topic, ID: queue.ID, NextOffset: nextOffset, LogEnd: queue.MaxPhysical()}
+}
+
+// saveExpired saves the ends of all queues that have no record left in the log. Otherwise a queue's
+// own files would be the only record of its next offset, and operators remove those to have them
+// rebuilt. The store works without this copy, so a failure only leaves it to the next call.
+func (q *QueueEnds) saveExpired() {
+	logStart := q.log.MinOffset()
+	if logStart == q.expiredSavedAt {
+		return
+	}
+	ends := slices.Clone(q.state.Unrestored)
+	for _, queue := range q.queues.All() {
+		if end := endOf(queue); 0 < end.LogEnd && end.LogEnd <= logStart && end.NextOffset > 0 {
+			ends = append(ends, end)
+		}
+	}
+	if q.expiredSavedAt == 0 { // the first call; an unreadable file is replaced
+		q.expired, _ = q.dir.LoadExpiredQueues()
+	}
+	if slices.Equal(ends, q.expired) || q.dir.SaveExpiredQueues(ends) == nil {
+		q.expired, q.expiredSavedAt = ends, logStart
+	}
+}
+
 // Prune removes the saved next offsets that recovery no longer needs, because their queues have
-// since been synced, appended to or deleted.
+// since been synced, appended to or deleted. It also updates the list of expired queues.
 func (q *QueueEnds) Prune() error {
+	q.saveExpired()
 	if len(q.state.Saved) == 0 {
 		return nil
 	}

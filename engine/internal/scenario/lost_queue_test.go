@@ -37,11 +37,55 @@ func warnsOfLostQueue(t *testing.T, dir string) bool {
 	return log.count("queueDir=") > 0
 }
 
+func TestOpen_ContinuesTheOffsetsOfAnExpiredQueueWhoseFilesAreLost(t *testing.T) {
+	t.Parallel()
+	for _, lost := range []string{"consumequeue", "consumequeue/t", "consumequeue/t/0/" + segment.FileName(2000)} {
+		for _, event := range []string{"closed", "killed", "repaired", "without checkpoint"} {
+			t.Run(lost+" "+event, func(t *testing.T) {
+				var log warnings
+				o := small(Options{Logger: log.logger()})
+				s := openStore(t, scratch(t), o)
+				putMany(t, s, "t", 150)
+				putMany(t, s, "used again", 5)
+				expireAll(t, s)
+				putMany(t, s, "used again", 5)
+				dir := dirOf(s)
+				if event == "killed" {
+					saveCheckpoint(t, s)
+					noErrors(t, partsOf(s).QueueFlusher.SyncAll())
+					dir = kill(t, s)
+				}
+				noErrors(t, s.Close())
+				remove(t, filepath.Join(dir, lost))
+				switch event {
+				case "repaired":
+					_, err := Repair(t.Context(), dir, o)
+					noErrors(t, err)
+				case "without checkpoint":
+					remove(t, filepath.Join(dir, "checkpoint"))
+				}
+				s = openStore(t, dir, o)
+				putMany(t, s, "t", 1)
+				if got, want := followTo(t, s, 140, 150, nil), "missed 10, 150"; got != want {
+					t.Errorf("got %s, want %s", got, want)
+				}
+				if first, bodies := queueBodies(t, s, "used again", 0); first != 5 || len(bodies) != 5 {
+					t.Errorf("the other queue has %d messages from offset %d, want 5 from 5", len(bodies), first)
+				}
+				if log.count("queueDir=") > 0 {
+					t.Errorf("Open warned of a loss: %s", &log)
+				}
+			})
+		}
+	}
+}
+
 func TestOpen_WarnsOfALostQueueThatItCannotRebuild(t *testing.T) {
 	t.Parallel()
 	for lost, want := range map[string]bool{"expired/0/" + segment.FileName(0): true, "expired": true, "live": false} {
 		s := storeWithExpiredQueue(t)
 		remove(t, filepath.Join(layoutOf(s).ConsumeQueueDir(), lost))
+		remove(t, layoutOf(s).ExpiredQueuesPath())
 		if got := warnsOfLostQueue(t, dirOf(s)); got != want {
 			t.Errorf("without %s: warned %v, want %v", lost, got, want)
 		}

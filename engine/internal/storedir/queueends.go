@@ -1,6 +1,11 @@
 package storedir
 
-import "fmt"
+import (
+	"encoding/json"
+	"fmt"
+
+	"commitlab/engine/fsutil"
+)
 
 // A QueueEnd is where a consume queue ends. The file config/queueEnds.json, which RocketMQ ignores,
 // is an array of them. It lists the queues whose last record retention has deleted before their
@@ -16,16 +21,17 @@ type QueueEnd struct {
 func (l Layout) QueueEndsPath() string { return l.configFile("queueEnds.json") }
 
 // LoadQueueEnds returns the saved ends of queues. A missing file gives an empty list.
-func (l Layout) LoadQueueEnds() (ends []QueueEnd, err error) {
+func (l Layout) LoadQueueEnds() ([]QueueEnd, error) { return loadQueueEnds(l.QueueEndsPath()) }
+
+func loadQueueEnds(path string) (ends []QueueEnd, err error) {
 	const consequence = "a queue whose messages have all expired may reuse offsets"
-	if err := loadJSON(l.QueueEndsPath(), &ends); err != nil {
+	if err := loadJSON(path, &ends); err != nil {
 		return nil, withRemedy(err, consequence)
 	}
 	for _, e := range ends {
 		namesQueue := e.Topic != "" && e.ID >= 0
 		if !namesQueue || e.NextOffset <= 0 || e.LogEnd <= 0 {
-			err := fmt.Errorf("load %s: got %+v, expected a topic, a queue ID and positive offsets",
-				l.QueueEndsPath(), e)
+			err := fmt.Errorf("load %s: got %+v, expected a topic, a queue ID and positive offsets", path, e)
 			return nil, withRemedy(err, consequence)
 		}
 	}
@@ -38,4 +44,24 @@ func (l Layout) SaveQueueEnds(ends []QueueEnd) error {
 		return removeIfExists(l.QueueEndsPath())
 	}
 	return l.saveJSON(l.QueueEndsPath(), ends)
+}
+
+// ExpiredQueuesPath returns the path of the file that lists the ends of all queues whose messages
+// have expired. It has the format of queueEnds.json, and is needed only if a queue's files are lost.
+func (l Layout) ExpiredQueuesPath() string { return l.configFile("expiredQueues.json") }
+
+// LoadExpiredQueues returns the ends of the expired queues. A missing file gives an empty list.
+func (l Layout) LoadExpiredQueues() ([]QueueEnd, error) { return loadQueueEnds(l.ExpiredQueuesPath()) }
+
+// SaveExpiredQueues durably replaces the ends of the expired queues. An empty list removes the
+// file. It does not use the spare files, which retention needs to free a full disk.
+func (l Layout) SaveExpiredQueues(ends []QueueEnd) error {
+	if len(ends) == 0 {
+		return removeIfExists(l.ExpiredQueuesPath())
+	}
+	b, err := json.Marshal(ends)
+	if err != nil {
+		return err
+	}
+	return fsutil.ReplaceFile(l.ExpiredQueuesPath(), b)
 }
