@@ -5,16 +5,14 @@
 #
 #   COMMIT=rev     the commit to measure; default HEAD. Uncommitted changes are never measured.
 #   MEASURE=no     only saves the latest raw result of each part again, even if the part had failed.
-#   FLAMEGRAPH=…   the full path of Brendan Gregg's flamegraph.pl; default: that in the Debian package
-#                  libdevel-nytprof-perl.
 #
 # Each part replaces its files in results/reference-* or profiles/. A part that fails replaces
 # nothing and does not stop the others. A soak run that fails a check is saved, but the exit code is
 # still 1. The checkout and the complete raw results are kept in results/raw/COMMIT, which Git
 # ignores; delete it when you no longer need them.
 #
-# All parts together take about twelve hours on an idle machine. They need root, JDK 17, Maven,
-# mkfs.xfs and flamegraph.pl. They also need 16 GiB of free memory and 40 GiB of free disk.
+# All parts together take about twelve hours on an idle machine. They need root, JDK 17, Maven
+# and mkfs.xfs. They also need 16 GiB of free memory and 40 GiB of free disk.
 # Afterwards, "go test ./bench/report -run Readme -update" writes the chart and the tables of the
 # READMEs.
 set -euo pipefail
@@ -27,7 +25,6 @@ ext4=real,fs=ext4
 ext4_4mib=real,fs=ext4,readahead=4MiB
 declare -A disks=([ext4]=$ext4 [xfs]=real,fs=xfs,readahead=4MiB [gp3]=gp3)
 previous=results/bin/tuned-0.5 previous_commit=607fc787 # the store of the last release
-flamegraph=${FLAMEGRAPH:-/usr/share/perl5/Devel/NYTProf/flamegraph.pl}
 
 # prepare makes the checkout and builds the commands in it. All parts run in that directory, so that
 # the stores are on the disk of the repository.
@@ -223,25 +220,9 @@ save_profiles() {
     done
     cp "$stalls/$config.stalls.pprof" "$1"
   done
-  flame_graph "$1/plain.stalls.pprof" "Where plain stalls" > "$1/plain.stalls.svg"
 }
 
 save_soak() { cp results/soak.txt "$1"; }
-
-# flame_graph PROFILE TITLE prints an SVG. It omits the directories of packages, to save room.
-flame_graph() {
-  report profile "$1" -traces -unit ms | sed 's,commitlab/\([a-z]*/\)*,,' | fold_stacks |
-    perl "$flamegraph" --title "$2" --countname ms --minwidth 2 --hash
-}
-
-# fold_stacks turns the output of pprof -traces into lines of the form "outer;inner VALUE".
-fold_stacks() {
-  awk '
-    /^-+\+-+$/         { if (stack) printf "%s %f\n", stack, value; stack = ""; next } # ends a stack
-    $1 ~ /^[0-9.]+ms$/ { value = $1; sub(/^ *[^ ]+ +/, ""); stack = $0; next }         # innermost frame
-    stack              { sub(/^ +/, ""); stack = $0 ";" stack }                        # its callers
-  '
-}
 
 # attempt COMMAND… runs a command and sets $code. Bash would ignore "set -e" in a command whose
 # status is tested directly.
@@ -277,10 +258,6 @@ main() {
     [[ " $all_parts " = *" $part "* ]] ||
       { echo "unknown part \"$part\"; want any of: $all_parts" >&2; exit 2; }
   done
-  if [[ " $* " = *" profiles "* && ! -f $flamegraph ]]; then
-    echo "$flamegraph is missing; install libdevel-nytprof-perl, or set FLAMEGRAPH" >&2
-    exit 2
-  fi
   root=$(cd "$(dirname "$0")/.." && pwd -P)
   commit=$(git -C "$root" rev-parse --verify "${COMMIT:-HEAD}^{commit}")
   checkout=$root/results/raw/${commit:0:12}

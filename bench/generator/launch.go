@@ -31,6 +31,9 @@ func (s *Session) launch(ctx context.Context) error {
 	s.send(&target.Frame{Op: target.OpOpen, Payload: setup}, request{})
 	untilAnswered := func(time.Duration) (next time.Duration, done bool) { return never, s.requests.inFlight == 0 }
 	if err := s.loop(ctx, untilAnswered); err != nil {
+		if s.requests.inFlight > 0 {
+			err = fmt.Errorf("%w: %w", target.ErrNoReply, err)
+		}
 		return fmt.Errorf("open the store: %w", err)
 	}
 	if s.brokerAddress != "" { // set by the reply to OpOpen

@@ -189,6 +189,7 @@ func (s *Session) handleGetReply(r *request, reply *target.Frame, now time.Durat
 			return nil
 		}
 	}
+	s.answeredGets++
 	return r.group.handleReply(r, reply, now)
 }
 

@@ -35,6 +35,7 @@ type Session struct {
 	stopPressure  func() ([]string, error)
 
 	requests       requests
+	answeredGets   int64
 	lastProgressAt time.Duration // when the store last made progress, or had nothing to do
 	lastRefusal    string        // the last reason why the store refused a read or a deletion
 

@@ -125,7 +125,7 @@ func (s *Session) beginStep(step *result.Step, start time.Duration) {
 type totals struct {
 	machine                  machine.Counters
 	acknowledged, dispatched int64 // messages
-	logEnd                   int64
+	logEnd, gets             int64
 }
 
 func (s *Session) readTotals() totals {
@@ -134,6 +134,7 @@ func (s *Session) readTotals() totals {
 		acknowledged: s.ledger.ackedMessages,
 		dispatched:   s.ledger.visibleMessages,
 		logEnd:       s.retention.logEnd,
+		gets:         s.answeredGets,
 	}
 }
 
@@ -150,6 +151,7 @@ func (s *Session) measure(step *result.Step, before, after totals, elapsed time.
 		}
 	}
 	step.Usage.Messages = after.acknowledged - before.acknowledged
+	step.Gets = after.gets - before.gets
 	step.Usage.StoredBytes = after.logEnd - before.logEnd
 
 	seconds := elapsed.Seconds()

@@ -41,6 +41,7 @@ type page struct {
 	Before     []string // the conditions, which follow the configurations
 	Latencies  []latencySection
 	OverTime   string // follows them: how to see other heat maps, or why there are none
+	Profiles   []profileAnswer
 	Disks      []diskSection
 	Partial    []partialSection
 	Stalls     *stallsPage
@@ -89,7 +90,11 @@ func (p *page) addLatencies(c *compare.Comparison, colors map[string]string) {
 // WriteHTML writes the report as one page that needs no other file. If that fails, an existing file
 // is unchanged. If tables is empty, the page shows only the partial runs.
 func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) error {
-	return studyPage(tables, partial).write(path)
+	p := studyPage(tables, partial)
+	if len(tables) > 0 {
+		p.Profiles = linkedFrom(path, profileAnswers(tables))
+	}
+	return p.write(path)
 }
 
 func studyPage(tables []*compare.Table, partial []*result.Run) page {
@@ -157,18 +162,23 @@ const (
 		"▼ marks the highest rate (the median of the runs), and ▶ a lower bound for it."
 )
 
-// write renders the page to path. It refuses to replace a non-empty file without an HTML extension,
-// because the user may have put the name of a log after --html by mistake.
+// write renders the page to path.
 func (p page) write(path string) error {
+	var b bytes.Buffer
+	if err := pageTemplate.Execute(&b, p); err != nil {
+		return err
+	}
+	return writePage(path, b.Bytes())
+}
+
+// writePage writes HTML to path. It refuses to replace a non-empty file without an HTML extension,
+// because the user may have put the name of a log after --html by mistake.
+func writePage(path string, html []byte) error {
 	info, err := os.Stat(path)
 	hasContent := err == nil && info.Mode().IsRegular() && info.Size() > 0
 	hasHTMLName := strings.HasPrefix(strings.ToLower(filepath.Ext(path)), ".htm")
 	if hasContent && !hasHTMLName {
 		return fmt.Errorf("write %s: the file exists and its name does not end in .html, so it was not replaced", path)
 	}
-	var b bytes.Buffer
-	if err := pageTemplate.Execute(&b, p); err != nil {
-		return err
-	}
-	return writeFile(path, b.Bytes())
+	return writeFile(path, html)
 }

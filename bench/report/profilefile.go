@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	pprof "github.com/google/pprof/profile"
 
 	"commitlab/bench/explain/profile"
 	"commitlab/bench/internal/textfile"
+	"commitlab/bench/result"
 )
 
 // Profile reads a pprof profile from path, which is one of these:
@@ -42,6 +44,27 @@ func Profile(name, path string, kind profile.Kind) (p *pprof.Profile, scaled boo
 		return nil, false, err
 	}
 	return p, true, nil
+}
+
+// readScaledProfile reads the profiled runs of the only configuration at path; see [Profiled.Scaled].
+func readScaledProfile(name, path string, kind profile.Kind) (*pprof.Profile, error) {
+	configs, err := ReadProfiled(path)
+	if err != nil {
+		return nil, err
+	}
+	configs = slices.DeleteFunc(configs, func(p Profiled) bool { return !p.Has(kind) })
+	switch len(configs) {
+	case 0:
+		return nil, fmt.Errorf("%s has no %s profile of a finished run; record one with: loadgen run --profile %[2]s "+
+			"(go tool pprof shows the file of an unfinished run)", path, kind)
+	case 1:
+		return configs[0].Scaled(name, kind)
+	}
+	var dirs []string
+	for _, p := range configs {
+		dirs = append(dirs, filepath.Join(path, result.ProfilesDir, p.Name))
+	}
+	return nil, fmt.Errorf("%s has several %s profiles; choose from %s", path, kind, strings.Join(dirs, ", "))
 }
 
 func readProfile(path string) (*pprof.Profile, error) {

@@ -56,6 +56,7 @@ func (out Terminal) Text(w io.Writer, tables []*compare.Table) error {
 	a := &answer{Terminal: out}
 	a.addProse(studyConclusion(tables)...)
 	setup := a.addDisks(tables)
+	a.addProfiles(profileAnswers(tables)...)
 	a.addProse(slices.Concat(shortfallLines(tables), prefixed("note: ", warnings(tables)))...)
 	a.addDefinitions(slices.Concat(describeConfigs(tables), a.legend))
 	a.addProse(setup...)

@@ -5,11 +5,24 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 )
 
-// ProfilesDir is the subdirectory of a result that has a directory for the profiled run of each
-// configuration. Those runs are not evaluated, so their histograms are not kept.
+// ProfilesDir is the subdirectory of a result that has a directory for the profiled runs of each
+// configuration. Those runs enter no table, so their histograms are not kept.
 const ProfilesDir = "profiles"
+
+// ProfiledDir returns the directory of a profiled run in a result. Up to version 0.6, a configuration
+// had only one such run, whose files were in the directory of the configuration.
+func ProfiledDir(resultDir, config string, block int) string {
+	return filepath.Join(resultDir, ProfilesDir, config, strconv.Itoa(block))
+}
+
+// IsProfiledDir reports whether dir has the record of a run.
+func IsProfiledDir(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, runFile))
+	return err == nil
+}
 
 // SaveProfiled writes the record of a profiled run to the directory that holds its profiles.
 func SaveProfiled(dir string, r *Run) error { return writeJSON(filepath.Join(dir, runFile), r) }

@@ -26,6 +26,8 @@ type Step struct {
 	Dispatched float64 `json:"dispatched"`
 	// CatchUpAchieved is the rate of the slowest lagging group, in bytes of bodies per second.
 	CatchUpAchieved float64 `json:"catch_up_achieved"`
+	// Gets counts the reads of all consumer groups that were answered during the step.
+	Gets int64 `json:"gets,omitempty"`
 	// FailedPuts counts the puts that the store rejected, Rejections counts them by reason, and
 	// FirstFailure is the store's message for the first.
 	FailedPuts   int64      `json:"failed_puts"`

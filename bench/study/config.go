@@ -28,8 +28,8 @@ type Config struct {
 	Doc string `yaml:"doc"`
 	// Base is a built-in configuration. Default: Name, or broker if Conf is set.
 	Base string `yaml:"base"`
-	// Command is a program that speaks the protocol of package target. It receives the settings
-	// of Base, which is optional here and must be a configuration of the engine.
+	// Command is a build of loadgen, or a program that speaks the protocol of package target. It
+	// receives the settings of Base, which is optional here and must be a configuration of the engine.
 	Command Command `yaml:"command"`
 	// Conf is the path of a broker.conf, with which a whole broker is started.
 	Conf string `yaml:"conf"`
@@ -330,14 +330,14 @@ func commandProgram(c result.Config) (target.Program, error) {
 		return target.Program{}, err
 	}
 	if c.Base == "" {
-		return target.Program{Command: c.Command, Settings: c.Set}, nil
+		return target.Program{Command: withServe(c.Command), Settings: c.Set}, nil
 	}
 	// Describe the Go store to get its settings, and then substitute the user's command.
 	program, err := enginestore.Program(c.Command[0], c.Base, c.Set)
 	if err != nil {
 		return target.Program{}, fmt.Errorf("command with the settings of %s: %w", c.Base, err)
 	}
-	program.Command = c.Command
+	program.Command = withServe(c.Command)
 	return program, nil
 }
 

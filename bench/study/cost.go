@@ -55,6 +55,13 @@ func (r *runner) remainingCost(finished []*result.Run) (total cost) {
 		total.diskBytes = max(total.diskBytes, runCost.diskBytes)
 		total.memoryBytes = max(total.memoryBytes, runCost.memoryBytes)
 	}
+	for _, scheduled := range r.profiledSchedule() {
+		d := r.plan.Disks[0]
+		if steps := r.workload.StepLoads(nil); len(steps) > 0 { // otherwise a pilot will choose them
+			d.Steps = []result.Load{r.Profiling.stretch(steps[0])}
+			total.duration += r.runCost(r.stores[scheduled.config], d).duration
+		}
+	}
 	return total
 }
 

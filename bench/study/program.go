@@ -2,8 +2,14 @@ package study
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
+
+	"commitlab/bench/result"
+	"commitlab/bench/target"
 )
 
 // configOfFile returns the configuration for the path of a program or of a broker.conf. Any file
@@ -35,4 +41,19 @@ func isProgram(path string) bool {
 	magic := make([]byte, 4)
 	_, _ = f.Read(magic) // after an error, the buffer matches neither prefix
 	return bytes.HasPrefix(magic, []byte("#!")) || string(magic) == "\x7fELF"
+}
+
+// checkProtocol returns an error if run is the first of a user's program, and shows that it does not
+// speak the protocol. All its other runs would fail too.
+func (r *runner) checkProtocol(s store, run *result.Run) error {
+	if run == nil || slices.Contains(r.hasRun, s.name) {
+		return nil
+	}
+	r.hasRun = append(r.hasRun, s.name)
+	command := r.plan.Configs[r.plan.ConfigIndex(s.name)].Command
+	if len(command) == 0 || run.Status == result.Interrupted || !strings.Contains(run.Error, target.ErrNoReply.Error()) {
+		return nil
+	}
+	return fmt.Errorf("configuration %s: %s does not speak the lab's protocol (%s); "+
+		"a program must be a build of loadgen, or follow bench/target/PROTOCOL.md", s.name, command[0], run.Error)
 }

@@ -9,7 +9,6 @@ import (
 	"os"
 	"time"
 
-	"commitlab/bench/explain/profile"
 	"commitlab/bench/generator"
 	"commitlab/bench/machine"
 	"commitlab/bench/machine/disk"
@@ -28,13 +27,8 @@ type Options struct {
 	// one.
 	Resume bool
 	// Hold, if not 0, replaces generator.LeastHold. It is only for tests.
-	Hold time.Duration
-	// Profiles adds one run of each configuration after the last block, which records these
-	// profiles in the result directory and is not evaluated. It uses the first disk, and needs the
-	// engine.
-	Profiles []profile.Kind
-	// MinProfileTime is the total to which shorter steps of a profiled run are stretched.
-	MinProfileTime time.Duration
+	Hold      time.Duration
+	Profiling Profiling
 	// StallThreshold raises the duration that a stall must exceed in a trace.
 	StallThreshold time.Duration
 

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,7 +16,6 @@ import (
 	"commitlab/bench/machine"
 	"commitlab/bench/result"
 	"commitlab/bench/target"
-	"commitlab/bench/target/enginestore"
 	"commitlab/bench/workload"
 )
 
@@ -35,6 +33,7 @@ type runner struct {
 	forecast        forecast
 	expectedRunEnd  time.Time     // as the current run last estimated; zero if it has not
 	lastRunDuration time.Duration // 0 during the first run
+	hasRun          []string      // the names of the stores that have been started
 }
 
 // A store is a configuration that is ready to run.
@@ -73,6 +72,9 @@ func newRunner(ctx context.Context, plan result.Study, o Options) (*runner, erro
 		if err := r.checkStaleCache(s); err != nil {
 			return nil, InputError{fmt.Errorf("pressure stale-cache fills the memory of the store's cgroup, but %w", err)}
 		}
+	}
+	if err := r.checkProfiling(); err != nil {
+		return nil, err
 	}
 	if o.CheckPlan != nil {
 		if err := o.CheckPlan(plan); err != nil {
@@ -124,9 +126,6 @@ func (r *runner) prepareStores(ctx context.Context) error {
 	var invalidErrs, unavailableErrs []error
 	for i, c := range r.plan.Configs {
 		base, _ := findBase(c.Base) // Program reports an unknown base below
-		if len(r.Profiles) > 0 && base.kind != engineStore {
-			return InputError{fmt.Errorf("configuration %s: only this module's engine can be profiled", c.Name)}
-		}
 		if base.kind == javaStore {
 			r.setActivity(c.Name, "building, which takes about a minute the first time")
 		}
@@ -204,10 +203,7 @@ func (r *runner) runBlocks(ctx context.Context, dir *result.Dir, finished []*res
 // res.Runs in sorted order. It then records the profiles, if any are wanted.
 func (r *runner) runMissing(ctx context.Context, dir *result.Dir, res *result.Result) error {
 	r.progress.DoneRuns = len(res.Runs)
-	totalRuns := r.progress.TotalRuns
-	if len(r.Profiles) > 0 {
-		totalRuns += len(r.stores) // one profiled run each
-	}
+	totalRuns := r.progress.TotalRuns + len(r.profiledSchedule())
 	r.forecast = forecast{totalRuns: totalRuns, pendingRuns: totalRuns - len(res.Runs), runStart: time.Now()}
 	r.tellUser("writing results to %s", dir.Path())
 	for _, scheduled := range r.schedule() {
@@ -236,7 +232,7 @@ func (r *runner) runMissing(ctx context.Context, dir *result.Dir, res *result.Re
 			r.OnSaved(res, r.progress)
 		}
 	}
-	return r.recordProfiles(ctx, dir.Path())
+	return r.recordProfiles(ctx, res)
 }
 
 // compareToScheduled compares a finished run with a scheduled run by block, then disk, then
@@ -284,44 +280,6 @@ func (r *runner) measure(ctx context.Context, s store, d result.Disk, block int,
 	return run, errors.Join(err, recording.Finish(run))
 }
 
-// recordProfiles runs each store once more on the first disk, with the profilers of r.Profiles,
-// and writes the profiles under resultDir. It does nothing if r.Profiles is empty.
-func (r *runner) recordProfiles(ctx context.Context, resultDir string) error {
-	if len(r.Profiles) == 0 {
-		return nil
-	}
-	r.progress.Stage = "profiling"
-	for _, s := range r.stores {
-		dir, err := filepath.Abs(filepath.Join(resultDir, result.ProfilesDir, s.name))
-		if err != nil {
-			return err
-		}
-		if err := os.MkdirAll(dir, 0o777); err != nil {
-			return err
-		}
-		run, err := r.execute(ctx, s, r.plan.Disks[0], firstBlock, func(p generator.Plan) *result.Run {
-			p.StderrPath = filepath.Join(dir, logFile)
-			p.Steps = stretched(p.Steps, r.MinProfileTime)
-			p.Record = func(*result.Run, result.Period) {} // discard the latency log
-			p.Program, p.Ready = enginestore.WithProfiles(p.Program, dir, r.Profiles)
-			return generator.Run(ctx, p)
-		})
-		if err := errors.Join(err, ctx.Err()); err != nil {
-			return err
-		}
-		if run.Status != result.OK {
-			return fmt.Errorf("the profiled run of %s failed: %s", s.name, Outcome(run))
-		}
-		r.forecast.endRun(time.Now(), run.Status == result.OK)
-		run.Config = s.name
-		if err := result.SaveProfiled(dir, run); err != nil {
-			return err
-		}
-		r.tellUser("the profiles of %s are in %s", s.name, dir)
-	}
-	return nil
-}
-
 // A driveFunc completes the plan of a run, and gives it to the generator.
 type driveFunc func(generator.Plan) *result.Run
 
@@ -355,7 +313,7 @@ func (r *runner) execute(ctx context.Context, s store, d result.Disk, block int,
 		run.MachineBusy = !quiet || machine.Disturbed(run.Steps, machine.OtherProcessesCPU()-othersBefore)
 	}
 	r.lastRunDuration = time.Since(began)
-	return run, err
+	return run, cmp.Or(err, r.checkProtocol(s, run))
 }
 
 // reportNewFailure reports a failed run, unless an earlier run of its configuration ended the same

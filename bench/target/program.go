@@ -11,6 +11,8 @@ var (
 	ErrUnavailable = errors.New("the store is not available")
 	// ErrProtocol means that the other side has broken the protocol.
 	ErrProtocol = errors.New("protocol error")
+	// ErrNoReply means that a program has not answered the request to open its store.
+	ErrNoReply = errors.New("no reply to the first request")
 	// ErrBusy means that a put has failed, but may succeed later. If the error of a Store's worker
 	// wraps it, the reply has the flag Busy.
 	ErrBusy = errors.New("busy")

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"commitlab/bench/explain/profile"
 	"commitlab/bench/study"
 	"commitlab/bench/workload"
 	"commitlab/cmd/internal/commandline"
@@ -15,7 +16,7 @@ import (
 // planFlags override what a study measures. The commands study, run and explain share them.
 type planFlags struct {
 	Workload  string             `placeholder:"FILE|NAME" help:"A workload file, an OpenMessaging Benchmark file, or a built-in workload; see loadgen list. Default: the study's, or small."`
-	Config    []string           `placeholder:"NAME|FILE" help:"The configurations, baseline first: names from loadgen list or the study file, the path of a store's program, or that of a broker.conf, with which a whole RocketMQ 5.5.1 broker is started."`
+	Config    []string           `placeholder:"NAME|FILE" help:"The configurations, baseline first: names from loadgen list or the study file, the path of a build of loadgen or of a store's program, or that of a broker.conf, with which a whole RocketMQ 5.5.1 broker is started."`
 	Target    string             `placeholder:"HOST:PORT" help:"Load a RocketMQ broker that is already running, in place of --config. Describes the load and asks for confirmation first."`
 	Set       []string           `sep:"none" placeholder:"KEY=VALUE" help:"Change a setting of the last configuration. May be repeated. In a study, KEY=a,b,c compares those values."`
 	Disk      []string           `sep:"none" placeholder:"DISK" help:"Run on a new file system, which needs root: real,fs=ext4 on your disk, or an emulated disk such as gp3, hdd or iops=6000,rate=250MiB/s,latency=1ms. Each accepts readahead=4MiB; see loadgen list. May be repeated, to compare disks. Default: the study's, or real, the disk under --dir."`
@@ -139,6 +140,19 @@ func checkNotZero(size *workload.Bytes) error {
 		return errors.New("got 0, want a size such as 1GiB")
 	}
 	return nil
+}
+
+// profileFlag is the flag --profile of the commands study and run.
+type profileFlag struct {
+	Profile string `placeholder:"KINDS" help:"After the timed runs, profile the Go store in further runs, and name the functions that differ: cpu, wall or cpu,wall."`
+}
+
+func (f profileFlag) profiling(plan planFlags) (study.Profiling, error) {
+	kinds, err := profile.ParseKinds(f.Profile)
+	if err != nil {
+		err = fmt.Errorf("--profile: %w", err)
+	}
+	return study.Profiling{Kinds: kinds, KeepDuration: plan.Duration != nil}, err
 }
 
 // outputFlags say where the commands study, run and explain write, and what they print.

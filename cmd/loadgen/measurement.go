@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"commitlab/bench/compare"
-	"commitlab/bench/explain/profile"
 	"commitlab/bench/report"
 	"commitlab/bench/result"
 	"commitlab/bench/study"
@@ -30,7 +29,7 @@ type measurement struct {
 	args          []string          // the command line
 	failIfWorse   *commandline.Gate // nil without --fail-if-worse
 	resumeCommand []string          // nil for a single run, which has nothing to resume
-	profiles      []profile.Kind
+	profiling     study.Profiling
 }
 
 // runAndReport calls runStudy while showing its progress, and prints the result. If the study ends
@@ -40,7 +39,7 @@ func (m measurement) runAndReport(ctx context.Context, runStudy func(study.Optio
 	r, err := runStudy(study.Options{
 		Out:        m.Out,
 		Dir:        m.Dir,
-		Profiles:   m.profiles,
+		Profiling:  m.profiling,
 		Hold:       holdForTests,
 		Executable: executablePath(),
 		Command:    report.Quote(loadgenCommand(m.args...)),
@@ -158,13 +157,15 @@ func provisionalTablePrinter(out report.Terminal, printNote func(string)) func(*
 // saveAndPrint writes the HTML report to the result directory, and the short answer to standard
 // output. The answer is printed even if the report cannot be written. Text output ends with the
 // report's path and a hint about loadgen explain.
-func (m measurement) saveAndPrint(r *result.Result) error {
+func (m measurement) saveAndPrint(r *result.Result) (err error) {
 	tables, err := compare.Analyze(r, defaultBaseline)
 	if err != nil {
 		return err
 	}
 	page := filepath.Join(r.Dirs[0], report.PageFile)
+	flameGraphs, graphErr := report.SaveFlameGraphs(tables)
 	pageErr := report.WriteHTML(page, tables)
+	defer func() { err = errors.Join(err, graphErr) }()
 	if m.Format == "json" {
 		return errors.Join(pageErr, report.Export(m.stdout, "json", tables))
 	}
@@ -175,13 +176,20 @@ func (m measurement) saveAndPrint(r *result.Result) error {
 	if err := errors.Join(pageErr, printErr); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(m.stdout, "\nreport: %s\n%s%s", page, m.profileHints(r), m.explainHint(r))
+	_, err = fmt.Fprintf(m.stdout, "\nreport: %s\n%s%s", page, m.profileHints(r, flameGraphs), m.explainHint(r))
 	return err
 }
 
-// profileHints returns a line for each recorded profile, with the command that opens it.
-func (m measurement) profileHints(r *result.Result) (lines string) {
-	for _, kind := range m.profiles {
+// profileHints returns a line for each flame graph of a difference. For a single configuration, the
+// lines have the commands that open its profiles.
+func (m measurement) profileHints(r *result.Result, flameGraphs []string) (lines string) {
+	for _, path := range flameGraphs {
+		lines += "Flame graph: " + path + "\n"
+	}
+	if len(r.Study.Configs) > 1 {
+		return lines
+	}
+	for _, kind := range m.profiling.Kinds {
 		command := []string{"report", "profile", "--kind", string(kind), r.Dirs[0], "-http", ":0"}
 		lines += "Flame graph: " + report.Quote(command) + "\n"
 	}

@@ -3,12 +3,9 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
-	"time"
 
 	"github.com/alecthomas/kong"
 
-	"commitlab/bench/explain/profile"
 	"commitlab/bench/result"
 	"commitlab/bench/study"
 	"commitlab/bench/workload"
@@ -17,12 +14,9 @@ import (
 // runCommand performs a study with one configuration and one block.
 type runCommand struct {
 	planFlags
-	Profile string `placeholder:"KINDS" help:"Repeat the run, and record these profiles of the store: cpu, wall or cpu,wall. Without --duration, the repetition lasts at least 30s."`
+	profileFlag
 	outputFlags
 }
-
-// minProfileTime gives a CPU profile 500 samples if the store uses a sixth of a CPU.
-const minProfileTime = 30 * time.Second
 
 // Run performs the run and prints its result.
 func (c *runCommand) Run(ctx context.Context, con console, parsed *kong.Context) error {
@@ -40,10 +34,7 @@ func (c *runCommand) Run(ctx context.Context, con console, parsed *kong.Context)
 	if err != nil {
 		return err
 	}
-	profiles, profileErr := profile.ParseKinds(c.Profile)
-	if profileErr != nil {
-		profileErr = fmt.Errorf("--profile: %w", profileErr)
-	}
+	profiling, profileErr := c.profiling(c.planFlags)
 	planErr := c.overrideSpec(&spec)
 	if err := errors.Join(planErr, profileErr); err != nil { // report all invalid flags at once
 		return usageError(err)
@@ -51,11 +42,8 @@ func (c *runCommand) Run(ctx context.Context, con console, parsed *kong.Context)
 	if len(spec.Configs) > 1 { // --set KEY=a,b creates a configuration for each value
 		return usageError(errors.New(`--set: run takes one value; use loadgen study to compare several, or \, for a comma`))
 	}
-	m := measurement{console: con, outputFlags: c.outputFlags, args: parsed.Args, profiles: profiles}
+	m := measurement{console: con, outputFlags: c.outputFlags, args: parsed.Args, profiling: profiling}
 	return m.runAndReport(ctx, func(o study.Options) (*result.Result, error) {
-		if c.Duration == nil {
-			o.MinProfileTime = minProfileTime
-		}
 		return study.Run(ctx, spec, o)
 	})
 }

@@ -23,6 +23,7 @@ type studyCommand struct {
 	Blocks *int   `placeholder:"N" help:"How often each configuration runs. A verdict needs at least 6. Default: 9 for one rate, and 6 for several."`
 	Shard  string `placeholder:"I/N" help:"Run only part I of N: every Nth block, starting with block I. All parts need the same --out, and the report command combines them. With auto/N, I is the task of a Slurm job array."`
 	Resume bool   `help:"Continue the latest result in --out that has the same plan and machine, if there is one."`
+	profileFlag
 	commandline.GateFlags
 	outputFlags
 }
@@ -42,10 +43,12 @@ func (c *studyCommand) Run(ctx context.Context, con console, parsed *kong.Contex
 			blocksErr = fmt.Errorf("--blocks: %w", err)
 		}
 	}
-	if err := errors.Join(c.overrideSpec(&spec), blocksErr, shardErr); err != nil {
+	profiling, profileErr := c.profiling(c.planFlags)
+	if err := errors.Join(c.overrideSpec(&spec), blocksErr, shardErr, profileErr); err != nil {
 		return usageError(err)
 	}
 	m := measurement{console: con, outputFlags: c.outputFlags, args: parsed.Args, failIfWorse: c.FailIfWorse}
+	m.profiling = profiling
 	m.resumeCommand = loadgenCommand(parsed.Args...)
 	if !c.Resume {
 		m.resumeCommand = append(m.resumeCommand, "--resume")

@@ -140,7 +140,7 @@ func TestRun_PrintsItsStepsAsJSON(t *testing.T) {
 	out, dir := filepath.Join(root, "résultats [1] 結果"), filepath.Join(root, "disk * ü")
 	must(t, os.Mkdir(dir, 0o777), os.Symlink(dir, dir+" link"))
 	stdout, stderr, code := call(t, time.Hour, slices.Concat([]string{"run", "--workload", tinyFile, "--rate", "500,1k",
-		"--format", "json", "--profile", "cpu,wall", "--out", out, "--dir", dir + " link"}, smallEngine)...)
+		"--duration", "200ms", "--format", "json", "--profile", "cpu,wall", "--out", out, "--dir", dir + " link"}, smallEngine)...)
 	var got struct {
 		HighestRate *float64 `json:"highest_rate"`
 		Steps       []struct {

@@ -126,8 +126,53 @@ func TestProfile_OpensAFileOrAnExplanationUnscaled(t *testing.T) {
 func TestProfile_DoesNotSubtractDifferentScales(t *testing.T) {
 	dir := profiled(t, "copy", time.Second)
 	file := profile.CPU.Path(filepath.Join(dir, result.ProfilesDir, "tuned"))
-	err := run([]string{"profile", dir, file}, io.Discard, io.Discard)
+	err := run([]string{"profile", "-top", dir, file}, io.Discard, io.Discard)
 	if exitCode(err) != 2 {
 		t.Errorf("got %v, want a usage error", err)
+	}
+}
+
+func TestProfile_NamesTheChangedFunctionInAShortAnswer(t *testing.T) {
+	a := profiled(t, "commitlab/engine.(*Store).Query", 30*time.Second)
+	b := profiled(t, "commitlab/engine.(*Store).Put", 30*time.Second)
+	got := process(t, "profile", a, b)
+	for _, want := range []string{`appends take 100 µs more in B\n +\+100 µs +CPU +engine.\(\*Store\).Put`, "fewer than 5"} {
+		if !regexp.MustCompile(want).MatchString(got) {
+			t.Errorf("%s is missing in:\n%s", want, got)
+		}
+	}
+}
+
+func TestProfile_RefusesDifferentLoadsUnlessForced(t *testing.T) {
+	a, b := profiled(t, "copy", time.Second), profiled(t, "copy", time.Second)
+	inResult := filepath.Join(result.ProfilesDir, "tuned")
+	faster := result.Step{Load: result.Load{Offered: 20_000}, Usage: result.Usage{Messages: 20_000}}
+	record := &result.Run{Config: "tuned", Status: result.OK, Steps: []result.Step{faster}}
+	if err := result.SaveProfiled(filepath.Join(b, inResult), record); err != nil {
+		t.Fatal(err)
+	}
+	fileA, fileB := profile.CPU.Path(filepath.Join(a, inResult)), profile.CPU.Path(filepath.Join(b, inResult))
+	for _, args := range [][]string{{a, b}, {a, b, "-top"}, {fileA, fileB}} {
+		args = append([]string{"profile"}, args...)
+		if err := run(args, io.Discard, io.Discard); exitCode(err) != 2 || !strings.Contains(err.Error(), "20,000 appends/s") {
+			t.Errorf("%q: got %v, want a usage error with the loads", args, err)
+		}
+		process(t, append(args, "--force")...)
+	}
+}
+
+func TestProfile_ShowsADifferenceOfFilesInFewLinesAndReadableUnits(t *testing.T) {
+	got := process(t, "profile", "../../profiles/plain.wall.pprof", "../../profiles/tuned.wall.pprof")
+	if strings.Count(got, "\n") > 50 || regexp.MustCompile(`\d{5}ns`).MatchString(got) {
+		t.Errorf("got:\n%s", got)
+	}
+}
+
+func TestProfile_SavesAFlameGraphThatNeedsNoServer(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "graph.html")
+	process(t, "profile", explained(t, "plain"), "--html", path)
+	page, err := os.ReadFile(path)
+	if err != nil || !bytes.Contains(page, []byte("plain.wait")) || regexp.MustCompile(`<(script|link)[^>]* (src|href)=`).Match(page) {
+		t.Errorf("the page has no function, or loads another file; error %v", err)
 	}
 }

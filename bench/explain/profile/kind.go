@@ -3,7 +3,6 @@ package profile
 import (
 	"fmt"
 	"io"
-	"runtime/pprof"
 	"slices"
 	"strings"
 
@@ -46,11 +45,7 @@ func (k Kind) start(w io.Writer) (stop func() error, err error) {
 		stop := fgprof.Start(w, fgprof.FormatPprof) // samples all goroutines 99 times per second
 		return func() error { return stopWall(stop, w) }, nil
 	}
-	stop = func() error {
-		pprof.StopCPUProfile()
-		return nil
-	}
-	return stop, pprof.StartCPUProfile(w)
+	return startCPU(w)
 }
 
 // stopWall stops the wall-clock profiler. fgprof v0.9.5 panics with a division by zero if it has

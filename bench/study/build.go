@@ -1,0 +1,46 @@
+package study
+
+import (
+	"bytes"
+	"debug/buildinfo"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+)
+
+// serveCommand is the command of loadgen that runs its store.
+const serveCommand = "serve"
+
+// withServe completes a command that is only a build of loadgen, so that it runs that build's store.
+func withServe(command []string) []string {
+	if len(command) == 1 && servesEngine(command) {
+		return []string{command[0], serveCommand}
+	}
+	return command
+}
+
+// servesEngine reports whether a command stands for the engine in a build of loadgen.
+func servesEngine(command []string) bool {
+	args := command[1:]
+	if len(args) > 0 && !slices.Equal(args, []string{serveCommand}) {
+		return false
+	}
+	path, err := exec.LookPath(command[0])
+	if err != nil {
+		return false
+	}
+	info, err := buildinfo.ReadFile(path) // fails unless the program is written in Go
+	return err == nil && strings.Contains(info.Path, "commitlab/cmd/loadgen")
+}
+
+// buildCanEvict reports whether a command is a build of loadgen whose store can limit its memory by
+// eviction. Builds before version 0.4 would silently ignore that field of target.Setup.
+func buildCanEvict(command []string) bool {
+	if !servesEngine(command) {
+		return false
+	}
+	path, _ := exec.LookPath(command[0]) // servesEngine has found it
+	program, err := os.ReadFile(path)
+	return err == nil && bytes.Contains(program, []byte(`json:"evict`))
+}
