@@ -26,6 +26,7 @@ var fileFaults = map[string]func(content []byte) []byte{
 var optionalFiles = files{
 	"lock":                        []byte("lock"),
 	"config/queueEnds.json":       []byte(`[]`),
+	"config/clockMark.json":       []byte(`"2001-01-01T00:00:00Z"`),
 	"config/skippedRanges.json":   []byte(`{"ranges": []}`),
 	"config/deletedTopics.json":   []byte(`{"topics": {}}`),
 	"config/delayOffset.json":     []byte(`{"offsetTable": {}}`),

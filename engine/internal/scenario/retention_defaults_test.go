@@ -142,3 +142,19 @@ func TestRetention_IgnoresAClockMarkThatIsWrong(t *testing.T) {
 		})
 	}
 }
+
+// A machine may boot with the same wrong time twice. The first time must then not confirm the second.
+func TestRetention_ForgetsATimeThatWasCorrected(t *testing.T) {
+	skipIfShort(t)
+	t.Parallel()
+	o := small(Options{CleanInterval: never})
+	s := openStore(t, aged(t, o), o)
+	stopService(s, "clean")
+	if layoutOf(s).LoadClockMark().IsZero() {
+		t.Fatal("Open has not saved the time that it distrusts")
+	}
+	pass(t, s, time.Now().Add(-95*hour))
+	if mark := layoutOf(s).LoadClockMark(); !mark.IsZero() {
+		t.Errorf("the time %v is still saved after the clock was set back", mark)
+	}
+}
