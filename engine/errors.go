@@ -7,6 +7,7 @@ import (
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/dispatch"
+	"commitlab/engine/internal/recovery"
 	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/schedule"
 	"commitlab/engine/internal/segment"
@@ -88,6 +89,11 @@ var ErrDispatchStopped = dispatch.ErrStopped
 //	Path      string // the lock file, or a directory that another open store uses
 //	HolderPID int    // the process that holds the lock, or 0 if it is unknown
 type LockedError = fsutil.LockedError
+
+// ErrLostOrDeleted is returned by [Open] if RocketMQ was the last to use the directory, and the files
+// do not show whether some queues are lost or were deleted. The error lists these queues. Set
+// Options.OnMissingQueue to decide.
+var ErrLostOrDeleted = recovery.ErrLostOrDeleted
 
 // An UnsupportedError is returned by [Open], as a pointer, if the directory uses a RocketMQ feature
 // that this package does not support, such as batch queues, RocksDB, compaction, pending timer

@@ -46,6 +46,7 @@ import (
 //	*LockedError           this or another process already has the directory open
 //	*UnsupportedError      the directory uses a RocketMQ feature that this package does not support
 //	*CorruptionError       the commit log is corrupt or incomplete
+//	ErrLostOrDeleted       the files do not show whether RocketMQ has deleted a topic
 //	ErrOption              an option is invalid, or does not suit the existing files or the volume
 //	ErrInvalidArgument     dir is ""
 //	errors.ErrUnsupported  the build is 32-bit, or the system has no open file description locks
@@ -226,6 +227,7 @@ func (s *Store) makeRoom(opener *recovery.Opener, diskFull bool) error {
 // buildServices creates the parts that need a recovered store, and saves the first checkpoint.
 func (s *Store) buildServices(opener *recovery.Opener, recovered recovery.Result) error {
 	s.dispatch = recovered.Dispatch
+	s.unmarked = recovered.Unmarked
 	s.writer = s.newWriter()
 	s.delivery = schedule.New(s.scheduleConfig(), opener.DelayOffsets, opener.Delivered())
 	s.warnDelayed()

@@ -243,6 +243,10 @@ type Options struct {
 	// OnCorruption selects what Open does if a part of the commit log that had been flushed is
 	// corrupt or missing. Default: CorruptionReject.
 	OnCorruption CorruptionPolicy
+	// OnMissingQueue selects what Open does if RocketMQ was the last to use the directory, and the
+	// files do not show whether a queue is lost or was deleted with its topic.
+	// Default: MissingQueueReject.
+	OnMissingQueue MissingQueuePolicy
 	// RecoverFrom selects the commit log file at which Open starts to verify the log and to check
 	// the consume queues and the index against it. Default: RecoverDurable.
 	RecoverFrom RecoveryStart
@@ -388,6 +392,18 @@ const (
 	CorruptionSkip CorruptionPolicy = "skip"
 	// CorruptionTruncate ends the log at the corruption, as RocketMQ does. Later messages are lost.
 	CorruptionTruncate CorruptionPolicy = "truncate"
+)
+
+// MissingQueuePolicy selects what Open does with a queue that RocketMQ may have deleted.
+type MissingQueuePolicy string
+
+const (
+	// MissingQueueReject makes Open fail with [ErrLostOrDeleted] and leaves the directory unchanged.
+	MissingQueueReject MissingQueuePolicy = "reject"
+	// MissingQueueRebuild treats the queue as lost, and rebuilds it from the commit log.
+	MissingQueueRebuild MissingQueuePolicy = "rebuild"
+	// MissingQueueDelete treats the queue as deleted. Its messages stay deleted in later calls of Open.
+	MissingQueueDelete MissingQueuePolicy = "delete"
 )
 
 // RecoveryStart selects the commit log file at which recovery starts.

@@ -46,6 +46,7 @@ func (o Options) resolve(volume retention.Disk) (Options, error) {
 	o.resolveQueues(r)
 	o.resolveIndex(r)
 	oneOfOrFirst(r, "onCorruption", &o.OnCorruption, CorruptionReject, CorruptionSkip, CorruptionTruncate)
+	oneOfOrFirst(r, "onMissingQueue", &o.OnMissingQueue, MissingQueueReject, MissingQueueRebuild, MissingQueueDelete)
 	oneOfOrFirst(r, "recoverFrom", &o.RecoverFrom, RecoverDurable, RecoverFirst)
 	o.recoveryWorkers = cmp.Or(o.recoveryWorkers, runtime.GOMAXPROCS(0))
 	o.Logger = cmp.Or(o.Logger, logging.Default())
@@ -202,7 +203,8 @@ func (o Options) checkSupported(dir storedir.Layout) error {
 		// Log files are missing from dir. They are either in another directory, which is
 		// unsupported, or lost, which the user may accept.
 		if !acceptsLoss {
-			return fmt.Errorf("%w (if the files are lost, set option onCorruption to skip or truncate)", u)
+			return fmt.Errorf("%w (if the files are in another directory, move or link them into %s; "+
+				"if they have expired or are lost, set option onCorruption to skip or truncate)", u, dir.CommitLogDir())
 		}
 	}
 	return nil

@@ -53,6 +53,7 @@ func TestResolve_FillsInTheDocumentedDefaults(t *testing.T) {
 		DeleteFileInterval:                100 * time.Millisecond,
 		Destroy:                           DestroyBackground,
 		OnCorruption:                      CorruptionReject,
+		OnMissingQueue:                    MissingQueueReject,
 		RecoverFrom:                       RecoverDurable,
 		recoveryWorkers:                   runtime.GOMAXPROCS(0),
 		MemoryBytes:                       got.MemoryBytes,

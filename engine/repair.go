@@ -108,6 +108,10 @@ func rebuildStore(lock *storedir.Locked, opt Options, check func(*recovery.Opene
 	if err := errors.Join(old.beginRebuild(check), old.abandon()); err != nil {
 		return nil, err
 	}
+	// On a full disk, removing the queues may make room for the marker. Recovery tries again.
+	if err := lock.Dir().MarkInUse(); err != nil && !fsutil.IsDiskFull(err) {
+		return nil, err
+	}
 	if err := lock.Dir().RemoveQueuesAndIndex(opt.disk.SyncDir); err != nil {
 		return nil, err
 	}
@@ -145,6 +149,9 @@ func (s *Store) beginRebuild(check func(*recovery.Opener) error) error {
 		return err
 	}
 	if err := s.lock.Claim(); err != nil {
+		return err
+	}
+	if err := opener.SaveDeletions(); err != nil {
 		return err
 	}
 	err = s.dir.SetRebuildMarker(storedir.RebuildSizes{

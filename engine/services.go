@@ -125,8 +125,9 @@ func (s *Store) jobs() []job {
 			afterStop:  s.delivery.Finish,
 		},
 		{ // measures disk usage and dispatch lag
-			service:  watch{s.diskWatch, dispatch.NewLagWatch(s.dispatch, s.opt.Logger)},
-			interval: min(s.opt.CleanInterval, dispatch.LagWarning),
+			service:    watch{s.diskWatch, dispatch.NewLagWatch(s.dispatch, s.opt.Logger)},
+			interval:   min(s.opt.CleanInterval, dispatch.LagWarning),
+			beforeStep: s.retryInUseMarker,
 		},
 		{ // deletes old files
 			service:   s.cleaner,

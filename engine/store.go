@@ -57,6 +57,8 @@ type Store struct {
 
 	// indexIncomplete is set if the index is missing keys at Close. The next Open adds them.
 	indexIncomplete bool
+	// unmarked is set while the in-use marker is missing. After Open, only the watch loop uses it.
+	unmarked bool
 
 	closing   chan struct{} // closed when Close begins
 	closeOnce sync.Once
@@ -120,7 +122,8 @@ func (s *Store) shutDown() error {
 	stopErr := s.services.stop()
 	err := errors.Join(stopErr, s.closeFiles())
 	s.advanceModTimes()
-	if clean := err == nil && !s.indexIncomplete; clean {
+	if clean := err == nil && !s.indexIncomplete && s.readyForRocketMQ(); clean {
+		s.dir.SignLockFile(s.log.MinOffset())
 		// Without the abort marker, the next Open knows that there was no crash.
 		err = s.dir.AbortMarker().Clear()
 		s.dir.MakeSpares() // lets the next Open write its small files even on a full disk

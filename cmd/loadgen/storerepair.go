@@ -30,6 +30,8 @@ func withUsageHint(err error) error {
 			err))
 	case errors.Is(err, engine.ErrDelayLevels):
 		return usageError(fmt.Errorf("%w; pass the broker's messageDelayLevel as --delay-levels", err))
+	case errors.Is(err, engine.ErrLostOrDeleted):
+		return usageError(fmt.Errorf("%w; pass the option as --on-missing-queue", err))
 	case errors.Is(err, audit.ErrNoStore), errors.Is(err, audit.ErrOptions):
 		return usageError(err)
 	}
@@ -39,19 +41,21 @@ func withUsageHint(err error) error {
 // storeRepairCommand rebuilds the consume queues and the index from the commit log.
 type storeRepairCommand struct {
 	storeFiles
-	DelayLevels string `help:"Delay levels of the store, such as '1s 5s 10s'. Needed if delayed messages are waiting, because their delivery times are computed again."`
-	IndexTags   bool   `help:"Also index message tags, as RocketMQ 5.4 and later do."`
+	DelayLevels    string                    `help:"Delay levels of the store, such as '1s 5s 10s'. Needed if delayed messages are waiting, because their delivery times are computed again."`
+	IndexTags      bool                      `help:"Also index message tags, as RocketMQ 5.4 and later do."`
+	OnMissingQueue engine.MissingQueuePolicy `default:"reject" enum:"reject,rebuild,delete" help:"What to do with a queue that is either lost or was deleted by RocketMQ: reject, rebuild or delete."`
 }
 
 // Run rebuilds the consume queues and the index, and prints the number of records in the commit
 // log.
 func (c *storeRepairCommand) Run(ctx context.Context, con console) error {
 	records, err := engine.Repair(ctx, c.Dir, engine.Options{
-		DelayLevels: c.DelayLevels,
-		IndexSlots:  c.IndexSlots,
-		IndexItems:  c.IndexItems,
-		IndexTags:   c.IndexTags,
-		Logger:      slog.New(slog.NewTextHandler(con.stderr, &slog.HandlerOptions{Level: slog.LevelWarn})),
+		DelayLevels:    c.DelayLevels,
+		IndexSlots:     c.IndexSlots,
+		IndexItems:     c.IndexItems,
+		IndexTags:      c.IndexTags,
+		OnMissingQueue: c.OnMissingQueue,
+		Logger:         slog.New(slog.NewTextHandler(con.stderr, &slog.HandlerOptions{Level: slog.LevelWarn})),
 	})
 	if err != nil {
 		return withUsageHint(err)

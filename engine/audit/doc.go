@@ -27,7 +27,7 @@
 // A [Fault] is an inconsistency that never occurs in a store that was shut down cleanly. Each fault
 // has a file, a position and a [Severity], and the report's severity is the highest of them.
 // Conditions that are unusual but valid are reported as notes. These include topics that RocketMQ
-// has deleted and created again. A missing queue is a fault even if RocketMQ deleted it on purpose.
+// has deleted. If it is unclear whether a queue is lost or deleted, that is a fatal fault.
 //
 // Corruption is reported once, where it occurs. A record with a corrupt body but intact lengths is
 // still matched with its queue entry and index items. A RocketMQ feature that makes engine.Open

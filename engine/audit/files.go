@@ -42,6 +42,9 @@ func listChain(r *Report, part Part, root, dir string) (chain, error) {
 	}
 	var files chain
 	for _, e := range entries {
+		if e.Name() == segment.InUseName {
+			continue
+		}
 		name := filepath.Join(dir, e.Name())
 		base, ok := segment.ParseFileName(e.Name())
 		if !ok || !e.Type().IsRegular() {

@@ -128,7 +128,7 @@ func (l *logWalk) lostRecordAtEnd(end recovery.End, queues *queueTable) bool {
 	return hasQueueEntry && wasFlushed
 }
 
-// findDeletions finds the queues whose offsets restart at 0, in the same way as engine.Open; see
+// findDeletions finds the queues that RocketMQ has deleted, in the same way as engine.Open; see
 // [recovery.FindDeletions]. It returns the deletions that are missing from r.State, and the updated
 // list of all deleted topics.
 func (r *Report) findDeletions(end recovery.End, queues *queueTable) ([]recovery.Deletion, storedir.DeletedTopics) {
@@ -136,5 +136,11 @@ func (r *Report) findDeletions(end recovery.End, queues *queueTable) ([]recovery
 	for _, q := range queues.all {
 		entryRanges[commitlog.QueueKey{Topic: q.topic, ID: q.id}] = q.logRange
 	}
-	return recovery.FindDeletions(end.QueueSpans, entryRanges, r.State.DeletedTopics)
+	restarted, all := recovery.FindDeletions(end.QueueSpans, entryRanges, r.State.DeletedTopics)
+	missing := recovery.MissingQueues{Handover: storedir.Layout(r.Dir).ReadHandover(), End: end, Entries: entryRanges, Deleted: all}
+	removed, err := missing.Resolve(recovery.RejectMissing)
+	if err != nil {
+		r.addFault(Fatal, ConsumeQueue, "consumequeue", 0, "%v", err)
+	}
+	return append(restarted, removed...), all
 }

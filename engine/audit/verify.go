@@ -113,7 +113,7 @@ func Verify(ctx context.Context, path string, o Options) (*Report, error) {
 	if report.State.uses(storedir.DLedger) {
 		return report, nil // without the log, every queue entry and index item would seem wrong
 	}
-	// The first pass may discover that RocketMQ has recreated topics. It has then reported false
+	// The first pass may discover that RocketMQ has deleted topics. It has then reported false
 	// faults for their records, so a second pass must start again from this copy of the report.
 	secondPass := report.clone()
 	newDeletions, deletedTopics, err := report.audit(ctx, layout)
@@ -130,7 +130,7 @@ func Verify(ctx context.Context, path string, o Options) (*Report, error) {
 	}
 	for _, d := range newDeletions {
 		secondPass.addNote(
-			"the records of queue %s/%d before log offset %d belong to a topic that RocketMQ deleted and created again",
+			"the records of queue %s/%d before log offset %d belong to a topic that RocketMQ has deleted",
 			d.Topic, d.ID, d.Before)
 	}
 	secondPass.Dir = path
@@ -140,7 +140,7 @@ func Verify(ctx context.Context, path string, o Options) (*Report, error) {
 // audit checks the log, the queues and the index, and adds the results to r. The caller must have
 // set r.State.
 //
-// audit also finds the queues whose offsets restart at 0. newDeletions lists the deletions that are
+// audit also finds the queues that RocketMQ has deleted. newDeletions lists the deletions that are
 // missing from r.State, and deletedTopics includes both those and the known ones.
 func (r *Report) audit(
 	ctx context.Context, indexLayout index.Layout,

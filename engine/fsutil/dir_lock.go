@@ -1,6 +1,7 @@
 package fsutil
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +14,9 @@ import (
 
 // lockContent is the text of a store's lock file. It has no effect on locking.
 const lockContent = "lock"
+
+// LockSignature marks a lock file whose text [DirLock.Claim] leaves unchanged.
+const LockSignature = "closed by commitlab"
 
 // LockedError reports that a store's lock is already held, by this process or another.
 type LockedError struct {
@@ -217,14 +221,14 @@ func checkUnlocked(f *os.File) error {
 	return &LockedError{Path: f.Name(), HolderPID: max(int(lock.Pid), 0)}
 }
 
-// writeLockContent replaces the contents of f with lockContent, if they differ.
+// writeLockContent replaces the contents of f with lockContent, unless they have the LockSignature.
 func writeLockContent(f *os.File) error {
-	const readBytes = int64(len(lockContent)) + 1 // the extra byte reveals a longer file
+	const readBytes = 64
 	content, err := io.ReadAll(io.NewSectionReader(f, 0, readBytes))
 	if err != nil {
 		return err
 	}
-	if string(content) == lockContent {
+	if string(content) == lockContent || bytes.Contains(content, []byte(LockSignature)) {
 		return nil
 	}
 	if err := f.Truncate(0); err != nil {

@@ -44,8 +44,9 @@ var optionDocs = map[string]string{
 	"cleanInterval":      "Time between retention passes and between checks of disk usage.",
 	"destroyForceAfter":  "How long readers may hold a deleted file before its contents are replaced with zeros. 0s means no limit.",
 
-	"onCorruption": "What recovery does if a flushed part of the commit log is corrupt or missing.",
-	"recoverFrom":  "Rule that selects where in the commit log recovery starts.",
+	"onCorruption":   "What recovery does if a flushed part of the commit log is corrupt or missing.",
+	"onMissingQueue": "What recovery does with a queue that is either lost or was deleted by RocketMQ.",
+	"recoverFrom":    "Rule that selects where in the commit log recovery starts.",
 }
 
 const generatorDeletes = "the generator deletes files, to keep the log at the workload's size"

@@ -147,6 +147,10 @@ func ReadTopics(root string) ([]os.DirEntry, error) {
 	}), err
 }
 
+// DispatchedDirName is a queue id that RocketMQ loads and this store ignores. A closed store may
+// have such a queue, to tell RocketMQ how much of the log is dispatched.
+const DispatchedDirName = "-1"
+
 // listTopic returns the names of the queues in one topic directory, and warns about anything else
 // that it finds. If reading the directory fails partway, it returns the names so far and the error.
 func listTopic(root string, topic os.DirEntry, logger *slog.Logger) (queues []NamedQueue, err error) {
@@ -157,6 +161,9 @@ func listTopic(root string, topic os.DirEntry, logger *slog.Logger) (queues []Na
 	}
 	entries, readErr := fsutil.ReadDir(dir)
 	for _, e := range entries {
+		if e.Name() == DispatchedDirName {
+			continue
+		}
 		id, ok := ParseID(e.Name())
 		if !ok || !e.IsDir() {
 			logger.Warn("ignoring a file or directory whose name is not a consume queue id",

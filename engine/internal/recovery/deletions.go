@@ -42,10 +42,12 @@ func FindDeletions(
 		found = append(found, Deletion{key, span.EndBeforeRestart})
 		all.DeleteQueue(key.Topic, key.ID, span.EndBeforeRestart)
 	}
-	slices.SortFunc(found, func(a, b Deletion) int {
-		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
-	})
+	slices.SortFunc(found, func(a, b Deletion) int { return compareQueues(a.QueueKey, b.QueueKey) })
 	return found, all
+}
+
+func compareQueues(a, b commitlog.QueueKey) int {
+	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
 }
 
 // isSystemTopic reports whether a topic is one of those that a broker never deletes.

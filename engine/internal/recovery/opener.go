@@ -4,6 +4,7 @@ import (
 	"errors"
 	"log/slog"
 
+	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/checkpoint"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
@@ -28,9 +29,10 @@ type Config struct {
 	Replicated      bool
 	SearchQueueEnds bool // allows consumequeue.Options.BinarySearchEnd
 
-	StartRule    string // see FindStart
-	OnCorruption string // see FindEnd
-	Workers      int    // number of log files that are verified in parallel
+	StartRule      string // see FindStart
+	OnCorruption   string // see FindEnd
+	OnMissingQueue string // see MissingQueues.Resolve
+	Workers        int    // number of log files that are verified in parallel
 
 	// BeforeMapping is called before the first file is mapped.
 	BeforeMapping func(queues *consumequeue.Table)
@@ -67,6 +69,7 @@ type Result struct {
 	Dispatch       *dispatch.Dispatcher
 	QueuesDurable  int64               // log offset below which all queue entries are on disk
 	UnrestoredEnds []storedir.QueueEnd // saved ends that could not be written to their queues
+	Unmarked       bool                // there was no room for the in-use marker
 
 	// See engine.Recovery for the other fields.
 	Clean             bool
@@ -144,14 +147,22 @@ func (o *Opener) Inspect() error {
 	return o.findDeletions()
 }
 
-// Recover creates the abort marker, truncates all files to the end of the log, and completes the
-// queues and the index.
+// Recover creates the in-use and abort markers, truncates all files to the end of the log, and
+// completes the queues and the index.
 func (o *Opener) Recover() (Result, error) {
-	if err := o.saveInferredDeletions(); err != nil {
+	if err := o.SaveDeletions(); err != nil && !fsutil.IsDiskFull(err) { // the cleaner tries again
 		return Result{}, err
 	}
 	// From here on, a crash can leave the queues and the index incomplete.
+	if err := o.cfg.Dir.MarkInUse(); fsutil.IsDiskFull(err) {
+		o.result.Unmarked = true // the spare files cannot help a log on another volume
+	} else if err != nil {
+		return Result{}, err
+	}
 	if err := o.cfg.Dir.AbortMarker().Set(); err != nil {
+		return Result{}, err
+	}
+	if err := o.cfg.Dir.RemoveDispatched(); err != nil {
 		return Result{}, err
 	}
 	if err := o.truncate(); err != nil {

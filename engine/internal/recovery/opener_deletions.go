@@ -3,12 +3,11 @@ package recovery
 import (
 	"slices"
 
-	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/storedir"
 )
 
-// findDeletions finds the queues that RocketMQ has deleted and created again. It sets
+// findDeletions finds the queues that RocketMQ has deleted, or deleted and created again. It sets
 // o.deleted, and logs a warning for each new deletion. It changes no file.
 func (o *Opener) findDeletions() error {
 	recorded, err := o.cfg.Dir.LoadDeletedTopics()
@@ -25,7 +24,16 @@ func (o *Opener) findDeletions() error {
 		o.cfg.Logger.Warn("the offsets of a consume queue restart at 0; its older messages count as deleted with their topic",
 			"topic", d.Topic, "queue", d.ID, "beforeOffset", d.Before, "recordedIn", o.cfg.Dir.DeletedTopicsPath())
 	}
-	o.deleted, o.deletedUnsaved = allDeletions, len(newDeletions) > 0
+	missing := MissingQueues{Handover: o.cfg.Dir.ReadHandover(), End: o.End, Entries: entryRanges, Deleted: allDeletions}
+	removed, err := missing.Resolve(o.cfg.OnMissingQueue)
+	if err != nil {
+		return err
+	}
+	for _, d := range removed {
+		o.cfg.Logger.Warn("RocketMQ has deleted a consume queue with its topic, so its messages stay deleted",
+			"topic", d.Topic, "queue", d.ID, "beforeOffset", d.Before, "recordedIn", o.cfg.Dir.DeletedTopicsPath())
+	}
+	o.deleted, o.deletedUnsaved = allDeletions, len(newDeletions)+len(removed) > 0
 	o.discardDeleted(allDeletions)
 	o.warnOfMissingQueues(allDeletions)
 	return nil
@@ -48,7 +56,7 @@ func (o *Opener) warnOfMissingQueues(deleted storedir.DeletedTopics) {
 	}
 	for topic, ids := range missing {
 		slices.Sort(ids)
-		o.cfg.Logger.Warn("consume queues are missing and are rebuilt from the commit log; if RocketMQ deleted them, their messages reappear",
+		o.cfg.Logger.Warn("consume queues are missing and are rebuilt from the commit log",
 			"topic", topic, "queues", ids)
 	}
 }
@@ -69,16 +77,13 @@ func (o *Opener) discardDeleted(deleted storedir.DeletedTopics) {
 	}
 }
 
-// saveInferredDeletions saves the deletions that Inspect has found, because a later Open may not
-// read that part of the log. If the disk is full, the list is saved later by the cleaner.
-func (o *Opener) saveInferredDeletions() error {
+// SaveDeletions saves the deletions that Inspect has found, because their evidence does not last.
+// It must be called before the queues are changed, and before the in-use marker is created.
+func (o *Opener) SaveDeletions() error {
 	if !o.deletedUnsaved {
 		return nil
 	}
 	err := o.cfg.Dir.SaveDeletedTopics(o.deleted)
-	if fsutil.IsDiskFull(err) {
-		return nil
-	}
-	o.deletedUnsaved = false
+	o.deletedUnsaved = err != nil
 	return err
 }

@@ -262,7 +262,9 @@ func names(t testing.TB, dir string) []string {
 	}
 	var list []string
 	for _, e := range entries {
-		list = append(list, e.Name())
+		if e.Name() != segment.InUseName {
+			list = append(list, e.Name())
+		}
 	}
 	return list
 }

@@ -3,12 +3,12 @@ package scenario
 import (
 	"bytes"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -19,15 +19,32 @@ import (
 )
 
 // These are the queue bounds after opening an archive with deleted topics; see
-// bench/internal/rocketmq/pack.sh.
+// bench/internal/rocketmq/pack.sh. The second list has the topic "deleted" too.
 const (
-	otherQueues = "fewer/0:[0,2) fewer/1:[0,3) fewer/2:[0,3) kept/0:[0,4) recreated/0:[0,3) twice/0:[0,1) twice/1:[0,3)"
-	allQueues   = "deleted/0:[0,5) deleted/1:[0,5) " + otherQueues
+	liveQueues    = "fewer/0:[0,2) kept/0:[0,4) recreated/0:[0,3) twice/0:[0,1)"
+	rebuiltQueues = "deleted/0:[0,5) deleted/1:[0,5) " + liveQueues
 )
 
-// rebuiltQueueLines matches the lines of a dump about the queues that are missing in these archives.
-var rebuiltQueueLines = regexp.MustCompile(
-	`(?m)^\{"kind":"\w+","topic":("deleted","queueId":|"(fewer|twice)","queueId":[12]).*\n`)
+// unpackDeleted unpacks an archive with deleted topics, and adds the list of topics that a broker
+// would have.
+func unpackDeleted(t *testing.T, name string) *peerPack {
+	t.Helper()
+	p := unpackPeer(t, name)
+	listTopics(t, p.dir, "fewer", "kept", "recreated", "twice")
+	return p
+}
+
+// listTopics writes a broker's list of topics.
+func listTopics(t *testing.T, dir string, topics ...string) {
+	t.Helper()
+	table := make(map[string]any)
+	for _, topic := range topics {
+		table[topic] = map[string]any{"topicName": topic, "perm": 6}
+	}
+	content, err := json.Marshal(map[string]any{"topicConfigTable": table})
+	noErrors(t, err)
+	create(t, dir, "config/topics.json", string(content))
+}
 
 func queueBounds(s *Store) string {
 	var all []string
@@ -74,7 +91,7 @@ func (p *peerPack) remove(t *testing.T, name string) {
 func eachDeletedPack(t *testing.T, kinds []string, test func(t *testing.T, p *peerPack)) {
 	for _, version := range []string{"v4.9.8", "v5.5.1"} {
 		for _, kind := range kinds {
-			t.Run(version+"-"+kind, func(t *testing.T) { test(t, unpackPeer(t, version+"-"+kind)) })
+			t.Run(version+"-"+kind, func(t *testing.T) { test(t, unpackDeleted(t, version+"-"+kind)) })
 		}
 	}
 }
@@ -83,50 +100,55 @@ var shutDown = []string{"deleted", "deleted-expired"}
 
 // apache/rocketmq#4774, #1852: RocketMQ leaves the records of a deleted topic in the log and
 // assigns its queue offsets again.
-func TestPeerDeletedTopics_AreRebuiltFromTheirLastRestart(t *testing.T) {
+func TestPeerDeletedTopics_StayDeleted(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	eachDeletedPack(t, []string{"deleted", "deleted-expired", "deleted-killed"}, func(t *testing.T, p *peerPack) {
 		p.verify(t, audit.Recoverable)
-		p.expectQueues(t, allQueues)
+		p.expectQueues(t, liveQueues)
 		p.remove(t, "consumequeue")
-		p.expectQueues(t, allQueues)
+		p.expectQueues(t, liveQueues)
 	})
 }
 
-func TestPeerDeletedTopics_MatchRocketMQExceptInRebuiltQueues(t *testing.T) {
+func TestPeerDeletedTopics_MatchRocketMQ(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	eachDeletedPack(t, shutDown, func(t *testing.T, p *peerPack) {
 		var dump bytes.Buffer
 		noErrors(t, interop.WriteDump(p.open(t), p.release, &dump))
-		want := rebuiltQueueLines.ReplaceAll(p.answers, nil)
-		got := rebuiltQueueLines.ReplaceAll(dump.Bytes(), nil)
-		if _, err := interop.CompareDumps(bytes.NewReader(want), bytes.NewReader(got), p.release); err != nil {
+		if _, err := interop.CompareDumps(bytes.NewReader(p.answers), &dump, p.release); err != nil {
 			t.Error(err)
 		}
 	})
 }
 
-func TestPeerDeletedTopics_ReappearWithAWarningUntilDeletedAgain(t *testing.T) {
+func TestPeerDeletedTopics_AreFoundByNoKey(t *testing.T) {
 	t.Parallel()
-	p := unpackPeer(t, "v5.5.1-deleted")
-	for _, wantWarning := range []bool{true, false} {
-		var log lines
-		s, err := Open(p.dir, p.script.Header.Options(Options{Logger: log.logger(), RecoverFrom: RecoverFirst}))
-		noErrors(t, err)
-		warned := regexp.MustCompile(`level=WARN .* topic=deleted`).MatchString(log.String())
-		if warned != wantWarning {
-			t.Errorf("warned of the topic: %t, want %t\n%s", warned, wantWarning, log.String())
-		}
-		noErrors(t, s.DeleteTopic("deleted"), s.Close())
+	s := unpackDeleted(t, "v5.5.1-deleted").open(t)
+	if found := queryAll(t, s, "deleted", "key-0"); len(found) > 0 {
+		t.Errorf("found the records %v", found)
 	}
-	p.expectQueues(t, otherQueues)
+}
+
+// Without a broker's list of topics, only the queues of the recreated topics are clearly deleted.
+func TestPeerDeletedTopics_NeedADecisionWithoutAListOfTopics(t *testing.T) {
+	t.Parallel()
+	for policy, want := range map[MissingQueuePolicy]string{MissingQueueDelete: liveQueues, MissingQueueRebuild: rebuiltQueues} {
+		p := unpackPeer(t, "v5.5.1-deleted")
+		o := p.script.Header.Options(Options{Logger: discard})
+		mustBeUnclear(t, p.dir, o, `["deleted/0" "deleted/1"]`)
+		o.OnMissingQueue = policy
+		noErrors(t, openUnaudited(t, p.dir, o, "it is verified below").Close())
+		p.expectQueues(t, want)
+		p.repair(t)
+		p.expectQueues(t, want)
+	}
 }
 
 // RocketMQ 5 can store messages and stop without changing the times in the checkpoint, which then
 // still looks as this engine left it.
-func TestPeerDeletedTopics_AreRebuiltUnderAnUnchangedCheckpoint(t *testing.T) {
+func TestPeerDeletedTopics_AreNoticedUnderAnUnchangedCheckpoint(t *testing.T) {
 	t.Parallel()
 	p := unpackPeer(t, "v5.5.1-deleted")
 	file, c, err := storedir.Layout(p.dir).OpenCheckpoint()
@@ -137,7 +159,7 @@ func TestPeerDeletedTopics_AreRebuiltUnderAnUnchangedCheckpoint(t *testing.T) {
 	if err := errors.Join(file.Save(c), file.Close()); err != nil {
 		t.Fatal(err)
 	}
-	p.expectQueues(t, allQueues)
+	mustBeUnclear(t, p.dir, p.script.Header.Options(Options{Logger: discard}), "deleted/0")
 }
 
 // apache/rocketmq#4774: a repair left the live messages of a recreated topic in no queue.
@@ -147,7 +169,7 @@ func TestPeerDeletedTopics_KeepTheirNewMessagesInARepair(t *testing.T) {
 	eachDeletedPack(t, shutDown, func(t *testing.T, p *peerPack) {
 		p.repair(t)
 		p.verify(t, "")
-		p.expectQueues(t, allQueues)
+		p.expectQueues(t, liveQueues)
 	})
 }
 
@@ -160,11 +182,12 @@ func (p *peerPack) repair(t *testing.T) {
 
 // At startup, RocketMQ may dispatch only the last records of a deleted topic again. It then writes
 // filler entries in place of the earlier ones.
-func TestPeerDeletedTopics_AreCompletedIfPartlyDispatchedAgain(t *testing.T) {
+func TestPeerDeletedTopics_StayDeletedIfPartlyDispatchedAgain(t *testing.T) {
 	t.Parallel()
 	const queueFile = "consumequeue/deleted/0/00000000000000000000"
 	rebuilt := unpackPeer(t, "v5.5.1-deleted")
-	rebuilt.expectQueues(t, allQueues)
+	o := rebuilt.script.Header.Options(Options{Logger: discard, OnMissingQueue: MissingQueueRebuild})
+	noErrors(t, openUnaudited(t, rebuilt.dir, o, "only one file is needed").Close())
 	entries, err := os.ReadFile(filepath.Join(rebuilt.dir, queueFile))
 	noErrors(t, err)
 	// A filler has the log offset 0 and the largest size.
@@ -173,8 +196,11 @@ func TestPeerDeletedTopics_AreCompletedIfPartlyDispatchedAgain(t *testing.T) {
 
 	p := unpackPeer(t, "v5.5.1-deleted")
 	create(t, p.dir, queueFile, string(entries))
+	o.OnMissingQueue = MissingQueueReject
+	mustBeUnclear(t, p.dir, o, `["deleted/0" "deleted/1"]`)
+	listTopics(t, p.dir, "fewer", "kept", "recreated", "twice")
 	p.verify(t, audit.Recoverable)
-	p.expectQueues(t, allQueues)
+	p.expectQueues(t, liveQueues)
 }
 
 // Release 0.3 also recorded deletions of single queues whose offsets did not restart.
@@ -184,7 +210,7 @@ func TestPeerDeletedTopics_StayDeletedIfRecorded(t *testing.T) {
 	const before = 76192 // the end of the topic's records
 	recorded := storedir.DeletedTopics{"deleted": {QueueBefore: map[int32]int64{0: before, 1: before}}}
 	noErrors(t, storedir.Layout(p.dir).SaveDeletedTopics(recorded))
-	p.expectQueues(t, otherQueues)
+	p.expectQueues(t, liveQueues)
 }
 
 func TestPeerDeletedTopics_ContinueAfterTheirLastRecord(t *testing.T) {
@@ -202,8 +228,7 @@ func TestPeerDeletedTopics_ContinueAfterTheirLastRecord(t *testing.T) {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		const want = "deleted/0:[0,6) deleted/1:[0,5) fewer/0:[0,3) fewer/1:[0,4) fewer/2:[0,3) " +
-			"kept/0:[0,4) recreated/0:[0,4) twice/0:[0,1) twice/1:[0,3)"
+		const want = "deleted/0:[5,6) fewer/0:[0,3) fewer/1:[3,4) kept/0:[0,4) recreated/0:[0,4) twice/0:[0,1)"
 		p.expectQueues(t, want)
 		p.remove(t, "consumequeue")
 		p.expectQueues(t, want)
@@ -227,7 +252,7 @@ func TestPeerDeletedTopics_SurviveEveryWayToOpen(t *testing.T) {
 				if err := s.Close(); err != nil {
 					t.Fatal(err)
 				}
-				p.expectQueues(t, allQueues)
+				p.expectQueues(t, liveQueues)
 			})
 		})
 	}
@@ -240,7 +265,7 @@ func TestPeerLostQueues_AreRebuilt(t *testing.T) {
 		eachDeletedPack(t, shutDown, func(t *testing.T, p *peerPack) {
 			p.remove(t, "consumequeue")
 			p.verify(t, audit.Recoverable)
-			p.expectQueues(t, allQueues)
+			p.expectQueues(t, liveQueues)
 		})
 	})
 	t.Run("next to another queue of the topic", func(t *testing.T) {

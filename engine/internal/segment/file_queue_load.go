@@ -129,6 +129,9 @@ func listLogFiles(dir string, logger *slog.Logger) ([]entry, error) {
 	}
 	var logFiles []entry
 	for _, e := range dirEntries { // sorted by name, and therefore by offset
+		if e.Name() == InUseName {
+			continue
+		}
 		path := filepath.Join(dir, e.Name())
 		base, ok := ParseFileName(e.Name())
 		if !ok || !e.Type().IsRegular() {

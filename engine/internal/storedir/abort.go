@@ -3,7 +3,6 @@ package storedir
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"strconv"
 
@@ -17,16 +16,19 @@ type AbortMarker struct{ dir Layout }
 // AbortMarker returns the store's abort marker.
 func (l Layout) AbortMarker() AbortMarker { return AbortMarker{l} }
 
-// Present reports whether the marker exists.
+// Present reports whether the store is open or was not closed cleanly. The in-use marker counts
+// too, because a RocketMQ 5 broker removes the abort marker even when it refuses to start.
 func (a AbortMarker) Present() (bool, error) {
-	_, err := fsutil.Stat(a.dir.AbortPath())
-	if errors.Is(err, fs.ErrNotExist) {
-		return false, nil
+	for _, path := range []string{a.dir.AbortPath(), a.dir.InUsePath()} {
+		_, err := fsutil.Stat(path)
+		if err == nil {
+			return true, nil
+		}
+		if !isMissing(err) {
+			return false, fmt.Errorf("check for the abort marker: %w", err)
+		}
 	}
-	if err != nil {
-		return false, fmt.Errorf("check for the abort marker: %w", err)
-	}
-	return true, nil
+	return false, nil
 }
 
 // Set durably creates the marker. On a full disk, the marker may be empty, or may take the place of
@@ -49,10 +51,35 @@ func (a AbortMarker) create() error {
 	return nil
 }
 
-// Clear durably removes the marker. All other store files must already be durable.
+// Clear durably removes the marker, and then the in-use marker. All other store files must already
+// be durable.
 func (a AbortMarker) Clear() error {
 	if err := fsutil.Remove(a.dir.AbortPath()); err != nil {
 		return fmt.Errorf("clear abort marker: %w", err)
 	}
+	return removeIfExists(a.dir.InUsePath())
+}
+
+// MarkInUse durably creates the in-use marker, which keeps RocketMQ from starting. RocketMQ cannot
+// recover a crash of this store: it reads too little of the log to complete the queues, and knows
+// nothing of the files in config/. It refuses a log directory with a file of the wrong size.
+func (l Layout) MarkInUse() error {
+	err := l.retryWithSpares(l.InUsePath(), func() error {
+		f, err := fsutil.OpenFile(l.InUsePath(), os.O_WRONLY|os.O_CREATE|os.O_TRUNC)
+		if err != nil {
+			return err
+		}
+		return errors.Join(f.Sync(), f.Close(), fsutil.SyncDir(l.CommitLogDir()))
+	})
+	if err != nil {
+		return fmt.Errorf("set in-use marker: %w", err)
+	}
 	return nil
+}
+
+// markedInUse reports whether the in-use marker exists, so that RocketMQ cannot have been the last
+// to use the directory.
+func (l Layout) markedInUse() bool {
+	_, err := fsutil.Stat(l.InUsePath())
+	return err == nil
 }

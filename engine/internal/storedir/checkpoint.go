@@ -103,6 +103,18 @@ func encode(b []byte, v any) {
 	}
 }
 
+// decodeFields returns the fields of a checkpoint file. intact reports whether this engine has
+// written its own fields, and they are not corrupt.
+func decodeFields(b []byte) (fields page, intact bool) {
+	padded := make([]byte, pageFieldsBytes) // the missing fields of a short file read as zero
+	copy(padded, b)
+	if _, err := binary.Decode(padded, binary.BigEndian, &fields); err != nil {
+		panic(err) // possible only if the page struct has outgrown pageFieldsBytes
+	}
+	crc := int64(crc32.ChecksumIEEE(padded[positionsAt:crcAt]))
+	return fields, fields.Magic == positionsMagic && fields.CRC == crc && fields.LogDurableInverse == ^fields.LogDurable
+}
+
 // decodePage parses the contents of a checkpoint file. The Positions field of the result is zero if
 // the saved offsets are corrupt, or if RocketMQ has updated the file since they were saved.
 func decodePage(path string, b []byte) (Checkpoint, error) {
@@ -110,12 +122,7 @@ func decodePage(path string, b []byte) (Checkpoint, error) {
 		return Checkpoint{}, fmt.Errorf("checkpoint file %s has only %d bytes, expected %d",
 			path, len(b), checkpointBytes)
 	}
-	padded := make([]byte, pageFieldsBytes) // the missing fields of a short file read as zero
-	copy(padded, b)
-	var fields page
-	if _, err := binary.Decode(padded, binary.BigEndian, &fields); err != nil {
-		panic(err) // possible only if the page struct has outgrown pageFieldsBytes
-	}
+	fields, intact := decodeFields(b)
 	c := Checkpoint{
 		CommitLogMs:         fields.Times[0],
 		ConsumeQueueMs:      fields.Times[1],
@@ -123,8 +130,6 @@ func decodePage(path string, b []byte) (Checkpoint, error) {
 		MasterFlushedOffset: fields.MasterFlushed,
 		ConfirmOffset:       fields.Confirm,
 	}
-	crc := int64(crc32.ChecksumIEEE(padded[positionsAt:crcAt]))
-	intact := fields.Magic == positionsMagic && fields.CRC == crc && fields.LogDurableInverse == ^fields.LogDurable
 	upToDate := fields.TimesCopy == fields.Times // RocketMQ updates Times, but not the copy
 	inRange := min(fields.LogDurable, fields.QueuesDurable, fields.Indexed, fields.DelaysSaved) >= 0
 	if intact && upToDate && inRange {
@@ -222,24 +227,24 @@ func (l Layout) ReadCheckpoint() (Checkpoint, error) {
 		const ifFileIsRemoved = "the next Open cannot tell whether the end of the log was lost"
 		return Checkpoint{}, withRemedy(err, ifFileIsRemoved)
 	}
-	if c.Positions.Known && l.appendedAfterClose(c.Positions.LogDurable) {
-		// RocketMQ has appended to the log since this engine closed the store. It does not update
-		// the following fields, so they are stale.
+	if c.Positions.Known && l.usedAfterClose(c.Positions.LogDurable) {
+		// RocketMQ does not update the following fields, so they are stale.
 		c.Positions = Positions{}
 		c.Replicated = false
 	}
 	return c, nil
 }
 
-// appendedAfterClose reports whether RocketMQ has appended to the log since this engine closed the
-// store. savedEnd is the end of the log according to the checkpoint. After a clean shutdown, a
-// record at that offset can only come from RocketMQ.
-//
-// The checkpoint alone does not always show this: RocketMQ 5 leaves its times unchanged if it
-// stores little and stops within seconds.
+// usedAfterClose reports whether RocketMQ has used the directory since this engine closed it. The
+// checkpoint alone does not always show this: RocketMQ may leave its times unchanged if it stores
+// little. The evidence is an overwritten signature, or else a record at savedEnd, the end of the log
+// according to the checkpoint.
 //
 // If a file cannot be read, the result is false. Opening the log reports that error later.
-func (l Layout) appendedAfterClose(savedEnd int64) bool {
+func (l Layout) usedAfterClose(savedEnd int64) bool {
+	if !l.markedInUse() && l.readSignature().overwritten {
+		return true
+	}
 	if unclean, err := l.AbortMarker().Present(); unclean || err != nil {
 		return false // after a crash, records past savedEnd are normal
 	}

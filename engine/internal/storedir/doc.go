@@ -3,7 +3,7 @@
 // skipped log ranges and deleted topics.
 //
 //	<root>/
-//	├── commitlog/        00000000000000000000, 00000000001073741824, …
+//	├── commitlog/        00000000000000000000, 00000000001073741824, …, and the in-use marker
 //	├── consumequeue/     <topic>/<queue id>/00000000000000000000, …
 //	├── index/            yyyyMMddHHmmssSSS, …
 //	├── config/           JSON metadata
@@ -12,8 +12,9 @@
 //	├── checkpoint        records how much of the log, queues and index is durable
 //	└── lock              byte 0 is locked while the store is open
 //
-// Everything is either in Apache RocketMQ's format or in a location that RocketMQ ignores, so each
-// can open the other's directory. The caller must hold the lock whenever it changes the directory.
+// Everything in a closed store is either in Apache RocketMQ's format or in a location that RocketMQ
+// ignores, so each can open the other's directory. The caller must hold the lock whenever it changes
+// the directory.
 //
 // [Layout.Unsupported] and [Layout.Sizes] inspect a directory without changing it. Unsupported uses
 // an allowlist: it reports every other non-empty file or directory in the root, with the name of

@@ -8,6 +8,8 @@ import (
 	"slices"
 
 	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/index"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 )
@@ -18,9 +20,8 @@ import (
 //
 //   - a log file that is missing between two others;
 //   - a queue or index file that points past the end of the log, unless the last log file has room;
-//   - the checkpoint, if it shows that there was a log but no log file exists.
-//
-// Files that are missing at the start of the log are no evidence, because they may have expired.
+//   - the checkpoint, if it shows that there was a log but no log file exists;
+//   - a file that RocketMQ would have deleted if the start of the log had expired.
 func (l Layout) findExternalLog() (string, error) {
 	checkpoint, _ := l.ReadCheckpoint() // zero if missing or unreadable, which gives no evidence
 	if checkpoint.Positions.Known {
@@ -41,6 +42,9 @@ func (l Layout) findExternalLog() (string, error) {
 		}
 		last = f
 	}
+	if path, err := l.findSignOfEarlierLog(files); path != "" || err != nil {
+		return path, err
+	}
 	filePointingPastLog, err := l.findFilePointingPast(last.end())
 	switch {
 	case err != nil:
@@ -59,6 +63,53 @@ func (l Layout) findExternalLog() (string, error) {
 		}
 	}
 	return filePointingPastLog, nil
+}
+
+// findSignOfEarlierLog checks whether the log files before the given ones may be elsewhere, instead
+// of expired. It returns a path as evidence, or "".
+//
+// Seconds after RocketMQ has deleted a log file, it deletes the queue and index files that refer
+// only to the deleted part of the log, except for the last file of each. If such a file exists, then
+// RocketMQ either still had that part, or was stopped within those seconds.
+func (l Layout) findSignOfEarlierLog(logFiles []numberedFile) (string, error) {
+	if len(logFiles) == 0 || logFiles[0].base == 0 {
+		return "", nil
+	}
+	logStart := logFiles[0].base
+	if l.markedInUse() || l.readSignature().logStart == logStart {
+		return "", nil // the log already started there when this engine had the directory
+	}
+	if len(logFiles) == 1 && logFiles[0].isUnused() {
+		return logFiles[0].path, nil // RocketMQ never deletes the file that it is writing
+	}
+	for files, err := range filesByQueue(l.ConsumeQueueDir()) {
+		if err != nil {
+			return "", err
+		}
+		if len(files) < 2 {
+			continue
+		}
+		last, err := files[0].entryAt(files[0].size/consumequeue.EntryBytes - 1)
+		if err != nil || last.IsMessage() && last.PhysicalOffset < logStart {
+			return files[0].path, err
+		}
+	}
+	files, err := l.indexFiles()
+	if err != nil {
+		return "", err
+	}
+	files = slices.DeleteFunc(files, index.Listed.Empty)
+	if len(files) > 1 && files[0].Header.EndPhysical < logStart {
+		return files[0].Path, nil
+	}
+	return "", nil
+}
+
+// isUnused reports whether a commit log file is still as it was created in advance.
+func (f numberedFile) isUnused() bool {
+	var header [message.BlankBytes]byte
+	_, err := fsutil.Peek(f.path, header[:], 0)
+	return err == nil && header == [message.BlankBytes]byte{}
 }
 
 // findFilePointingPast returns the path of a consume queue file or index file that refers to data

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/segment"
 )
 
 // A Layout is the path of a store's root directory. Its methods locate, read and write the files in
@@ -67,6 +68,9 @@ func (l Layout) ConfigDir() string { return l.join("config") }
 
 // AbortPath returns the path of the abort marker.
 func (l Layout) AbortPath() string { return l.join("abort") }
+
+// InUsePath returns the path of the in-use marker; see MarkInUse.
+func (l Layout) InUsePath() string { return filepath.Join(l.CommitLogDir(), segment.InUseName) }
 
 // CheckpointPath returns the path of the checkpoint file.
 func (l Layout) CheckpointPath() string { return l.join("checkpoint") }

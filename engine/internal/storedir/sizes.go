@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"iter"
 	"path/filepath"
 
@@ -177,12 +178,26 @@ func filesByQueue(root string) iter.Seq2[[]numberedFile, error] {
 				return
 			}
 			for _, queueDir := range queueDirs {
+				if _, ok := consumequeue.ParseID(queueDir.Name()); !ok {
+					continue
+				}
 				if !yield(listNumbered(filepath.Join(topicDir, queueDir.Name()))) {
 					return
 				}
 			}
 		}
 	}
+}
+
+// entryAt returns the i-th entry of a queue file. It is zero if the file is too short, or has been
+// deleted since it was listed.
+func (f numberedFile) entryAt(i int64) (consumequeue.Entry, error) {
+	b := make([]byte, consumequeue.EntryBytes)
+	_, err := fsutil.Peek(f.path, b, i*consumequeue.EntryBytes)
+	if errors.Is(err, io.EOF) {
+		return consumequeue.Entry{}, nil
+	}
+	return consumequeue.DecodeEntry(b), ignoreMissing(err)
 }
 
 // lastEntry returns the number of entries in a queue file, and the last of them.

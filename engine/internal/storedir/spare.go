@@ -12,7 +12,7 @@ import (
 // blocks or inodes, a spare file is renamed and overwritten. Deleting the spare file instead would
 // let another writer take the space.
 const (
-	spareFiles = 8 // for the abort marker, the files in config/ and a temporary file
+	spareFiles = 8 // for the two markers, the files in config/ and a temporary file
 	spareBytes = 16 << 10
 )
 

@@ -8,8 +8,11 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
+
+	"commitlab/engine/enginetest"
 )
 
 // A FileLoss is the deletion or truncation of index or consume queue files before a process opens
@@ -100,11 +103,21 @@ func (l FileLoss) affects(path, chosen string) bool {
 	return path == chosen
 }
 
+// logFiles lists the files of the commit log, without the in-use marker.
+func (i image) logFiles() ([]fs.DirEntry, error) {
+	entries, err := os.ReadDir(filepath.Join(i.StoreDir, "commitlog"))
+	return slices.DeleteFunc(entries, isInUseMarker), err
+}
+
+func isInUseMarker(e fs.DirEntry) bool {
+	return e.Name() == filepath.Base(enginetest.Layout("").InUsePath())
+}
+
 // rebuildable reports whether the consume queue in dir can be rebuilt from the commit log. It can
 // if the log still has one of the queue's messages, or if nothing has expired yet. Otherwise only
 // the queue's own files record its next offset. Unreadable files and directories count as empty.
 func (i image) rebuildable(dir string) bool {
-	logFiles, _ := os.ReadDir(filepath.Join(i.StoreDir, "commitlog"))
+	logFiles, _ := i.logFiles()
 	if len(logFiles) == 0 {
 		return false
 	}

@@ -1,8 +1,6 @@
 package torture
 
 import (
-	"os"
-
 	"commitlab/engine/enginetest"
 	"commitlab/engine/fsutil"
 )
@@ -41,7 +39,7 @@ func (c *child) volumeUsage(string) (fsutil.DiskUsage, error) {
 	case c.volumeFull.Load():
 		used = fullPercent * onePercent
 	case c.Force:
-		files, err := os.ReadDir(enginetest.Layout(c.Image.StoreDir).CommitLogDir())
+		files, err := c.Image.logFiles()
 		if err != nil {
 			return fsutil.DiskUsage{}, err
 		}

@@ -1,0 +1,40 @@
+package engine
+
+import (
+	"fmt"
+
+	"commitlab/engine/fsutil"
+)
+
+// retryInUseMarker creates the in-use marker if Open had no room for it.
+func (s *Store) retryInUseMarker() {
+	if s.unmarked {
+		s.unmarked = s.dir.MarkInUse() != nil
+	}
+}
+
+// readyForRocketMQ completes a directory whose files are all closed, so that RocketMQ can take it
+// over. If that is impossible, it logs a warning and returns false, and the markers must stay.
+func (s *Store) readyForRocketMQ() bool {
+	err := s.keepDeletedFromDispatch()
+	if err == nil && fsutil.MayExist(s.dir.QueueEndsPath()) {
+		err = fmt.Errorf("the next offsets of some queues are only in %s", s.dir.QueueEndsPath())
+	}
+	if err != nil {
+		s.opt.Logger.Warn("the directory stays marked as in use; the next Open recovers as after a crash", "err", err)
+	}
+	return err == nil
+}
+
+// keepDeletedFromDispatch saves the dispatch position if the log ends with the records of deleted
+// topics. RocketMQ would otherwise put them back into queues when it starts.
+func (s *Store) keepDeletedFromDispatch() error {
+	var deletedEnd int64
+	for _, deletion := range s.dispatch.Deleted() {
+		deletedEnd = max(deletedEnd, min(deletion.Last(), s.dispatch.NextOffset()))
+	}
+	if deletedEnd <= max(s.queues.MaxPhysical(), s.log.MinOffset()) {
+		return nil
+	}
+	return s.dir.SaveDispatched(deletedEnd, s.opt.ConsumeQueueFileBytes)
+}

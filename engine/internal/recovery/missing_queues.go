@@ -1,0 +1,185 @@
+package recovery
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/storedir"
+)
+
+// What [MissingQueues.Resolve] does with a queue that may be either lost or deleted.
+const (
+	RejectMissing  = "reject"
+	RebuildMissing = "rebuild"
+	DeleteMissing  = "delete"
+)
+
+// ErrLostOrDeleted means that the files do not show whether RocketMQ has deleted a topic.
+var ErrLostOrDeleted = errors.New("cannot tell whether RocketMQ has deleted a topic")
+
+// MissingQueues decides which queues RocketMQ has deleted. RocketMQ removes the directories of all
+// queues of a deleted topic, but leaves the records in the log, so a deleted queue looks like a
+// lost one.
+type MissingQueues struct {
+	Handover *storedir.Handover                     // nil unless RocketMQ was the last to use the directory
+	End      End                                    // from a scan of the whole log
+	Entries  map[commitlog.QueueKey]commitlog.Range // the log range of each queue that has a directory
+	Deleted  storedir.DeletedTopics                 // the known deletions
+}
+
+// A fate is what has happened to a queue.
+type fate int
+
+const (
+	kept fate = iota // or lost; recovery completes the queue
+	deleted
+	unclear
+)
+
+// Resolve adds the deletions that it finds to m.Deleted, and returns them sorted by queue. policy
+// applies to the unclear cases. With RejectMissing, they are an error that wraps ErrLostOrDeleted.
+func (m MissingQueues) Resolve(policy string) (found []Deletion, err error) {
+	if m.Handover == nil {
+		return nil, nil
+	}
+	var queuedEnd int64
+	for _, entries := range m.Entries {
+		queuedEnd = max(queuedEnd, entries.To)
+	}
+	var unclearQueues []commitlog.QueueKey
+	for _, t := range m.topics() {
+		deletedBefore := len(found)
+		for _, key := range t.queues {
+			switch f := m.fateOf(key, t, queuedEnd); {
+			case f == deleted, f == unclear && policy == DeleteMissing:
+				found = append(found, m.delete(key, t))
+			case f == unclear && policy != RebuildMissing:
+				unclearQueues = append(unclearQueues, key)
+			}
+		}
+		if t.unlisted && len(found)-deletedBefore == len(t.queues) {
+			deletion := m.Deleted[t.name]
+			deletion.Before = m.End.Offset // includes the delayed messages that wait for the topic
+			m.Deleted[t.name] = deletion
+		}
+	}
+	if len(unclearQueues) > 0 {
+		return found, lostOrDeletedError(unclearQueues)
+	}
+	return found, nil
+}
+
+// A topicState sums up the queues of a topic. All offsets are log offsets.
+type topicState struct {
+	name     string
+	queues   []commitlog.QueueKey // those with records that are not known to be deleted
+	unlisted bool                 // the broker has a list of topics, and this one is not in it
+	// writtenByRocketMQ reports that RocketMQ has added records, so it listed the topic at that time.
+	writtenByRocketMQ bool
+	anyIncomplete     bool
+	// The topic has not been deleted since keptSince, because a complete queue begins there.
+	keptSince int64
+	// The topic was deleted between these offsets, because the offsets of a queue restart.
+	restart commitlog.Range
+}
+
+// topics returns the state of each topic that RocketMQ can delete, sorted by name.
+func (m MissingQueues) topics() []*topicState {
+	byName := make(map[string]*topicState)
+	for _, key := range slices.SortedFunc(maps.Keys(m.End.QueueSpans), compareQueues) {
+		span := m.End.QueueSpans[key]
+		if isSystemTopic(key.Topic) || span.To <= m.Deleted[key.Topic].BeforeIn(key.ID) {
+			continue
+		}
+		t := byName[key.Topic]
+		if t == nil {
+			unlisted := m.Handover.Topics != nil && !m.Handover.Topics[key.Topic]
+			t = &topicState{name: key.Topic, unlisted: unlisted, keptSince: m.End.Offset}
+			byName[key.Topic] = t
+		}
+		t.queues = append(t.queues, key)
+		t.writtenByRocketMQ = t.writtenByRocketMQ || span.To > m.Handover.EngineEnd
+		t.anyIncomplete = t.anyIncomplete || m.isIncomplete(key)
+		if span.EndBeforeRestart > t.restart.From {
+			t.restart = commitlog.Range{From: span.EndBeforeRestart, To: span.From}
+		}
+	}
+	for key, entries := range m.Entries { // includes the queues whose records have all expired
+		if t := byName[key.Topic]; t != nil && entries.To > 0 && !m.isIncomplete(key) {
+			t.keptSince = min(t.keptSince, entries.From)
+		}
+	}
+	return slices.SortedFunc(maps.Values(byName), func(a, b *topicState) int {
+		return compareQueues(a.queues[0], b.queues[0])
+	})
+}
+
+// isIncomplete reports whether a queue has no directory, or was created again without its first
+// records. RocketMQ does the latter at startup, for the deleted records at the end of the log.
+func (m MissingQueues) isIncomplete(key commitlog.QueueKey) bool {
+	entries, exists := m.Entries[key]
+	if !exists {
+		return true
+	}
+	span := m.End.QueueSpans[key]
+	firstIsLive := span.To > 0 && span.From >= m.Deleted[key.Topic].BeforeIn(key.ID)
+	return firstIsLive && span.From < entries.From && m.Handover.StartsWithPlaceholder(key.Topic, key.ID)
+}
+
+// fateOf decides what has happened to a queue of the topic t. queuedEnd is the log offset after the
+// newest record in any queue.
+func (m MissingQueues) fateOf(key commitlog.QueueKey, t *topicState, queuedEnd int64) fate {
+	h, span := m.Handover, m.End.QueueSpans[key]
+	if t.unlisted && t.writtenByRocketMQ { // so the broker has removed it from the list
+		if t.anyIncomplete {
+			return deleted
+		}
+		return unclear // RocketMQ has restored all queues after the deletion, or the list is wrong
+	}
+	_, exists := m.Entries[key]
+	switch {
+	case !m.isIncomplete(key), !exists && t.keptSince < span.To:
+		return kept
+	case span.From < t.restart.From && span.To <= t.restart.To:
+		return deleted
+	case h.NoQueueDir, queuedEnd == 0 && h.Topics[key.Topic]:
+		return kept // someone has removed all queues, so that they are rebuilt
+	case h.Crashed && span.From >= queuedEnd && !t.unlisted:
+		return kept // RocketMQ had not yet dispatched its records
+	}
+	return unclear
+}
+
+// delete records the deletion of a queue in m.Deleted. The queue's offsets continue.
+func (m MissingQueues) delete(key commitlog.QueueKey, t *topicState) Deletion {
+	if entries, exists := m.Entries[key]; exists && !t.unlisted { // RocketMQ serves those entries
+		m.Deleted.DeleteQueue(key.Topic, key.ID, entries.From)
+		return Deletion{key, entries.From}
+	}
+	span := m.End.QueueSpans[key]
+	m.Deleted.DeleteQueue(key.Topic, key.ID, span.To)
+	deletion := m.Deleted[key.Topic]
+	if deletion.Next == nil {
+		deletion.Next = make(map[int32]int64)
+	}
+	deletion.Next[key.ID] = span.NextQueueOffset
+	m.Deleted[key.Topic] = deletion
+	return Deletion{key, span.To}
+}
+
+func lostOrDeletedError(queues []commitlog.QueueKey) error {
+	const maxListed = 20
+	var names []string
+	for _, q := range queues[:min(len(queues), maxListed)] {
+		names = append(names, fmt.Sprintf("%s/%d", q.Topic, q.ID))
+	}
+	if len(queues) > maxListed {
+		names = append(names, fmt.Sprintf("and %d more", len(queues)-maxListed))
+	}
+	return fmt.Errorf("%w: the commit log has messages of the queues %q, but either their files are missing or "+
+		"config/topics.json does not list their topic; set option onMissingQueue to %q if they were deleted, "+
+		"or to %q to keep their messages", ErrLostOrDeleted, names, DeleteMissing, RebuildMissing)
+}
