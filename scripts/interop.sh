@@ -6,18 +6,20 @@
 # For each version it checks that:
 #   - both stores write the same bytes for a script with every kind of message, except for
 #     fields that a script cannot control;
-#   - each store can continue a directory that the other closed cleanly or left after a kill, also
-#     with different delay levels;
+#   - each store can continue a directory that the other has written, also after a kill and with
+#     different delay levels;
 #   - after every step both stores read the same data, including every acknowledged message,
 #     except that RocketMQ may lose keys when it is killed, and finds the keys of deleted topics;
 #   - Go finds every acknowledged message under exactly the keys that were put;
-#   - Go rebuilds the queues that Java deleted and did not write to again;
+#   - a topic that one side has deleted stays deleted for the other;
+#   - Java does not start after Go was killed, and has every message once Go has closed the store;
+#   - Go rejects a log that begins in another directory;
 #   - after topics were deleted and recreated, `loadgen store repair` rebuilds the same queues as
 #     Java has.
 #
 # The script prints one line per step, and both sides of the first difference. The exit code is 0 on
 # success, 1 for a difference, and 3 if Java 17, Maven or Maven Central is unavailable. It needs
-# about 100 MB in TMPDIR. Set KEEP=1 to keep those files.
+# about 100 MB in TMPDIR. Set KEEP=1 to keep those files, and ONLY=REGEXP to select scenarios.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -48,6 +50,7 @@ put() {
   local side=$1 script=$2 end=$3 code=0 want=0 verb=write
   [ "$end" = close ] || want=137
   [ ! -e store ] || verb=append
+  [ "$side" = go ] || hand_to_java store
   { # suppress bash's message about the killed process
     case $side in
       go) "$interop" apply --release "$g" --end "$end" "${@:4}" "$script" store > "$script.results" 2> log || code=$? ;;
@@ -57,9 +60,36 @@ put() {
   [ "$code" = "$want" ] || fail "$side $verb exited with code $code, want $want" log
   [ "$end" = close ] || remove_empty_files
   puts+=("$script")
-  last_put="$side $end"
+  last_put="$side $end" last_script=$script
   # The function same checks these results against what both sides read later.
   log_step "$side puts $(wc -l < "$script.results") operations, $end"
+}
+
+# hand_to_java DIR does nothing unless Go was killed. It then checks that Java refuses DIR, and lets
+# Go open and close it.
+hand_to_java() {
+  [ "${last_put:-}" = "go kill" ] || return 0
+  ! timeout 180 "$rocketmq" "$g" read "$PWD/$1" "$last_script" > /dev/null 2> log || fail "java starts after go was killed"
+  grep -q "failed to load" log || fail "java fails for another reason" log
+  "$interop" dump "$last_script" "$1" > /dev/null 2> log || fail "go cannot recover the store" log
+}
+
+# go_rejects TEXT checks that Go refuses ./store with an error that has TEXT, and changes nothing.
+go_rejects() {
+  rm -rf before
+  cp -a store before
+  ! "$interop" dump "$last_script" store > /dev/null 2> log || fail "go opens the store"
+  grep -q "$1" log || fail "go fails for another reason" log
+  diff -r before store > log || fail "go has changed the store" log
+  log_step "go rejects the store: $1"
+}
+
+# list_topics TOPIC… writes the list of topics that a broker keeps next to its store.
+list_topics() {
+  local table
+  table=$(printf '"%s":{},' "$@")
+  mkdir -p store/config
+  echo "{\"topicConfigTable\":{${table%,}}}" > store/config/topics.json
 }
 
 # A kill may come between the creation of a queue file and its first entry. RocketMQ then reads an
@@ -80,6 +110,7 @@ same() {
   rm -rf copy.go copy.java
   cp -a store copy.go
   cp -a store copy.java
+  hand_to_java copy.java
   "$interop" dump --release "$g" "${puts[0]}" copy.go > dump.go 2> log || fail "go cannot read the store" log
   timeout 180 "$rocketmq" "$g" read "$PWD/copy.java" "${puts[0]}" > dump.java 2> log || fail "java cannot read the store" log
   # After its own kill, RocketMQ drops its unfinished index file, but may index only the end of the
@@ -114,9 +145,9 @@ turns() {
   same closed
 }
 
-# deleted FILLER DELETER [expire] lets FILLER fill several topics. DELETER deletes them and
-# recreates some, one with fewer queues and one twice. FILLER then puts to all of them. With expire,
-# the first commit log file is deleted before the topics are.
+# deleted FILLER DELETER lets FILLER fill several topics. DELETER deletes them and
+# recreates some, one with fewer queues and one twice. FILLER then puts to all of them. The first
+# commit log file is deleted before the topics are.
 deleted() {
   puts=()
   "$interop" steps recreated/1/170 deleted/2/10 fewer/3/9 twice/2/8 kept/1/2 > fill.script
@@ -125,12 +156,10 @@ deleted() {
   "$interop" steps delete/{recreated,deleted,fewer,twice} twice/2/6 recreated/1/3 fewer/1/2 delete/twice twice/1/1 kept/1/2 > delete.script
   "$interop" steps {recreated,deleted,fewer,twice,kept}/3/6 > more.script
   put "$1" fill.script close
-  if [ -n "${3:-}" ]; then
-    rm store/commitlog/00000000000000000000
-    puts=()
-  fi
+  rm store/commitlog/00000000000000000000
+  puts=()
   put "$2" delete.script close
-  [ "$2" = go ] || rebuild_deleted
+  [ "$2" = go ] || keep_deleted "$1"
   same closed
   repaired
   put "$1" more.script close
@@ -138,14 +167,81 @@ deleted() {
   repaired
 }
 
-# rebuild_deleted lets Go open ./store after Java's deletions, and checks where the queues continue.
-# Queue 0 of "recreated", "fewer" and "twice" has restarted. Go rebuilds the other deleted queues.
-rebuild_deleted() {
-  "$interop" steps recreated/1/1 {deleted,fewer,twice}/2/2 > rebuild.script
-  put go rebuild.script close
-  local got want="3 5 5 2 3 1 3"
-  got=$(grep -o '"queueOffset":[0-9]*' rebuild.script.results | cut -d : -f 2 | xargs)
-  [ "$got" = "$want" ] || fail "go continues the queues at $got, want $want"
+# keep_deleted FILLER lets Go open ./store after Java's deletions, and checks where the queues
+# continue. Queue 0 of "recreated", "fewer" and "twice" has restarted. The list of topics shows that
+# "deleted" was deleted, unless Go has created that topic.
+keep_deleted() {
+  local policy=reject
+  list_topics recreated fewer twice kept
+  if [ "$1" = go ]; then
+    go_rejects "cannot tell whether RocketMQ has deleted"
+    policy=delete
+  fi
+  "$interop" steps {recreated,fewer,twice}/1/1 > continue.script
+  put go continue.script close --on-missing-queue $policy
+  continues_at continue.script "3 2 1"
+  list_topics recreated deleted fewer twice kept # for the puts that follow
+}
+
+# continues_at SCRIPT OFFSETS checks the queue offsets that the script's puts have received.
+continues_at() {
+  local got
+  got=$(grep -o '"queueOffset":[0-9]*' "$1.results" | cut -d : -f 2 | xargs)
+  [ "$got" = "$2" ] || fail "the queues continue at $got, want $2"
+}
+
+# no_jobs checks that neither side had a queue of the topic "jobs" in the last comparison.
+no_jobs() { ! grep '"kind":"queue","topic":"jobs"' dump.go dump.java > log || fail "a deleted topic is back" log; }
+
+# deleted_last lets Go delete the topic with the last records of the log, which RocketMQ would
+# dispatch again. Java then continues, without and with a put.
+deleted_last() {
+  puts=()
+  "$interop" steps kept/1/3 jobs/2/60 delete/jobs > fill.script
+  "$interop" steps delete/unused > idle.script
+  "$interop" steps kept/1/2 > more.script
+  put go fill.script close
+  same closed
+  no_jobs
+  put java idle.script close
+  put java more.script close
+  same closed
+  no_jobs
+}
+
+# only_deletes lets Java delete a topic without storing anything, so that the checkpoint is still
+# the one that Go wrote.
+only_deletes() {
+  puts=()
+  "$interop" steps jobs/2/6 kept/1/3 > fill.script
+  "$interop" steps delete/jobs > delete.script
+  "$interop" steps kept/1/1 > more.script
+  put go fill.script close
+  put java delete.script close
+  go_rejects "cannot tell whether RocketMQ has deleted"
+  put go more.script close --on-missing-queue delete
+  same closed
+  no_jobs
+}
+
+# many_killed kills Go with more queues than it maps, and more log files than RocketMQ recovers.
+many_killed() {
+  puts=()
+  "$interop" steps many/400/1000 > fill.script
+  put go fill.script kill
+  same killed
+}
+
+# spread moves the start of Java's log to another directory, and links it back.
+spread() {
+  puts=()
+  "$interop" steps spread/1/250 > fill.script
+  put java fill.script close
+  mkdir other
+  find store/commitlog -type f | sort | sed -n 1,4p | xargs mv -t other
+  go_rejects "in another directory"
+  ln -s "$PWD"/other/* store/commitlog
+  same closed
 }
 
 # recreated_killed kills Java after it has deleted and recreated a topic.
@@ -173,10 +269,7 @@ expired_killed() {
   [ -e store/config/queueEnds.json ] || fail "the queues were synced before the kill"
   puts=()
   put "$1" more.script close
-  local got want="1 5 170"
-  [ "$1" = go ] || want="1 0 170" # a known limit; see "Many queues" in engine/DESIGN.md
-  got=$(grep -o '"queueOffset":[0-9]*' more.script.results | cut -d : -f 2 | xargs)
-  [ "$got" = "$want" ] || fail "$1 continues the queues at $got, want $want"
+  continues_at more.script "1 5 170"
   same closed
 }
 
@@ -207,6 +300,7 @@ bytes() {
 run() (
   scenario=$1
   shift
+  [[ $scenario =~ ${ONLY:-.} ]] || exit 0
   local extension=()
   # The kill scenarios enable consume queue extensions, which make recovery harder.
   [[ $scenario != *-killed ]] || extension=(--extension)
@@ -229,12 +323,16 @@ all() {
   run java-killed turns java go kill
   run go-first turns go java close
   run go-killed turns go java kill
-  run java-deletes deleted go java
-  run java-expired deleted java java expire
   # Go continues the queue offsets of a deleted topic. Until a log file has expired, RocketMQ
-  # reports the filler entries as the queue's minimum offset. That is a known difference, so this
-  # scenario expires a file first.
-  run go-deletes deleted java go expire
+  # reports the filler entries as the queue's minimum offset. That is a known difference, so these
+  # scenarios expire a file first.
+  run java-deletes deleted go java
+  run java-alone deleted java java
+  run go-deletes deleted java go
+  run go-deletes-last deleted_last
+  run only-deletes only_deletes
+  run many-queues many_killed
+  run spread-log spread
   run recreated-killed recreated_killed
   run unsynced-go expired_killed go
   run unsynced-java expired_killed java

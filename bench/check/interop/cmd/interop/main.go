@@ -124,12 +124,14 @@ type apply struct {
 	End      string `default:"close" enum:"close,kill" help:"How to finish: close shuts the store down cleanly; kill sends this process SIGKILL after the last put."`
 	BodyCRC  bool   `name:"body-crc" help:"Write RocketMQ's default records, whose checksum covers only the body."`
 	Expire   bool   `help:"Keep the queue entries in memory, and delete the first log file after the last put."`
+
+	OnMissingQueue engine.MissingQueuePolicy `help:"What to do with a queue that is either lost or deleted: reject, rebuild or delete."`
 }
 
 // Run applies the script to the store and prints the result of each put. With --expire, it then
 // deletes the first log file. With --end=kill, it kills this process instead of closing the store.
 func (c *apply) Run() error {
-	options := engine.Options{DisableAppendCRC: c.BodyCRC}
+	options := engine.Options{DisableAppendCRC: c.BodyCRC, OnMissingQueue: c.OnMissingQueue}
 	if c.Expire { // keep the queue entries in memory
 		options.MaxMappedQueues = 1
 		options.FlushIntervalConsumeQueue = time.Hour

@@ -65,7 +65,9 @@ final class Read {
         }
         for (Map.Entry<String, TreeSet<Integer>> topic : queues.entrySet()) {
             for (int id : topic.getValue()) {
-                queue(topic.getKey(), id);
+                if (id >= 0) { // no client can read the queue that marks the Go store's dispatch position
+                    queue(topic.getKey(), id);
+                }
             }
         }
         for (Map.Entry<String, TreeSet<String>> topic : keys.entrySet()) {
