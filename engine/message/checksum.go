@@ -1,6 +1,6 @@
 package message
 
-import "hash/crc32"
+import "math/bits"
 
 // crcMask clears the top bit, because the record format stores checksums as non-negative 32-bit
 // integers.
@@ -8,7 +8,7 @@ const crcMask = 0x7FFFFFFF
 
 // Checksum32 returns the checksum that the record format uses: CRC-32 (IEEE) with the top bit
 // cleared. The checksum of an empty slice is 0.
-func Checksum32(b []byte) uint32 { return crc32.ChecksumIEEE(b) & crcMask }
+func Checksum32(b []byte) uint32 { return updateCRC(0, b) & crcMask }
 
 // The record CRC is a 20-byte property at the end of a record:
 //
@@ -100,9 +100,11 @@ func (r *Record) verifyRecordCRC(b []byte) *CheckError {
 func putRecordCRC(dst []byte, crc uint32) {
 	dst = dst[:crcPropertyBytes]
 	copy(dst, crcPropertyPrefix)
-	for i := crcNameBytes; i < crcNameBytes+crcDigits; i++ {
-		dst[i] = '0' + byte(crc%10)
-		crc /= 10
+	// The CPU works on the two halves at the same time.
+	digits, low, high := dst[crcNameBytes:][:crcDigits], crc%1e5, crc/1e5
+	for i := range crcDigits / 2 {
+		digits[i], digits[crcDigits/2+i] = '0'+byte(low%10), '0'+byte(high%10)
+		low, high = low/10, high/10
 	}
 	dst[crcPropertyBytes-1] = propertySeparator
 }
@@ -126,15 +128,8 @@ func parseRecordCRC(b []byte) (crc int64, ok bool) {
 	return crc, true
 }
 
-// headerCRC returns the CRC-32 of a record's size and magic fields, which Encode writes last. It
-// does not call hash/crc32, because that would make the 8 bytes escape to the heap.
+// headerCRC returns the CRC-32 of a record's size and magic fields, which Encode writes last.
 func headerCRC(size, magic uint32) uint32 {
-	// This is the standard table-driven CRC-32, over the bytes in big-endian order.
-	crc := ^uint32(0)
-	header := uint64(size)<<32 | uint64(magic)
-	for shift := 56; shift >= 0; shift -= 8 {
-		next := byte(header >> shift)
-		crc = crc32.IEEETable[byte(crc)^next] ^ crc>>8
-	}
-	return ^crc
+	const initialState = 0xFFFFFFFF
+	return ^sumWord(initialState ^ bits.ReverseBytes64(uint64(size)<<32|uint64(magic)))
 }

@@ -3,7 +3,6 @@ package message
 import (
 	"encoding/binary"
 	"fmt"
-	"hash/crc32"
 	"math"
 	"net/netip"
 	"strings"
@@ -26,6 +25,7 @@ type Plan struct {
 	appendCRC    bool
 	addSeparator bool   // Encode inserts a separator before the record CRC
 	headerCRC    uint32 // CRC-32 of the size and magic fields
+	bodyCRC      uint32 // BodyCRC with its top bit
 }
 
 // Prepare validates a message and returns its plan. See [Plan.Prepare].
@@ -83,7 +83,8 @@ func (p *Plan) Prepare(m *Message, limits *Limits) error {
 	if limits.MaxRecordBytes > 0 && p.Size > limits.MaxRecordBytes {
 		return fmt.Errorf("%w: %d bytes, but the limit is %d", ErrRecordTooLarge, p.Size, limits.MaxRecordBytes)
 	}
-	p.BodyCRC = Checksum32(m.Body)
+	p.bodyCRC = updateCRC(0, m.Body)
+	p.BodyCRC = p.bodyCRC & crcMask
 	return nil
 }
 
@@ -143,7 +144,8 @@ func (p *Plan) Encode(dst []byte, m *Message, queueOffset, physicalOffset, store
 	be.PutUint32(afterHosts[reconsumeTimesBytes+logOffsetBytes:], uint32(len(m.Body)))
 	n += afterHostsBytes
 
-	n += copy(dst[n:], m.Body)
+	bodyStart, bodyEnd := n, n+len(m.Body)
+	n = bodyEnd // the body is copied later, while the CPU still computes the record CRC
 	n += putTopic(dst[n:], p.Version, m.Topic)
 	be.PutUint16(dst[n:], uint16(p.propertiesBytes))
 	n += propertiesLenBytes
@@ -160,15 +162,17 @@ func (p *Plan) Encode(dst []byte, m *Message, queueOffset, physicalOffset, store
 			dst[n] = propertySeparator
 			n++
 		}
-		// The record CRC covers all bytes before it. The header (size and magic) is not written
-		// yet, so start from its precomputed CRC and add the bytes that follow it.
-		crc := crc32.Update(p.headerCRC, crc32.IEEETable, dst[offBodyCRC:n])
+		// The record CRC covers all bytes before it. Prepare has summed the header and the body.
+		beforeBody := updateCRC(p.headerCRC, dst[offBodyCRC:bodyStart])
+		fromBody := updateCRC(p.bodyCRC, dst[bodyEnd:n])
+		crc := crcMultiply(beforeBody, crcShift(n-bodyStart)) ^ fromBody
 		putRecordCRC(dst[n:], crc&crcMask)
 		n += crcPropertyBytes
 	}
 	if n != p.Size {
 		panic("message: the message was modified between Prepare and Encode")
 	}
+	copy(dst[bodyStart:], m.Body)
 	// The header comes last, so that a partly written record is never valid.
 	be.PutUint32(dst[offMagic:], p.Version.magic())
 	be.PutUint32(dst[offSize:], uint32(p.Size))

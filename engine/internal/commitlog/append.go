@@ -94,7 +94,7 @@ func (l *Log) append(m *message.Message, plan *message.Plan, d *putwait.Deadline
 	}
 	pos = Position{
 		PhysicalOffset: tail.Base() + tail.WritePosition(),
-		StoreTimestamp: time.Now().UnixMilli(),
+		StoreTimestamp: l.clock.nowMs(),
 		Size:           int32(size),
 	}
 	nextQueueOffset := l.nextQueueOffsets.GetOrAdd(m.Topic, m.QueueID)

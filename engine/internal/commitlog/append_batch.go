@@ -2,7 +2,6 @@ package commitlog
 
 import (
 	"fmt"
-	"time"
 
 	"commitlab/engine/internal/putwait"
 	"commitlab/engine/message"
@@ -48,7 +47,7 @@ func (l *Log) appendBatch(
 	}
 	l.beginEncoding(totalBytes)
 	offset := tail.Base() + tail.WritePosition()
-	nowMs := time.Now().UnixMilli()
+	nowMs := l.clock.nowMs()
 	nextQueueOffset := l.nextQueueOffsets.GetOrAdd(batch[0].Topic, batch[0].QueueID)
 	for i := range batch {
 		size := int32(plans[i].Size)

@@ -53,10 +53,11 @@ type Log struct {
 	pulseAwake     atomic.Bool       // written under lock
 
 	lock appendLock
-	// The append lock guards the following three fields.
+	// The append lock guards the following four fields.
 	nextQueueOffsets QueueMap[int64]
 	allocationDone   chan error // see allocate; nil if no allocation is in progress
 	unfinishedBytes  int64      // see eraseUnfinished
+	clock            storeClock
 
 	counts      appendCounts // written under lock
 	lastStoreMs atomic.Int64 // store time of the last published append; written under lock
