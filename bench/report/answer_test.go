@@ -155,3 +155,15 @@ func TestAnswer_ComparesTheDisksOfOneConfiguration(t *testing.T) {
 		}
 	}
 }
+
+func TestAnswer_MatchesItsGoldenFile(t *testing.T) {
+	for name, r := range map[string]*result.Result{
+		"two":   oneLoad(6, threeStores[:2]...),
+		"eight": oneLoad(6, eightStores()...),
+		"rates": synthetic(2, threeStores[:2]...),
+	} {
+		tables := analyze(t, r)
+		wantFile(t, "testdata/answers/"+name+".txt", render(t, Terminal{Columns: lineWidth}.Text, tables))
+		wantFile(t, "testdata/answers/"+name+".md", render(t, markdown.Text, tables))
+	}
+}

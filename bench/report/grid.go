@@ -22,8 +22,9 @@ type column struct {
 	Left bool   // text is aligned to the left, and numbers to the right
 }
 
-// leftAligned is the prefix of a column name that makes newGrid align the column to the left.
-const leftAligned = "<"
+// leftAligned is the prefix of a column name that makes newGrid align the column to the left. It is
+// a control character, because a name from a file can start with any other.
+const leftAligned = "\x00"
 
 // unnamedColumn is the argument of newGrid for a left-aligned column without a heading.
 const unnamedColumn = leftAligned

@@ -33,7 +33,7 @@ func histograms(c *compare.Comparison, rows []compare.LatencyRow, colors map[str
 					Name:   Shorten(sideName(side), widestChartName),
 					Class:  colors[side.Name],
 					Values: values.Clone(),
-					Marks:  percentileMarks(c, c.Curve(i, m), values),
+					Marks:  percentileMarks(c, i, m, values),
 				})
 			}
 		}
@@ -44,10 +44,17 @@ func histograms(c *compare.Comparison, rows []compare.LatencyRow, colors map[str
 	return all
 }
 
-// percentileMarks returns the p50, p99 and p99.9 of a curve, if they have enough values. If the runs
+// percentileMarks returns the p50, p99 and p99.9 of a side, if they have enough values. If the runs
 // of a study are too short to give one of them, it comes from the values of all runs together.
-func percentileMarks(c *compare.Comparison, curve []compare.CurvePoint, all *hist.Dist) (marks []chart.PercentileMark) {
+func percentileMarks(c *compare.Comparison, side int, m result.Metric, all *hist.Dist) (marks []chart.PercentileMark) {
+	curve := c.Curve(side, m)
 	for _, percent := range []float64{50, 99, 99.9} {
+		notInFile := func(row compare.LatencyRow) bool {
+			return row.Metric == m && row.Percentile == percent && row.Cells[side].Unmeasured
+		}
+		if slices.ContainsFunc(c.Rows, notInFile) {
+			continue
+		}
 		i := slices.IndexFunc(curve, func(p compare.CurvePoint) bool { return p.Percentile == percent })
 		if i >= 0 && !curve[i].TooFewValues {
 			marks = append(marks, chart.PercentileMark{Percent: percent, Value: curve[i].Value})

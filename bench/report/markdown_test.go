@@ -14,7 +14,7 @@ func TestEscapeMarkdown_KeepsNamesText(t *testing.T) {
 		"<img src=x> &amp; ![a](b) \\": `\<img src=x\> \&amp; !\[a\](b) \\`,
 		"@team #12 www.a.org :smile:":  "`@team` `#12` `www.a.org` `:smile:`",
 		"@x a|https://a.org`":          "`@x` a\\|`https://a.org`\\`",
-		"two\n\n# lines\x1b":           `two \# lines`,
+		"two\n\n# lines\x1b\u202e":     `two \# lines`,
 		"- item":                       `\- item`,
 		"12. item":                     `12\. item`,
 		"    code":                     "code",

@@ -14,7 +14,7 @@ import (
 	"commitlab/bench/result"
 )
 
-var update = flag.Bool("update", false, "write the charts and the generated parts of the READMEs from the references")
+var update = flag.Bool("update", false, "write the golden files, the charts and the generated parts of the READMEs")
 
 const references = "../../results/reference-"
 
@@ -266,7 +266,7 @@ func wantFile(t *testing.T, path, want string) {
 	if *update {
 		must(t, os.WriteFile(path, []byte(want), 0o666))
 	} else if readFile(t, path) != want {
-		t.Errorf("%s does not match the references; run go test ./bench/report -run Readme -update", path)
+		t.Errorf("%s is out of date; run go test ./bench/report -run 'Readme|Golden' -update", path)
 	}
 }
 

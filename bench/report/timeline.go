@@ -32,14 +32,14 @@ func heatMaps(c *compare.Comparison, m result.Metric, colors map[string]string) 
 		}
 		h := newHeatMap(run, m)
 		h.Class = colors[side.Name]
-		h.Title = fmt.Sprintf("%s: %s, run %d", plotTitle(c, m), Shorten(sideName(side), 34), run.Block)
+		h.Title = fmt.Sprintf("%s: %s, run %d", plotTitle(c, m), Shorten(sideName(side), 26), run.Block)
 		if run.Block == 0 { // a log
-			h.Title = Shorten(sideName(side), 28) + ", " + Shorten(oneLine(run.Config), 24)
+			h.Title = Shorten(sideName(side), 24) + ", " + Shorten(oneLine(run.Config), 20)
 		}
 		if c.ByTag() {
 			h.Events = chart.Events{} // the log has no load
 		} else if run.Block == 0 {
-			h.Title = plotTitle(c, m) + ": " + Shorten(h.Title, 42)
+			h.Title = plotTitle(c, m) + ": " + Shorten(h.Title, 34)
 		}
 		maps = append(maps, h)
 	}

@@ -187,8 +187,8 @@ func joinNonEmpty(parts ...string) string {
 }
 
 // oneLine replaces each run of white space and control characters with one space, and trims the
-// ends. Text from a store may contain such characters.
+// ends. Text from a store or a file may contain such characters, even one that reverses what follows.
 func oneLine(s string) string {
-	isSeparator := func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }
+	isSeparator := func(r rune) bool { return unicode.In(r, unicode.White_Space, unicode.Cc, unicode.Bidi_Control) }
 	return strings.Join(strings.FieldsFunc(s, isSeparator), " ")
 }

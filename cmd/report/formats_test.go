@@ -18,6 +18,8 @@ func TestCompare_ReadsTablesAndDistributions(t *testing.T) {
 	checkAnswer(t, "spreadsheets", files{"before/latency.csv": spreadsheet(1), "after/latency.csv": spreadsheet(3) + "write;\n"},
 		"before/latency.csv after/latency.csv")
 
+	checkAnswer(t, "markdown", files{"a|b.csv": spreadsheet(1), "<i>.csv": spreadsheet(3)}, "a|b.csv <i>.csv --format markdown")
+
 	columns := files{"both.csv": "before,after\n1.20,6.1\n0.95,5.4\n1.41,7.0\n"}
 	checkAnswer(t, "columns-unclear", columns, "both.csv --unit ms")
 	checkAnswer(t, "columns", columns, "both.csv --unit ms --column before,after")

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 
 	"commitlab/bench/compare"
@@ -151,7 +150,7 @@ func (c *exportCommand) Run(stdout io.Writer) error {
 			"To save each chart, use report RESULT --svg DIR", c.Format)}
 	}
 	tables, err := c.tables()
-	if info, statErr := os.Stat(c.Results[0]); err != nil && statErr == nil && !info.IsDir() {
+	if _, _, inResult := result.Locate(c.Results[0]); err != nil && !inResult {
 		err = fmt.Errorf("%w. To export logs, use report compare with --svg DIR, --format markdown or --format json", err)
 	}
 	if err != nil {

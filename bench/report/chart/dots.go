@@ -31,11 +31,12 @@ func (d Dots) Draw() Drawing {
 		c.line("grid", scale.toPixel(ns), topY, scale.toPixel(ns), axisY+tickLength)
 		labels.place(c, scale.toPixel(ns), axisY+tickLabelOffset, RoundDuration(ns))
 	}
-	c.line("edge", histogramLeftX, axisY, histogramRightX, axisY)
 	c.text(plainText, chartWidth/2, axisY+2*tickLabelOffset, anchorMiddle, "one dot for each operation")
 	for i, row := range d.Rows {
 		y := topY + rowHeight*float64(i) + nameHeight
 		c.text("strong name", 0, y-labelGap, anchorStart, row.Name)
+		baseY := y - nameHeight + rowHeight
+		c.line("edge", histogramLeftX, baseY, histogramRightX, baseY)
 		var markers []marker
 		for j, ns := range row.Values {
 			at := point{scale.toPixel(ns), y + dotsHeight*(float64(j)+0.5)/float64(len(row.Values))}
