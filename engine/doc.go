@@ -25,8 +25,7 @@
 //
 //   - A consumer gets a [MissedError] in place of messages that have expired or lie in a range that
 //     Open has skipped. In place of any other missing or invalid message, unless its topic was
-//     deleted, a read returns a [CorruptionError].
-//     Every read verifies the record's checksum.
+//     deleted, a read returns a [CorruptionError]. Every read verifies the record's checksum.
 //   - Until Close, the store uses only the directory that it locked, whatever happens to its path or
 //     to the working directory. No other store can open that directory.
 //   - When a shortage of descriptors or disk space ends, the store resumes all its work. Only a

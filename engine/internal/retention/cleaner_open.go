@@ -18,8 +18,8 @@ func MakeRoom(cfg Config, limit int64) {
 // makeRoom deletes expired files below the log offset limit while disk usage is above
 // DiskMaxUsedPercent. A failed deletion is only logged. c must not be shared yet.
 //
-// Retention normally waits an hour before it counts downtime toward the age of a file. On a full
-// disk makeRoom counts the downtime at once, since the store might not open otherwise.
+// Retention normally waits an hour before it counts downtime toward the age of a file. With forced
+// deletion on a full disk, makeRoom counts it at once, because unexpired files may then go too.
 func (c *Cleaner) makeRoom(now time.Time, limit int64, deleteFile func(State, Deletion) (bool, error)) {
 	policy := c.cfg.Policy
 	policy.DiskCleanForciblyPercent = 0 // a full disk alone is no reason to delete a file here
@@ -28,7 +28,7 @@ func (c *Cleaner) makeRoom(now time.Time, limit int64, deleteFile func(State, De
 		// Recovery may not have set the end of the log yet, so use limit as a lower bound.
 		state.LogEnd = limit
 		usedPercent := Fullest(state.Disks).UsedPercent
-		if c.cfg.Policy.isFull(usedPercent) {
+		if c.cfg.Policy.DiskCleanForciblyPercent > 0 && c.cfg.Policy.isFull(usedPercent) {
 			state.UntrustedJump = 0 // count the downtime
 		}
 		file := policy.Decide(state).FileToDelete

@@ -27,7 +27,7 @@ func aged(t testing.TB, o Options) (dir string) {
 }
 
 // A clock that was years ahead at Open used to make all files expire. Files that expired only while
-// the store was closed are now kept for an hour, unless the disk is so full that Open might fail.
+// the store was closed are now kept for an hour, even on a full disk, unless deletion is forced.
 func TestRetention_DistrustsTheClockForAnHourAfterOpen(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
@@ -52,8 +52,14 @@ func TestRetention_DistrustsTheClockForAnHourAfterOpen(t *testing.T) {
 	disk.set(75, nil)
 	full := aged(t, o)
 	disk.set(91, nil)
+	s = openUnaudited(t, full, o, "it is opened again")
+	if logOf(s).MinOffset() != 0 {
+		t.Error("a file was deleted on a full disk")
+	}
+	noErrors(t, s.Close())
+	o.DiskCleanForciblyPercent = 85
 	if s := openStore(t, full, o); logOf(s).MinOffset() == 0 {
-		t.Error("no file was deleted on a full disk")
+		t.Error("no file was deleted by force on a full disk")
 	}
 }
 
