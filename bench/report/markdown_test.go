@@ -43,3 +43,11 @@ func TestMarkdown_HasEveryValueInATableOfEqualRows(t *testing.T) {
 		}
 	}
 }
+
+func TestMarkdown_ListsTheStallsOfATraceInATable(t *testing.T) {
+	var b strings.Builder
+	must(t, markdown.Stalls(&b, tracedRuns()))
+	if _, table, _ := strings.Cut(b.String(), "### Longest stalls"); !strings.Contains(table, "| start | where | length | cause |") {
+		t.Errorf("got no such table:\n%s", &b)
+	}
+}
