@@ -201,7 +201,8 @@ func (s *Sources) noteAssumptions(l log) {
 func (s *Sources) noteTagProblems(source Source, tag string, runs []*result.Run, logCount int) {
 	if len(runs) < logCount {
 		s.addNote("Only %d of the %d logs in %s have values for %s.", len(runs), logCount, source.Path, tag)
-		s.surplus = append(s.surplus, fmt.Sprintf("%s: only %d of the %d logs in %s have it", tag, len(runs), logCount, source.Path))
+		s.surplus = append(s.surplus,
+			fmt.Sprintf("%s: only %d of the %d logs in %s have it", tag, len(runs), logCount, source.Path))
 	}
 	outOfRange := func(run *result.Run) bool { return run.Steps[0].Latency[tagMetric].Max > hist.HighestNs }
 	if slices.ContainsFunc(runs, outOfRange) {

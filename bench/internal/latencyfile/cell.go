@@ -65,7 +65,8 @@ func isUnit(cell string) bool {
 
 var (
 	spreadsheetError = regexp.MustCompile(`^#[^\p{Ll}\s]*\p{Lu}[^\p{Ll}\s]*$`)
-	missingValue     = regexp.MustCompile(`(?i)^([-+]?(nan|inf|infinity)|n/?a|null|nil|none|-+|\?|err(or)?|fail(ed)?|timeout|timed out|err:\d+)$`)
+	missingValue     = regexp.MustCompile(`(?i)^([-+]?(nan|inf|infinity)|n/?a|null|nil|none|-+|\?|` +
+		`err(or|:\d+)?|fail(ed)?|timeout|timed out)$`)
 )
 
 // isComment reports whether the first cell of a row starts a comment. #N/A and #DIV/0! do not.

@@ -1,9 +1,7 @@
 package latencyfile
 
 import (
-	"errors"
 	"fmt"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -24,26 +22,27 @@ type columns struct {
 	tagOf func(cells []string) (string, error)
 }
 
+// hasWord reports whether a name has one of the words, each of which has a space on both sides.
 func hasWord(name, words string) bool {
-	return slices.ContainsFunc(wordsOf(name), func(word string) bool { return strings.Contains(words, " "+word+" ") })
+	isListed := func(word string) bool { return strings.Contains(words, " "+word+" ") }
+	return slices.ContainsFunc(wordsOf(name), isListed)
 }
 
 // These words in the name of a column say what it holds.
 const (
 	latencyWords = " latency latencies lat clat duration elapsed rtt delay took responsetime "
-	otherWords   = " timestamp ts epoch date datetime start started end ended at id index idx seq sequence n no nr number row " +
-		"iteration iter sample bytes size length offset status code thread threads worker pid port " +
+	otherWords   = " timestamp ts epoch date datetime start started end ended at id index idx seq sequence " +
+		"n no nr number row iteration iter sample bytes size length offset status code thread threads worker pid port " +
 		"rate throughput qps rps tps iops per "
 	summaryWords = " count frequency freq samples percentile quantile bucket avg average mean median min max stddev " +
 		"p50 p90 p95 p99 p999 "
 )
 
-// operationNames has the usual names of a column of operations, in the order of preference.
-var operationNames = []string{
-	"op", "operation", "op name", "op type", "operation name", "operation type", "metric name", "metric", "label", "tag",
-	"command", "cmd", "endpoint", "request", "request type", "transaction", "action", "query", "name", "method", "type",
-	"kind", "direction", "benchmark", "test", "scenario",
-}
+// operationNames has the usual names of a column of operations, in the order of preference. They may
+// be followed by "name" or "type".
+var operationNames = strings.Fields("op operation metric label tag command cmd endpoint route request " +
+	"transaction action query call rpc api function phase stage name method verb type kind direction " +
+	"benchmark test case workload scenario")
 
 // isLatencyName reports whether a name says in words that its column has latencies.
 func isLatencyName(name string) bool {
@@ -132,7 +131,8 @@ func (l *layout) list(columns []int) string {
 func (l *layout) latencyColumns() (candidates []int) {
 	for i, numeric := range l.numeric {
 		name := l.name(i)
-		isOther := name == "#" || hasWord(name, otherWords) || strings.HasSuffix(name, "/s") || l.header != nil && name == ""
+		isIndex := name == "#" || l.header != nil && name == ""
+		isOther := isIndex || hasWord(name, otherWords) || strings.HasSuffix(name, "/s")
 		hasWords := slices.ContainsFunc(l.data, func(r row) bool { return r.cell(i) != "" && !isPlaceholder(r.cell(i)) })
 		if isLatencyName(name) && (numeric || !hasWords) || (numeric || l.width == 1) && !isOther {
 			candidates = append(candidates, i)
@@ -159,37 +159,54 @@ func (l *layout) onlyLatencyColumn(candidates []int) (int, error) {
 	if likely := slices.DeleteFunc(slices.Clone(candidates), unlikely); len(likely) > 0 {
 		candidates = likely
 	}
+	// Without a header, a number among many words or next to one such as "50%" can be anything.
+	const mostWords = 2
+	words := l.wordColumns()
+	likeNumber := func(i int) bool { return startsWithDigit(l.data[0].cell(i)) }
+	isProse := len(words) > mostWords || slices.ContainsFunc(words, likeNumber)
 	switch {
 	case len(candidates) == 0 && l.header == nil:
 		return 0, errUnknownFormat
+	case len(candidates) == 1 && l.header == nil && l.width > 1 && isProse:
+		return 0, fmt.Errorf("no header says that column %s has latencies; if it does, choose it with --column",
+			l.list(candidates))
 	case len(candidates) == 0:
-		return 0, fmt.Errorf("no column is named like a latency in %.80q; choose one with --column", strings.Join(l.header, ", "))
+		return 0, fmt.Errorf("no column is named like a latency in %.80q; choose one with --column",
+			strings.Join(l.header, ", "))
 	case len(candidates) == 1:
 		return candidates[0], nil
 	}
-	return 0, fmt.Errorf("the columns %s may all be latencies; choose one with --column, or several to compare them", l.list(candidates))
+	return 0, fmt.Errorf("the columns %s may all be latencies; choose one with --column, or several to compare them",
+		l.list(candidates))
+}
+
+var dateOrTime = regexp.MustCompile(`^\d+([-:/]\d|\.\d+\.\d|[- ]\pL{3}[- ]\d)`)
+
+// wordColumns returns the columns that have neither numbers nor dates, and are not empty.
+func (l *layout) wordColumns() (columns []int) {
+	for i, numeric := range l.numeric {
+		hasText := func(r row) bool { return r.cell(i) != "" }
+		if !numeric && slices.ContainsFunc(l.data, hasText) && !dateOrTime.MatchString(l.data[0].cell(i)) {
+			columns = append(columns, i)
+		}
+	}
+	return columns
 }
 
 // operationColumn returns the column whose name says that it has operations, or without a header the
 // only column of words. It adds a note about any other column that could be meant.
 func (f *File) operationColumn(l *layout, c columns) int {
-	var ofWords []int
-	for i, numeric := range l.numeric {
-		first := l.data[0].cell(i)
-		if !numeric && i != c.unit && i != c.latency && (first == "" || first[0] < '0' || first[0] > '9') { // not a date
-			ofWords = append(ofWords, i)
-		}
-	}
 	for _, known := range operationNames {
 		for i := range l.width {
-			// YCSB's header starts with "READ latency raw data: op".
-			name := l.name(i)[strings.LastIndex(l.name(i), ":")+1:]
-			isOperation := !l.numeric[i] || strings.HasPrefix(known, "op") && !hasWord(name, " id ")
-			if i != c.latency && isOperation && strings.Join(wordsOf(name), " ") == known {
+			name := strings.Join(wordsOf(l.name(i)), " ")
+			mayBeNumbers := strings.HasPrefix(known, "op") && name != known // "op" alone may count the rows
+			isKnown := name == known || name == known+" name" || name == known+" type"
+			if isKnown && i != c.latency && (!l.numeric[i] || mayBeNumbers) {
 				return i
 			}
 		}
 	}
+	ofWords := slices.DeleteFunc(l.wordColumns(), func(i int) bool { return i == c.unit || i == c.latency })
 	varying := slices.DeleteFunc(slices.Clone(ofWords), func(i int) bool {
 		values := map[string]bool{}
 		for _, r := range l.data {
@@ -197,93 +214,12 @@ func (f *File) operationColumn(l *layout, c columns) int {
 		}
 		return len(values) < 2 || len(values) > maxTags || l.header != nil && 2*len(values) > len(l.data)
 	})
-	if l.header == nil && len(ofWords) == 1 && l.data[0].cell(ofWords[0]) != "" {
+	if l.header == nil && len(ofWords) == 1 {
 		return ofWords[0]
 	}
 	if len(varying) > 0 {
-		f.note("All rows of a table count as one operation. --by divides them by a column, such as %s.", l.list(varying[:1]))
+		f.note("All rows of a table count as one operation. --by divides them by a column, such as %s.",
+			l.list(varying[:1]))
 	}
 	return noColumn
-}
-
-// These recognize the tools that write no header.
-var (
-	vegetaRow = regexp.MustCompile(`^\d{19},\d{1,3},\d+,\d+,\d+,`)
-	fioRow    = regexp.MustCompile(`^\d+,[^,]*,[012],(\d+)(,\d+|,0x[0-9a-f]+){0,3},?$`)
-	fioName   = regexp.MustCompile(`_(lat|clat|slat|bw|iops)(\.\d+)?\.log`)
-)
-
-// k6Duration matches the metrics of k6 that are whole latencies. Its others are counters and phases.
-var k6Duration = regexp.MustCompile(`(?i)duration|latency|time$`)
-
-// recognizeTool fills in c for the tables of tools that do not describe their columns.
-func (f *File) recognizeTool(l *layout, c *columns) error {
-	first := strings.Join(l.data[0].cells, ",")
-	switch fio := fioRow.FindStringSubmatch(first); {
-	case l.header == nil && vegetaRow.MatchString(first):
-		c.latency, c.declared = 2, time.Nanosecond
-		c.tagOf = func([]string) (string, error) { return Untagged, nil }
-	case l.header == nil && fio != nil && (fioName.MatchString(filepath.Base(f.Path)) || f.options.Column == "" && isBlockSize(fio[1])):
-		c.latency, c.declared, c.tagOf = 1, time.Nanosecond, fioDirection
-		return checkFioName(f.Path, false)
-	case slices.Contains(l.header, "metric_name") && slices.Contains(l.header, "metric_value"):
-		metric := slices.Index(l.header, "metric_name")
-		c.latency, c.declared = slices.Index(l.header, "metric_value"), time.Millisecond
-		wanted := map[string]bool{f.options.Tag: true}
-		c.tagOf = func(cells []string) (string, error) {
-			name := cellAt(cells, metric)
-			if _, known := wanted[name]; !known && len(wanted) < 10*maxTags {
-				wanted[strings.Clone(name)] = k6Duration.MatchString(name)
-			}
-			if !wanted[name] {
-				return "", nil
-			}
-			return name, nil
-		}
-		if f.options.Tag == "" {
-			f.note("Of k6's metrics, only the durations are compared. --tag selects another, such as http_req_waiting.")
-		}
-	case strings.HasSuffix(l.name(0), "latency raw data: op"):
-		c.latency = 2
-		c.tagOf = func(cells []string) (string, error) {
-			if strings.HasPrefix(cells[0], "[") { // on standard output, YCSB adds a summary such as [READ], Max, 7
-				return "", nil
-			}
-			return cells[0], nil
-		}
-	}
-	return nil
-}
-
-func isBlockSize(cell string) bool {
-	n, err := strconv.Atoi(cell)
-	return err == nil && n%512 == 0
-}
-
-// checkFioName returns ErrOtherMeasure for fio's logs of rates, and for the log of submission times
-// that it leaves empty with synchronous I/O.
-func checkFioName(path string, empty bool) error {
-	m := fioName.FindStringSubmatch(filepath.Base(path))
-	if m != nil && (m[1] == "bw" || m[1] == "iops" || m[1] == "slat" && empty) {
-		return ErrOtherMeasure
-	}
-	return nil
-}
-
-// fioDirection returns the tag of a row "time, latency, direction, block size, ...".
-func fioDirection(cells []string) (string, error) {
-	if cellAt(cells, 3) == "0" {
-		return "", errors.New("fio wrote this log with log_avg_msec, so its values are averages, " +
-			"which have no percentiles of latency; run fio without that option")
-	}
-	switch direction := cellAt(cells, 2); direction {
-	case "0":
-		return "read", nil
-	case "1":
-		return "write", nil
-	case "2":
-		return "trim", nil
-	default:
-		return "", fmt.Errorf("got the direction %.20q, want 0, 1 or 2 as fio writes it", direction)
-	}
 }

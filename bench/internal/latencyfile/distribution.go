@@ -221,8 +221,8 @@ func (f *File) readOpenMessaging(text io.Reader) error {
 	}
 	f.setUnit(time.Millisecond, 0)
 	f.CountUnknown = true
-	for _, names := range [][2]string{{"publish", "aggregatedPublishLatency"}, {"end-to-end", "aggregatedEndToEndLatency"}} {
-		tag, prefix := names[0], names[1]
+	prefixByTag := map[string]string{"publish": "aggregatedPublishLatency", "end-to-end": "aggregatedEndToEndLatency"}
+	for tag, prefix := range prefixByTag {
 		d, err := parseQuantiles(fields[prefix+"Quantiles"])
 		if err != nil {
 			return fmt.Errorf("%sQuantiles: %w", prefix, err)

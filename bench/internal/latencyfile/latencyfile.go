@@ -86,7 +86,7 @@ var ErrOtherMeasure = errors.New("by its name, this log of fio has no latencies;
 var errUnknownFormat = errors.New("found no latencies; want an HdrHistogram log or table of percentiles, " +
 	"a result of the OpenMessaging Benchmark, or a table with a latency in each row")
 
-// A proseError concerns a table that is separated by spaces, and so may be any text with numbers.
+// A proseError concerns a table that is separated by spaces or tabs, and so may be any text with numbers.
 type proseError struct{ error }
 
 // Read reads a file once, and returns a File for each of the options. A pipe can thus provide several

@@ -70,7 +70,8 @@ func TestTable_GivesTheSameValuesHoweverItIsSaved(t *testing.T) {
 		strings.ReplaceAll(clean, "\n", ",\n") + ",,\n",
 		"Latency report,\n,\n" + clean,
 		"sep=,\n" + clean,
-		"Rows:,3\n\n" + clean,
+		"Latency report,\nRows,3\nHost,a\n,\n" + clean,
+		"Latency (ms)\n" + strings.Replace(clean, "op", "Endpoint name", 1),
 		"# a \"comment\"\n" + clean,
 		`"op","latency_ms"` + "\n\"read\",\"1.5\"\n\n\"write\",\"1,250.5\"\n\"read\",\"3\"",
 		"Operation;Latency (ms)\nread;1,5\nwrite;1.250,5\nread;3\n",
@@ -114,6 +115,7 @@ func TestTable_ReadsTheFilesOfTools(t *testing.T) {
 			want: "READ 2 310µs, UPDATE 1 9ms",
 		},
 		{text: "1, 84211, 0, 4096, 0\n1, 79050, 1, 4096, 0\n2, 912004, 0, 4096, 0\n", want: "read 2 912.004µs, write 1 79.05µs"},
+		{text: "id,ms\n1,500\n2,250\n", want: "untagged 2 500ms"},
 		{text: "1700000000000, 5000, 2, 4096, 8192, 0x0000\n", want: "trim 1 5µs"},
 	} {
 		if f := mustParse(t, c.text, c.Options); describe(f) != c.want || f.UnitAssumed {
@@ -135,6 +137,9 @@ func TestTable_NamesTheFlagThatSettlesAnAmbiguity(t *testing.T) {
 		{"before, after\n1, 6\n2, 7\n", "--column", Options{Column: "After"}, "untagged 2 7ns"},
 		{"elapsed_s,value_ms\n1,6\n2,7\n", "--column", Options{Column: "value"}, "untagged 2 7ms"},
 		{"latency_ms,count\n1,600\n2,7\n", "--column", Options{Column: "1"}, "untagged 2 2ms"},
+		{"50%,1\n99%,3\n", "--column", Options{Column: "2", By: "none"}, "untagged 2 3ns"},
+		{"64 bytes from a: time=5\n", "--column", Options{Column: "1"}, "untagged 1 64ns"},
+		{"BenchmarkA\t9\t5 ns/op\n", "--column", Options{Column: "2", By: "none"}, "untagged 1 9ns"},
 		{"timestamp\n5\n", "--column", Options{Column: "timestamp"}, "untagged 1 5ns"},
 		{"1,20\n0,95\n", "--decimal", Options{Decimal: ',', Unit: ms}, "untagged 2 1.2ms"},
 		{"1,20\n2,95\n", "--column", Options{Column: "2"}, "untagged 2 95ns"},
@@ -159,6 +164,8 @@ func TestRead_RefusesWhatItWouldMisread(t *testing.T) {
 	for text, want := range map[string]string{
 		"#N/A\n1\n2\n":                                 `line 1: got "#N/A"`,
 		"ms\n1\n\n#DIV/0!\n":                           `line 4: got "#DIV/0!"`,
+		"p50,1\np99,3\n":                               "summary",
+		"before_ms\n1\n\nafter_ms\n2\n":                "line 4",
 		"timeout\n1\n2\n":                              "line 1",
 		"latency_ms\nabout 5\n1\n":                     "line 2",
 		"op,ms\nread,slow\nread,1\nread,2\n":           "line 2",

@@ -136,10 +136,17 @@ func tryLayout(head []byte, s separator) *layout {
 	}
 	fits := func(r row) bool { return len(r.cells) == l.width && l.mayBeData(r) }
 	start := slices.IndexFunc(rows, fits)
-	l.findNumericColumns(rows[start:])
-	for start < len(rows)-1 && strings.HasSuffix(rows[start].cell(0), ":") && !fits(rows[start+1]) { // such as "Rows:,3"
-		start += 1 + max(slices.IndexFunc(rows[start+1:], fits), 0)
+	// Details of an export, such as "Rows,3", look like data. An empty row and the header follow them.
+	isHeader := func(r row) bool {
+		isTitle := isComment(r.cells[0]) || l.width > 1 && isEmpty(r.cells[1:])
+		return len(r.cells) == l.width && !fits(r) && !isTitle && slices.ContainsFunc(r.cells, namesLatency)
 	}
+	if h := slices.IndexFunc(rows, isHeader); h > start && h <= maxTitleRows && rows[h].line > rows[h-1].line+1 {
+		if next := slices.IndexFunc(rows[h:], fits); next >= 0 {
+			start = h + next
+		}
+	}
+	l.findNumericColumns(rows[start:])
 	above := slices.DeleteFunc(slices.Clone(rows[:start]), l.isCommentAboveTable)
 	for len(above) > 0 && l.isBrokenData(above, rows[start:]) {
 		last := above[len(above)-1]
@@ -148,7 +155,8 @@ func tryLayout(head []byte, s separator) *layout {
 	}
 	l.data = rows[start:]
 	l.findHeader(above)
-	if l.header != nil && l.width > 1 && !isUnit(l.header[len(l.header)-1]) { // not "latency, ms"
+	// "id,ms" has two names, but "latency, ms" may be one.
+	if l.header != nil && l.width > 1 && (!isUnit(l.name(l.width-1)) || hasWord(l.name(0), otherWords)) {
 		l.score++
 	}
 	return l
@@ -234,23 +242,42 @@ func (l *layout) isBrokenData(above, data []row) bool {
 	if slices.ContainsFunc(r.cells, isUnit) && !slices.ContainsFunc(r.cells, isNumber) {
 		return false
 	}
-	followsHeader := len(above) > 1 && len(above[len(above)-2].cells) == l.width &&
-		slices.ContainsFunc(above[len(above)-2].cells, namesLatency) && above[len(above)-2].line == r.line-1
-	startsWithDigit := func(cell string) bool { return cell != "" && cell[0] >= '0' && cell[0] <= '9' }
+	followsHeader := false
+	if len(above) > 1 {
+		previous := above[len(above)-2]
+		followsHeader = previous.line == r.line-1 && l.namesAllNumbers(previous.cells) &&
+			slices.ContainsFunc(previous.cells, namesLatency)
+	}
 	for i, numeric := range l.numeric {
-		cell := r.cell(i)
-		sameAsBelow := func(below row) bool { return below.cell(i) == cell && slices.ContainsFunc(below.cells, isNumber) }
-		switch {
+		switch cell := r.cell(i); {
 		case cell == "" || l.separator == spaces && len(r.cells) > l.width:
-		case numeric && (isNumber(cell) || isPlaceholder(cell)) && !strings.HasSuffix(r.cell(0), ":"),
-			numeric && followsHeader && strings.ContainsFunc(cell, unicode.IsDigit) && !namesLatency(cell),
-			numeric && l.width == 1 && startsWithDigit(cell) && !namesLatency(cell),
-			!numeric && len(r.cells) == l.width && (slices.ContainsFunc(data, sameAsBelow) && !slices.ContainsFunc(r.cells, namesLatency) ||
-				startsWithDigit(cell) && startsWithDigit(data[0].cell(i))):
-			return true
+		case numeric:
+			hasDigits := followsHeader && strings.ContainsFunc(cell, unicode.IsDigit) || l.width == 1 && startsWithDigit(cell)
+			if isNumber(cell) || isPlaceholder(cell) || hasDigits && !namesLatency(cell) {
+				return true
+			}
+		case len(r.cells) == l.width:
+			sameAsBelow := func(below row) bool { return below.cell(i) == cell && slices.ContainsFunc(below.cells, isNumber) }
+			isOperation := slices.ContainsFunc(data, sameAsBelow) && !slices.ContainsFunc(r.cells, namesLatency)
+			if isOperation || startsWithDigit(cell) && startsWithDigit(data[0].cell(i)) {
+				return true
+			}
 		}
 	}
 	return false
+}
+
+func startsWithDigit(cell string) bool { return cell != "" && cell[0] >= '0' && cell[0] <= '9' }
+
+// namesAllNumbers reports whether a row has a name for each numeric column. Spreadsheets pad a title with
+// empty cells, but pandas leaves the name of its first column empty.
+func (l *layout) namesAllNumbers(names []string) bool {
+	for i, numeric := range l.numeric {
+		if name := cellAt(names, i); numeric && (name == "" && i > 0 || isNumber(name)) {
+			return false
+		}
+	}
+	return true
 }
 
 // findHeader takes the last of the rows above the data as the header, if it has a name for each column.
@@ -274,15 +301,8 @@ func (l *layout) findHeader(above []row) {
 		}
 		l.titles = above
 	}
-	// Spreadsheets pad a title with empty cells, and pandas leaves the name of its index empty.
-	unnamedNumbers := 0
-	for i, numeric := range l.numeric {
-		if name := cellAt(names, i); numeric && (name == "" || isNumber(name)) && (i > 0 || len(named) == 0) {
-			unnamedNumbers++
-		}
-	}
 	isTooWide := len(names) > l.width && (l.separator == spaces || len(named) < 2 && l.width > 1)
-	if unnamedNumbers == 0 && !isTooWide && names[0] != `"` && (len(names) >= l.width || len(named) > 1) {
+	if l.namesAllNumbers(names) && !isTooWide && names[0] != `"` && (len(names) >= l.width || len(named) > 1) {
 		l.titles, l.header = above[:len(above)-1], slices.Clone(names)
 	}
 }

@@ -57,9 +57,10 @@ func (f *File) readTable(text *bufio.Reader, head []byte) error {
 		return err
 	}
 	t := &table{File: f, layout: l, byTag: map[string]*hist.Dist{}}
-	if t.columns, err = f.chooseColumns(l); err != nil && l.separator == spaces && err != errUnknownFormat {
-		return proseError{err}
-	} else if err != nil {
+	if t.columns, err = f.chooseColumns(l); err != nil {
+		if mayBeProse := l.separator == spaces || l.separator == '\t'; mayBeProse && err != errUnknownFormat {
+			return proseError{err}
+		}
 		return err
 	}
 	if err := t.findDecimalMark(); err != nil {
@@ -275,7 +276,7 @@ func (t *table) finish() error {
 	}
 	t.mergeSpellings()
 	for tag, values := range t.byTag {
-		if values.Count() == 1 && t.count > int64(len(t.byTag)) && isSummaryLabel(tag) {
+		if values.Count() == 1 && isSummaryLabel(tag) {
 			return summaryError(tag)
 		}
 		t.addUntimed(tag, values)
