@@ -94,21 +94,21 @@ func activityHeading(a profile.ActivityChange, config string) string {
 }
 
 func describeChange(c profile.Change) changedCall {
-	described := changedCall{Time: signedTime(c.Time), Use: string(c.Use), Call: "spread over many functions"}
-	if c.Function == "" {
-		return described
+	described := changedCall{Time: signedTime(c.Time), Use: string(c.Use)}
+	switch {
+	case c.Function == "":
+		described.Call = "spread over many functions"
+	case c.Callee == "":
+		described.Call = fmt.Sprintf("%s (%s)", c.Function, c.Position)
+	default:
+		described.Call = fmt.Sprintf("%s → %s (%s)", c.Function, c.Callee, c.Position)
 	}
-	described.Call = c.Function
-	if c.Callee != "" {
-		described.Call += " → " + c.Callee
-	}
-	described.Call += " (" + c.Position + ")"
 	var details []string
 	switch {
 	case c.TouchesMemory && c.Use == profile.Waiting:
 		details = append(details, "page faults")
 	case c.TouchesMemory:
-		details = append(details, "page faults, or more copying")
+		details = append(details, "page faults or copying")
 	}
 	if len(c.Callers) > 0 {
 		details = append(details, "called by "+strings.Join(c.Callers, " ← "))

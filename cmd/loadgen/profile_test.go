@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,13 +21,20 @@ func TestStudy_ProfilesBuildsApartFromTheTimedRuns(t *testing.T) {
 	dir, out := t.TempDir(), t.TempDir()
 	old, current := filepath.Join(dir, "old"), filepath.Join(dir, "new")
 	must(t, os.Symlink(build, old), os.Symlink(build, current))
-	stdout, stderr, code := call(t, time.Hour, "--config", old+","+current+",file", "--workload", tinyFile,
+	// This build looks for another environment variable, and so ignores the request for profiles.
+	program, err := os.ReadFile(build)
+	oldest := filepath.Join(dir, "oldest")
+	must(t, err, os.WriteFile(oldest, bytes.ReplaceAll(program, []byte("_PROFILE_KINDS"), []byte("_profile_kinds")), 0o777))
+	stdout, stderr, code := call(t, time.Hour, "--config", strings.Join([]string{oldest, old, current, "file"}, ","),
+		"--workload", tinyFile,
 		"--rate", "500", "--blocks", "1", "--duration", "100ms", "--profile", "cpu,wall", "--out", out)
 	if code != exitOK {
 		t.Fatalf("exit code %d; stderr:\n%s", code, stderr)
 	}
 	text := strings.Join(strings.Fields(stdout), " ")
-	for _, want := range []string{"Functions of new vs old", "could have been seen", "per read", "file has recorded no profiles"} {
+	for _, want := range []string{
+		"Functions of new vs old", "could have been seen", "oldest has recorded no profiles", "file has recorded no profiles",
+	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is missing in:\n%s", want, stdout)
 		}
@@ -36,10 +44,13 @@ func TestStudy_ProfilesBuildsApartFromTheTimedRuns(t *testing.T) {
 	for _, config := range []string{"old", "new"} {
 		run, err := result.ReadProfiled(result.ProfiledDir(r.Dirs[0], config, 1))
 		must(t, err)
+		if run.Steps[0].Gets == 0 {
+			t.Errorf("%s: no reads were counted", config)
+		}
 		loads = append(loads, run.Steps[0].Load)
 	}
-	if len(r.Runs) != 3 || len(slices.Compact(loads)) != 1 {
-		t.Errorf("got %d timed runs and the profiled loads %v; want 3 and one load", len(r.Runs), loads)
+	if len(r.Runs) != 4 || len(slices.Compact(loads)) != 1 {
+		t.Errorf("got %d timed runs and the profiled loads %v; want 4 and one load", len(r.Runs), loads)
 	}
 	page, err := os.ReadFile(filepath.Join(r.Dirs[0], "report.html"))
 	must(t, err)

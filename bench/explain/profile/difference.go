@@ -51,8 +51,8 @@ type Change struct {
 	Position string
 	// Callers holds the nearest callers of Function through which the most of the change comes.
 	Callers []string
-	// TouchesMemory says that Callee only loads or stores, so the time is that of page faults or of
-	// much copying.
+	// TouchesMemory says that most of the time is in functions that only load or store, so it is
+	// that of page faults or of much copying.
 	TouchesMemory bool
 }
 
@@ -143,7 +143,7 @@ func (c *comparison) changeOf(s *series, changed []*series) (change Change, ok b
 		return change, false
 	}
 	change = Change{Time: unexplained, Use: Running, Function: s.function, Callee: s.callee}
-	change.TouchesMemory = touchesMemory(s.callee)
+	change.TouchesMemory = c.gainInMemoryAccess(s)/whole >= 0.5
 	change.Position, change.Callers = c.locate(s, whole)
 	c.markExplained(s)
 	if s.kind == CPU {
@@ -188,6 +188,16 @@ func (c *comparison) gains(s *series) (whole, unexplained float64) {
 	return whole, unexplained
 }
 
+// gainInMemoryAccess returns the part of a series' gain that lies in plain loads and stores.
+func (c *comparison) gainInMemoryAccess(s *series) (gain float64) {
+	for _, sample := range s.samples {
+		if touchesMemory(sample.callee) {
+			gain += c.gain(sample)
+		}
+	}
+	return gain
+}
+
 // locate returns the position and the callers that have the largest part in the gain of a series.
 func (c *comparison) locate(s *series, gain float64) (position string, callers []string) {
 	if s.function == "" {
@@ -221,7 +231,8 @@ func (c *comparison) locate(s *series, gain float64) (position string, callers [
 }
 
 func heaviest(weights map[string]float64) string {
-	return slices.MaxFunc(slices.Sorted(maps.Keys(weights)), func(a, b string) int { return cmp.Compare(weights[a], weights[b]) })
+	keys := slices.Sorted(maps.Keys(weights))
+	return slices.MaxFunc(keys, func(a, b string) int { return cmp.Compare(weights[a], weights[b]) })
 }
 
 // limits returns the smallest visible change of each operation, in the less sensitive profile.
