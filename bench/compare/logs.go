@@ -146,19 +146,22 @@ func addIntervals(run *result.Run, step int, m result.Metric, intervals []result
 // artificial run, with one step and the one metric tagMetric.
 func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error) {
 	groups := map[string]group{}
-	// The tags of a Go benchmark get its configuration as a prefix, such as "tuned/". Other logs
-	// have an empty prefix. A tag is expected in every log with the same prefix.
-	prefixByTag := map[string]string{}
-	logsPerPrefix := map[string]int{}
-	for _, l := range logs {
-		logsPerPrefix[l.tagPrefix]++
+	// A tag is expected in every log of the same kind: the same configuration of a Go benchmark, and
+	// the same operation in its header and in its name.
+	type kind struct{ prefix, declared, named string }
+	kindsByTag := map[string][]kind{}
+	logsPerKind := map[kind]int{}
+	for i, name := range operationNames(logs) {
+		l := logs[i]
+		k := kind{l.tagPrefix, l.Operation, name}
+		logsPerKind[k]++
 		s.noteAssumptions(l)
 		for tag, intervals := range l.Intervals {
 			run := &result.Run{Config: filepath.Base(l.Path), Steps: []result.Step{{MetObjective: true}}}
 			addIntervals(run, 0, tagMetric, intervals)
 			missing := l.Missing[tag]
 			tag = strings.TrimSuffix(l.tagPrefix+tag, "/"+Untagged)
-			prefixByTag[tag] = l.tagPrefix
+			kindsByTag[tag] = result.AppendNew(kindsByTag[tag], k)
 			g := groups[tag]
 			g.runs = append(g.runs, run)
 			g.resolution = g.resolution.Coarser(l.Resolution)
@@ -178,7 +181,10 @@ func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error
 		groups = map[string]group{source.Tag: selected}
 	}
 	for _, tag := range sortedKeys(groups) {
-		expectedLogs := logsPerPrefix[prefixByTag[tag]]
+		expectedLogs := 0
+		for _, k := range kindsByTag[tag] {
+			expectedLogs += logsPerKind[k]
+		}
 		s.noteTagProblems(source, tag, groups[tag].runs, expectedLogs)
 	}
 	return groups, nil

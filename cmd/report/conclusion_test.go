@@ -104,6 +104,14 @@ func TestCompare_NeverCallsALargeDifferenceNone(t *testing.T) {
 
 // YCSB writes a log for each operation; see github.com/brianfrankcooper/YCSB/issues/1059.
 func TestCompare_KeepsOperationsApart(t *testing.T) {
+	ycsb := func(operation string, ns int64) string {
+		return "#[Logging for: " + operation + "]\n" + interval("0,1", ns)
+	}
+	checkAnswer(t, "ycsb", files{
+		"old/1.hdr": ycsb("READ", 1000), "old/2.hdr": ycsb("UPDATE", 1000),
+		"new/1.hdr": ycsb("READ", 1000), "new/2.hdr": ycsb("UPDATE", 50_000),
+	}, gated)
+
 	named := files{}
 	for run := range 6 {
 		for path, ns := range map[string]int64{"old/read": 1000, "old/write": 1000, "new/read": 1000, "new/write": 2000} {

@@ -21,15 +21,14 @@ var ycsbOperation = regexp.MustCompile(`(?m)^#\[Logging for: (.+)\]`)
 // readIntervals reads the selected time of an interval log. An incomplete last line is a gap, unless
 // it is the only one.
 func (f *File) readIntervals(text io.Reader, head []byte) (err error) {
-	defaultTag := Untagged
 	if match := ycsbOperation.FindSubmatch(head); match != nil && f.options.Tag != Untagged {
-		defaultTag = string(match[1])
+		f.Operation = string(match[1])
 	}
 	var times clock
 	var count int64
 	var selectedEnd time.Duration
 	f.LogHeader, err = result.ScanLog(text, cmp.Or(f.options.Unit, time.Nanosecond), func(line result.LogLine) error {
-		line.Tag = cmp.Or(line.Tag, defaultTag)
+		line.Tag = cmp.Or(line.Tag, f.Operation, Untagged)
 		in := times.place(line)
 		if in.Start < f.options.From || f.options.To > 0 && in.Start >= f.options.To || in.Values.Count() == 0 {
 			return nil

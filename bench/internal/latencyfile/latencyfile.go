@@ -56,7 +56,8 @@ type Options struct {
 
 // A File holds the latencies of one run.
 type File struct {
-	Path string // or "standard input"
+	Path      string // or "standard input"
+	Operation string // if the file says that it records only this one
 	result.LogHeader
 	// Intervals holds the values of each tag. None is empty. Their times count from the first, and are
 	// all 0 unless the file has true times.
