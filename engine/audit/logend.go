@@ -137,6 +137,9 @@ func (r *Report) findDeletions(end recovery.End, queues *queueTable) ([]recovery
 		entryRanges[commitlog.QueueKey{Topic: q.topic, ID: q.id}] = q.logRange
 	}
 	restarted, all := recovery.FindDeletions(end.QueueSpans, entryRanges, r.State.DeletedTopics)
+	if r.State.uses(storedir.RocksDBQueues) || r.State.uses(storedir.BatchQueues) {
+		return restarted, all // a queue that seems to be missing may be of such a kind
+	}
 	missing := recovery.MissingQueues{Handover: storedir.Layout(r.Dir).ReadHandover(), End: end, Entries: entryRanges, Deleted: all}
 	removed, err := missing.Resolve(recovery.RejectMissing)
 	if err != nil {

@@ -110,6 +110,21 @@ func TestRepair_KeepsRocketMQOutWhileQueuesAreMissing(t *testing.T) {
 	}
 }
 
+// RocketMQ would assign the offsets of that queue again.
+func TestClose_KeepsRocketMQOutWhileAQueueEndIsNotRestored(t *testing.T) {
+	t.Parallel()
+	dir := storedir.Layout(dirOf(storeWithExpiredQueue(t)))
+	noErrors(t, dir.SaveQueueEnds([]storedir.QueueEnd{{Topic: "quiet", NextOffset: 5, LogEnd: 100}}))
+	create(t, string(dir), "consumequeue/quiet", "an obstacle")
+	for _, want := range []bool{false, true} {
+		noErrors(t, openUnaudited(t, string(dir), small(Options{}), "a queue cannot be written").Close())
+		if got := rocketMQLoads(t, string(dir)); got != want {
+			t.Errorf("RocketMQ would start: %t, want %t", got, want)
+		}
+		remove(t, filepath.Join(dir.ConsumeQueueDir(), "quiet"))
+	}
+}
+
 // newestQueuedEnd returns the log offset from which RocketMQ dispatches when it starts.
 func newestQueuedEnd(t *testing.T, dir string) (end int64) {
 	t.Helper()
