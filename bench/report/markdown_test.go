@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-var markdown = Terminal{Markdown: true}
+var markdown = Terminal{Columns: lineWidth, Markdown: true}
 
 func TestEscapeMarkdown_KeepsNamesText(t *testing.T) {
 	for text, want := range map[string]string{

@@ -12,10 +12,10 @@ import (
 
 // A Terminal says how the short answer is laid out.
 type Terminal struct {
-	Columns       int  // must be positive for text; only a single word, such as a path, can exceed it
+	Columns       int  // must be positive; only a single word, such as a path, can exceed it
 	Color         bool // highlight the verdicts with ANSI escape sequences
 	ShowIntervals bool // the confidence intervals of the ratios
-	Markdown      bool // print Markdown for a pull request, which has no width and no colors
+	Markdown      bool // print Markdown for a pull request, in which only code blocks are wrapped
 }
 
 // TerminalOf returns the layout that suits w. A file or pipe gets no color, and the width in

@@ -208,11 +208,9 @@ func (c *explainCommand) saveAndPrint(con console, title string, traced []report
 	if c.Format == "json" {
 		return errors.Join(saveErr, report.StallsJSON(con.stdout, traced))
 	}
-	if c.Format == "markdown" {
-		return errors.Join(saveErr, report.Terminal{Markdown: true}.Stalls(con.stdout, traced))
-	}
-	printErr := c.Terminal(con.stdout).Stalls(con.stdout, traced)
-	if err := errors.Join(saveErr, printErr); err != nil {
+	out := c.Terminal(con.stdout)
+	out.Markdown = c.Format == "markdown"
+	if err := errors.Join(saveErr, out.Stalls(con.stdout, traced)); err != nil || out.Markdown {
 		return err
 	}
 	_, err := fmt.Fprintf(con.stdout, "\nreport: %s\n", filepath.Join(dir, report.PageFile))

@@ -169,11 +169,9 @@ func (m measurement) saveAndPrint(r *result.Result) (err error) {
 	if m.Format == "json" {
 		return errors.Join(pageErr, report.Export(m.stdout, "json", tables))
 	}
-	if m.Format == "markdown" {
-		return errors.Join(pageErr, report.Terminal{Markdown: true, ShowIntervals: m.Intervals}.Text(m.stdout, tables))
-	}
-	printErr := m.Terminal(m.stdout).Text(m.stdout, tables)
-	if err := errors.Join(pageErr, printErr); err != nil {
+	out := m.Terminal(m.stdout)
+	out.Markdown = m.Format == "markdown"
+	if err := errors.Join(pageErr, out.Text(m.stdout, tables)); err != nil || out.Markdown {
 		return err
 	}
 	_, err = fmt.Fprintf(m.stdout, "\nreport: %s\n%s%s", page, m.profileHints(r, flameGraphs), m.explainHint(r))
