@@ -13,8 +13,8 @@ import (
 
 // fill appends messages until the log has the workload's size, as fast as the dispatcher and the
 // disk allow. The memory limit already applies, so the page cache ends up as in a store that has
-// been running for a long time.
-func (s *Session) fill(ctx context.Context) error {
+// been running for a long time. It calls pause when the store needs time to unlock its files.
+func (s *Session) fill(ctx context.Context, pause func(context.Context, time.Duration) error) error {
 	began := s.now()
 	logBytes := int64(s.plan.Workload.LogSize)
 	s.producer.begin(new(result.Step), began) // an empty step: the fill has no schedule
@@ -38,7 +38,7 @@ func (s *Session) fill(ctx context.Context) error {
 		syncing.Go(func() { machine.SyncFileSystem(s.plan.Dir) })
 		// Let the store unlock this part before it locks the next.
 		if delay := s.plan.Program.UnlockDelay; delay > 0 && s.retention.logEnd < logBytes {
-			if err := s.pause(ctx, delay); err != nil {
+			if err := pause(ctx, delay); err != nil {
 				return err
 			}
 			paused += delay

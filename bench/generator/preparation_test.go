@@ -1,6 +1,7 @@
 package generator
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -18,14 +19,27 @@ func TestFill_WaitsForTheStoreToUnlockItsFiles(t *testing.T) {
 	t.Parallel()
 	plan := tinyPlan(t, targettest.Store{}, nil, 100)
 	plan.MemoryLimit, plan.Evict = int64(plan.Workload.LogSize), true // the fill then needs several parts
-	plan.Program.UnlockDelay = time.Second
-	began := time.Now()
-	plan.Ready = func(int) {
-		if elapsed := time.Since(began); elapsed < plan.Program.UnlockDelay {
-			t.Errorf("the log was full after %v, before the store could unlock a file", elapsed)
-		}
+	plan.Program.UnlockDelay = 100 * time.Millisecond
+	s := newSession(plan)
+	var pausedAt []int64 // the lengths of the log
+	err := s.launch(t.Context())
+	if err == nil {
+		err = s.fill(t.Context(), func(ctx context.Context, d time.Duration) error {
+			pausedAt = append(pausedAt, s.retention.logEnd)
+			began := time.Now()
+			err := s.pause(ctx, d)
+			if took := time.Since(began); took < plan.Program.UnlockDelay {
+				t.Errorf("a pause took %v, want at least %v", took, plan.Program.UnlockDelay)
+			}
+			return err
+		})
 	}
-	mustRun(t, plan)
+	if run := s.Close(t.Context(), err); run.Status != result.OK {
+		t.Fatalf("%s: %s", run.Status, run.Error)
+	}
+	if len(pausedAt) != 2 || pausedAt[0] >= pausedAt[1] || pausedAt[1] >= int64(plan.Workload.LogSize) {
+		t.Errorf("paused at %v of %v, want a pause between each two of the three parts", pausedAt, plan.Workload.LogSize)
+	}
 }
 
 // The first file becomes due in the warm-up, and the step writes too little for a second one.

@@ -142,7 +142,7 @@ func openAndFill(ctx context.Context, plan Plan) (s *Session, err error) {
 	}
 	s.reportProgress("filling")
 	s.watch.fillBegan = s.now()
-	if err := s.fill(ctx); err != nil {
+	if err := s.fill(ctx, s.pause); err != nil {
 		return s, fmt.Errorf("fill the log: %w", err)
 	}
 	return s, s.addAnonMemoryToLimit()

@@ -11,8 +11,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// Every report command in a code block of the documents is run, with generated results in place
-// of the paths in the example.
+// Every report command in a code block of the documents is run. Paths of published results and
+// profiles are used as written, and generated results stand in for the reader's own.
 func TestReadme_CommandsWork(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for -short")
@@ -23,6 +23,7 @@ func TestReadme_CommandsWork(t *testing.T) {
 		"../../bench/README.md",
 		"../../bench/REFERENCE.md",
 		"../../profiles/README.md",
+		"../../results/README.md",
 	} {
 		document, err := os.ReadFile(path)
 		if err != nil {
@@ -36,13 +37,13 @@ func TestReadme_CommandsWork(t *testing.T) {
 		t.Fatal("found no report command in the documents")
 	}
 	for _, command := range commands {
-		args := strings.Fields(strings.ReplaceAll(string(command[1]), "'", ""))
+		args := shellWords(string(command[1]))
 		for i, arg := range args {
 			switch {
+			case strings.HasPrefix(arg, "results/reference-"), strings.HasPrefix(arg, "profiles/"):
+				args[i] = "../../" + arg
 			case args[0] == "profile" && strings.HasPrefix(arg, "results/"):
 				args[i] = profiled(t, "commitlab/engine.(*Store).Put", time.Second)
-			case strings.HasPrefix(arg, "profiles/"):
-				args[i] = "../../" + arg
 			case strings.HasSuffix(arg, ".hlog"), args[0] == "compare" && strings.Contains(arg, "/"):
 				args[i] = javaLog("tagged.hlog")
 			case i > 0 && args[i-1] == "--svg":
@@ -55,4 +56,15 @@ func TestReadme_CommandsWork(t *testing.T) {
 		}
 		process(t, args...)
 	}
+}
+
+// shellWords splits a command into arguments, removes single quotes and expands a final {a,b}.
+func shellWords(command string) (words []string) {
+	for word := range strings.FieldsSeq(strings.ReplaceAll(command, "'", "")) {
+		prefix, choices, _ := strings.Cut(word, "{")
+		for choice := range strings.SplitSeq(strings.TrimSuffix(choices, "}"), ",") {
+			words = append(words, prefix+choice)
+		}
+	}
+	return words
 }

@@ -57,19 +57,16 @@ func TestSearch_StopsAtACorruptLink(t *testing.T) {
 			s := b.open(l)
 			nobody := int32(l.Slots * 1000)
 			for range 3 {
-				start := time.Now()
 				cursor := s.Search(nobody, 0, forever)
-				for cursor.Next() {
+				// Next cannot be interrupted, so only a panic ends an endless loop.
+				watchdog := time.AfterFunc(time.Minute, func() { panic(t.Name() + ": the search does not end") })
+				if cursor.Next() {
 					t.Errorf("candidate %d of a key that nobody has", cursor.Physical())
 				}
+				watchdog.Stop()
 				cursor.Release()
 				if !cursor.Corrupt() {
 					t.Error("the cursor does not say that the chain is corrupt")
-				}
-				// The search takes a few steps, so this generous limit catches only an endless
-				// loop.
-				if took := time.Since(start); took > 10*time.Second {
-					t.Errorf("took %v", took)
 				}
 			}
 			if n := b.log.warnings("corrupt link"); n != 1 {
