@@ -238,8 +238,12 @@ func TestPowerCut_IsSafeAtEveryDiskCall(t *testing.T) {
 	t.Parallel()
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {
-			cut := 1
-			for ; powerCutAt(t, path, cut); cut++ {
+			cut := 0
+			for reached := true; reached; {
+				cut++
+				reached = false
+				// A simulated disk keeps its files open until the end of its test.
+				t.Run(strconv.Itoa(cut), func(t *testing.T) { reached = powerCutAt(t, path, cut) })
 			}
 			if cut < 20 {
 				t.Errorf("the script made %d calls only", cut)
