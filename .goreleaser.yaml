@@ -1,4 +1,4 @@
-# Archives of the two commands. CONTRIBUTING.md describes how to make a release.
+# Archives of the two commands and their source. CONTRIBUTING.md describes how to make a release.
 version: 2
 project_name: commitlab
 builds:
@@ -16,20 +16,22 @@ builds:
     binary: report
 archives:
   - wrap_in_directory: true
-    # The documents keep their paths, so that the links between them work.
+    # The source tree comes along, so that the documents' links and commands work as in a clone.
     files:
       - "*.md"
       - LICENSE
-      - bench/*.md
-      - bench/target/PROTOCOL.md
-      - bench/target/example/*.py
-      - bench/workload/builtin/*.yaml
-      - bench/study/builtin/*.yaml
-      - engine/*.md
-      - profiles/README.md
-      - scripts/ablation.yaml
-      - results/*.md
-      - results/reference-*/*.svg
+      - go.mod
+      - go.sum
+      - .ci
+      - .goreleaser.yaml
+      - bench
+      - cmd
+      - engine
+      - profiles
+      - scripts
+      - results/README.md # the rest of results/ may hold the builder's own results
+      - results/charts
+      - results/reference-*
 before:
   hooks:
     # The tag must be the version that the commands print.
