@@ -24,7 +24,6 @@ all_parts+=" sparse-ext4 sparse-gp3 sparse-disks sparse-4mib"
 ext4=real,fs=ext4
 ext4_4mib=real,fs=ext4,readahead=4MiB
 declare -A disks=([ext4]=$ext4 [xfs]=real,fs=xfs,readahead=4MiB [gp3]=gp3)
-previous=results/bin/tuned-0.5 previous_commit=607fc787 # the store of the last release
 
 # prepare makes the checkout and builds the commands in it. All parts run in that directory, so that
 # the stores are on the disk of the repository.
@@ -40,18 +39,6 @@ prepare() {
   # The results record the commit, even if GOFLAGS says otherwise.
   go build -buildvcs=true -o results/bin/ ./cmd/loadgen ./cmd/report ./bench/check
   PATH=$checkout/results/bin:$PATH
-  [ -x $previous ] || build_previous
-}
-
-# build_previous makes a program that serves the store of the last release, with its defaults.
-build_previous() {
-  local source
-  source=$(mktemp -d)
-  git archive $previous_commit | tar -x -C "$source"
-  go -C "$source" build -o "$checkout/$previous.loadgen" ./cmd/loadgen
-  rm -rf "$source"
-  printf '#!/bin/sh\nexec "$0.loadgen" serve\n' > $previous
-  chmod +x $previous
 }
 
 # latest NAME prints the newest raw result in results/NAME. Result names start with the time.
@@ -84,7 +71,7 @@ measure() {
   local techniques=(loadgen study techniques --workload production --log-size 3GiB --memory 2GiB --duration 20s --blocks 9)
   local production=(loadgen study production "${out[@]}") ablation=(loadgen study scripts/ablation.yaml "${out[@]}")
   case $1 in
-    stores-*) "${production[@]}" "${half[@]}" --config "plain,file,rocketmq,$previous,tuned" --disk "${disks[${1#*-}]}" ;;
+    stores-*) "${production[@]}" "${half[@]}" --config plain,file,rocketmq,tuned --disk "${disks[${1#*-}]}" ;;
     ablation-ext4) "${ablation[@]}" --disk $ext4 ;;
     ablation-xfs) "${ablation[@]}" --config tuned,no-prefaulting,no-direct-io --disk "${disks[xfs]}" ;;
     techniques)
@@ -95,9 +82,9 @@ measure() {
     production) "${production[@]}" --blocks 6 --disk $ext4 ;;
     discard) on_ext4 discard measure_discard ;;
     own-disk) "${production[@]}" --config plain,tuned --blocks 6 ;; # ours has discard and no journal
-    writer) "${production[@]}" "${half[@]}" --config "plain,$previous,tuned" --pressure page-writer=100MB/s --disk $ext4 ;;
+    writer) "${production[@]}" "${half[@]}" --config plain,tuned --pressure page-writer=100MB/s --disk $ext4 ;;
     queues) "${production[@]}" --workload scripts/2000-queues.yaml --config plain,tuned --disk $ext4 ;;
-    stale-cache) "${production[@]}" "${fits[@]}" --config "plain,file,$previous,tuned" --disk $ext4 ;;
+    stale-cache) "${production[@]}" "${fits[@]}" --config plain,file,tuned --disk $ext4 ;;
     rocketmq-*) measure_rocketmq "${1#rocketmq-}" "${out[@]}" ;;
     sparse-ext4) measure_rocketmq ext4 "${sparse[@]}" --config rocketmq,pool,warm-up,no-read-ahead,flush-100ms "${out[@]}" ;;
     sparse-gp3) measure_rocketmq gp3 "${sparse[@]}" --config rocketmq,no-mmap,flush-100ms "${out[@]}" ;;
