@@ -115,8 +115,8 @@ func TestCompare_ReadsCompressedLogs(t *testing.T) {
 	}
 }
 
-// These logs of an earlier version had different loads in their third steps, and were once compared
-// without a word. See github.com/sharkdp/hyperfine/issues/607 for the same kind of fault.
+// These logs do not record their loads, which differ in their third steps. See
+// github.com/sharkdp/hyperfine/issues/607 for the same kind of fault.
 func TestCompare_RefusesOwnLogsWithoutLoads(t *testing.T) {
 	slower, faster := Source{Path: "testdata/step3-at-9100.hlog"}, Source{Path: "testdata/step3-at-12000.hlog"}
 	if _, err := Compare(slower, faster); !errors.Is(err, ErrNothing) {

@@ -52,7 +52,7 @@ func TestWriteFile_FollowsSymlinks(t *testing.T) {
 	}
 }
 
-// `report RESULT --html /dev/stdout | head -c 10` used to hang.
+// `report RESULT --html /dev/stdout | head -c 10` must not hang.
 func TestWriteFile_FailsWhenPipeReaderExits(t *testing.T) {
 	pipe := filepath.Join(t.TempDir(), "pipe")
 	if err := syscall.Mkfifo(pipe, 0o666); err != nil {

@@ -148,7 +148,7 @@ func TestPercentileTables_EndAtTheMaximum(t *testing.T) {
 	}
 }
 
-// A run that was overloaded from its first step once did not print the rate that it reached.
+// A run that is overloaded from its first step still prints the rate that it reached.
 func TestText_PrintsTheAchievedRate(t *testing.T) {
 	for _, models := range [][]model{{{"slow", 4000}}, {{"slow", 4000}, {"fast", 1e5}}} {
 		r := synthetic(1, models...)

@@ -130,7 +130,7 @@ func TestRun_RejectsAnInvalidStudyBeforeWriting(t *testing.T) {
 	}
 }
 
-// Regression test: a synchronous run on tmpfs was called durable without a warning.
+// A synchronous run on tmpfs must not be called durable without a warning.
 func TestPlan_NotesWhatTmpfsCannotDo(t *testing.T) {
 	for _, c := range []struct {
 		workload, fileSystem, want string

@@ -162,7 +162,7 @@ func TestStudy_CleansUpAtTheNextStartAfterSIGKILL(t *testing.T) {
 	}
 }
 
-// Regression test: the first write after the reader had exited killed the process.
+// The first write after the reader has exited must not kill the process.
 func TestStudy_StopsCleanlyOnAClosedPipe(t *testing.T) {
 	t.Parallel()
 	r, w, err := os.Pipe()

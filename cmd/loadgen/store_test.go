@@ -274,8 +274,7 @@ func TestStoreCommands_RejectAnOpenStore(t *testing.T) {
 	}
 }
 
-// Regression test: the store commands opened a replicated store without the Replicated option, and
-// so dispatched unconfirmed messages.
+// Opening a replicated store without the Replicated option would dispatch unconfirmed messages.
 func TestStoreRepair_DoesNotExposeUnconfirmedMessages(t *testing.T) {
 	skipIfShort(t)
 	for _, confirmed := range []int64{0, 3} {

@@ -12,9 +12,8 @@ import (
 	"commitlab/engine/fsutil/dirtest"
 )
 
-// Regression test: on a store with batch queues, a command exited with 0 and created a queue,
-// after which RocketMQ could not load the store (apache/rocketmq#7764). See also
-// apache/rocketmq#3900, #1231 and #8589.
+// If a command created a queue in a store with batch queues, RocketMQ could not load the store
+// (apache/rocketmq#7764). See also apache/rocketmq#3900, #1231 and #8589.
 func TestStore_OnlyReadsAnUnsupportedDirectory(t *testing.T) {
 	skipIfShort(t)
 	for _, pack := range []string{"batch-queue", "log-in-two-directories", "log-elsewhere", "rocksdb-queues"} {

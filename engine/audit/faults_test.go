@@ -315,8 +315,7 @@ func TestVerify_NotesAMissingIndex(t *testing.T) {
 	}
 }
 
-// Regression test from FuzzOpen in package engine: a file name with a leading sign was parsed as
-// the name of a log file.
+// A number with a leading sign is not the name of a log file.
 func TestVerify_NotesUnrelatedFiles(t *testing.T) {
 	p := plantIn(t)
 	strays := []string{"-0000000000000000001", "+0000000000000016384", "notes.txt", "00000000000000000000.bak"}

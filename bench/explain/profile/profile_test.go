@@ -95,7 +95,7 @@ func checkWallProfile(t *testing.T) {
 	}
 }
 
-// Regression test: a run failed if a stall left no time for a sample.
+// A stall that leaves no time for a sample must not fail the run.
 func TestWallProfile_IsEmptyIfTheWindowIsTooShort(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		files, _ := take(t, func() { time.Sleep(time.Millisecond) }, Wall)

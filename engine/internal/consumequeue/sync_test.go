@@ -212,7 +212,7 @@ func TestSync_CanBeRetriedAfterRunningOutOfDescriptors(t *testing.T) {
 	}
 }
 
-// Regression test: deleting a topic's directories during a sync was reported as a failed sync.
+// Deleting a topic's directories during a sync is no failed sync.
 func TestSync_IgnoresConcurrentDeletion(t *testing.T) {
 	o := onDisk(4)
 	d := newHeldDisk(o.Files.Disk)

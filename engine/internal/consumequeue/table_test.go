@@ -398,8 +398,7 @@ func (d *slowDisk) Remove(path string) error {
 	return d.Heap.Remove(path)
 }
 
-// Regression test: retrying a failed deletion removed the queues of a topic that had been created
-// again in the meantime.
+// A failed deletion is retried after the topic has been created again.
 func TestFinishDeletions_KeepsARecreatedTopic(t *testing.T) {
 	if testing.Short() {
 		t.Skip("skipped with -short: it waits for a slow disk")
@@ -441,7 +440,7 @@ func TestFinishDeletions_KeepsARecreatedTopic(t *testing.T) {
 	}
 }
 
-// Regression test: the files of a queue that could not be deleted were never unmapped.
+// The files of a queue that could not be deleted must still be unmapped.
 func TestTable_CloseUnmapsFailedDeletions(t *testing.T) {
 	o, heap := onHeap(5)
 	table := openTable(t, dirtest.Scratch(t), o)

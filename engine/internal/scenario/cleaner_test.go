@@ -176,7 +176,7 @@ func TestRetention_KeepsTheActiveFile(t *testing.T) {
 	}
 }
 
-// A deleted topic whose queues could not be removed used to make DeleteExpired fail, and made every
+// A deleted topic whose queues cannot be removed must not make DeleteExpired fail, or make every
 // pass clean all queues again.
 func TestRetention_ContinuesAfterAFailedTopicDeletion(t *testing.T) {
 	disk := newSeam(t)
@@ -675,8 +675,8 @@ func TestDestroyBlocking_WaitsForReaders(t *testing.T) {
 	}
 }
 
-// If a store was closed while readers held its first log file, the file used to stay on disk,
-// although the queues no longer pointed to its messages.
+// The store is closed while readers hold its first log file. The queues no longer point to its
+// messages, so it must not stay on disk.
 func TestClose_DeletesAFileHeldByReaders(t *testing.T) {
 	t.Parallel()
 	o := Options{ConsumeQueueFileBytes: 20, DestroyForceAfter: 2 * time.Minute, Destroy: DestroyBlocking}

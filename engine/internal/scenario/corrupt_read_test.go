@@ -136,7 +136,7 @@ func (u *oldStore) checkGet(t *testing.T, s *Store, from int64, corrupt []int64)
 	}
 }
 
-// A zeroed block used to be taken for deleted messages, and a changed body was delivered. Compare
+// A zeroed block must not be taken for deleted messages, nor a changed body delivered. Compare
 // nats-io/nats-server#8632.
 func TestRead_ReportsCorruptRecords(t *testing.T) {
 	skipIfShort(t)
@@ -297,7 +297,7 @@ func TestQuery_ReportsCorruptIndexItems(t *testing.T) {
 	}
 }
 
-// Delivery used to give a changed body a new, valid checksum.
+// Delivery would give a changed body a new, valid checksum.
 func TestDelay_DoesNotDeliverAChangedBody(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
@@ -324,8 +324,8 @@ func TestDelay_DoesNotDeliverAChangedBody(t *testing.T) {
 	}
 }
 
-// The queue offsets in the log are 0, 1, 1, 3. Recovery used to replace the first message 1 by the
-// second, and readers passed over offset 2.
+// The queue offsets in the log are 0, 1, 1, 3. Recovery must not replace the first message 1 by the
+// second, or let readers pass over offset 2.
 func TestOpen_KeepsAllMessagesIfAQueueOffsetOccursTwice(t *testing.T) {
 	t.Parallel()
 	for _, queues := range []string{"kept", "verified", "rebuilt"} {
@@ -361,7 +361,7 @@ func TestOpen_KeepsAllMessagesIfAQueueOffsetOccursTwice(t *testing.T) {
 	}
 }
 
-// The dispatcher used to copy a corrupt log offset into the queue.
+// The dispatcher must not copy a corrupt log offset into the queue.
 func TestDispatch_StopsAtACorruptRecord(t *testing.T) {
 	w := &warnings{}
 	u := &oldStore{dir: scratch(t), o: small(Options{Replicated: true, Logger: w.logger()})}

@@ -370,8 +370,7 @@ func TestOpen_NeverTruncatesDurableRecordsSilently(t *testing.T) {
 }
 
 // If the wall clock is set back before a crash, later records have store times that look durable
-// although they are not. A torn record among them used to be mistaken for corruption, and the store
-// did not open.
+// although they are not. A torn record among them must not be mistaken for corruption.
 func TestOpen_TruncatesATornTailAfterTheClockWasSetBack(t *testing.T) {
 	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes, FlushInterval: never, FlushThoroughInterval: never})

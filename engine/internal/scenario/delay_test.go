@@ -801,8 +801,8 @@ func clearDueTime(t *testing.T, s *Store, level int) {
 	}
 }
 
-// A store that RocketMQ closed is dispatched again in full. After an entry without a due time, all
-// pending messages of the level used to get new due times from the current delay table.
+// A store that RocketMQ closed is dispatched again in full. After an entry without a due time, the
+// pending messages of the level must not get new due times from the current delay table.
 func TestDelay_KeepsDueTimesAfterAnEntryWithoutOne(t *testing.T) {
 	t.Parallel()
 	dir := scratch(t)

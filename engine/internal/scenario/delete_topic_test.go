@@ -309,8 +309,8 @@ func TestDeleteTopic_SparesMessagesPutAfterAPowerCut(t *testing.T) {
 	}
 }
 
-// After any deletion, even of an unknown topic, every later Open used to read the whole log. Now it
-// reads no more than without the deletion, and the queue offsets still continue.
+// After a deletion, even of an unknown topic, Open reads no more than without it, and the queue
+// offsets still continue.
 func TestDeleteTopic_DoesNotMakeOpenReadMore(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
@@ -417,8 +417,7 @@ func TestDeleteTopic_RecordsConsistentQueueOffsets(t *testing.T) {
 }
 
 // RocketMQ reuses the queue offsets of a deleted topic. With both sequences in the log, the next
-// message used to continue the older one, which no queue accepted, so dispatch stalled. It must
-// continue the newer sequence.
+// message must continue the newer one. No queue would accept the older, so dispatch would stall.
 func TestOpen_ContinuesAfterReusedQueueOffsets(t *testing.T) {
 	t.Parallel()
 	var messages []*message.Message

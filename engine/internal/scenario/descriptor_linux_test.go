@@ -16,9 +16,9 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// Undispatched log files used to hold all file descriptors of the process, which blocked the
-// dispatcher forever. The test writes, dispatches and reopens a log with many more files than
-// available descriptors.
+// If undispatched log files held all file descriptors of the process, the dispatcher would block
+// forever. The test writes, dispatches and reopens a log with many more files than available
+// descriptors.
 func TestDispatch_WorksWithMoreLogFilesThanDescriptors(t *testing.T) {
 	skipIfShort(t)
 	spare, restoreLimit := leaveFewDescriptors(t)

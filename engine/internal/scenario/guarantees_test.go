@@ -168,7 +168,7 @@ func TestPut_FailsFromTheStartOnAFullDisk(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	disk := &fakeDisk{percent: 95}
-	for range 20 { // the first put used to race with the first check
+	for range 20 { // the first put may race with the first check
 		o := small(withDiskUsage(Options{}, disk.usage))
 		o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 0, 0, 0
 		s := openStore(t, scratch(t), o)

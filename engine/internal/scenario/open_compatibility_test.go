@@ -391,7 +391,7 @@ func TestRetention_RemovesALinkAndKeepsItsTarget(t *testing.T) {
 	}
 }
 
-// Loading a queue that begins with fillers used to open its files, which extends a short one.
+// Loading a queue that begins with fillers must not open its files, which extends a short one.
 func TestOpen_RejectionLeavesAShortQueueFileAlone(t *testing.T) {
 	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes})

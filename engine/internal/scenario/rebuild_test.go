@@ -196,8 +196,8 @@ func TestRebuild_ResumesAfterAFailedWrite(t *testing.T) {
 	}
 }
 
-// The keys of the first log record span two index files. When the first file was lost, the index
-// used to look complete, because the second file also starts at that record.
+// The keys of the first log record span two index files. Without the first file, the index looks
+// complete, because the second file also starts at that record.
 func TestRebuild_RestoresALostFirstIndexFile(t *testing.T) {
 	t.Parallel()
 	for _, path := range []SyncPath{SyncMsync, SyncPwrite} {
@@ -220,8 +220,8 @@ func TestRebuild_RestoresALostFirstIndexFile(t *testing.T) {
 	}
 }
 
-// The keys of the last keyed record span two index files, and the second has no other keys. When
-// that file was lost after a clean shutdown, the index used to look complete.
+// The keys of the last keyed record span two index files, and the second has no other keys. If that
+// file is lost after a clean shutdown, the index looks complete.
 func TestRebuild_RestoresALostLastIndexFile(t *testing.T) {
 	t.Parallel()
 	for name, lose := range map[string]func(path string) error{
@@ -253,8 +253,8 @@ func TestRebuild_RestoresALostLastIndexFile(t *testing.T) {
 }
 
 // A power cut leaves the index on disk but loses the last log record. The index item just before
-// the truncation point spans two sectors. It used to be dropped too, although it belongs to the
-// previous record, which was not dispatched again.
+// the truncation point spans two sectors. It must stay, because it belongs to the previous record,
+// which is not dispatched again.
 func TestOpen_KeepsTheKeysBeforeALostRecord(t *testing.T) {
 	t.Parallel()
 	o := small(Options{IndexSlots: 10, IndexItems: 100})
@@ -279,8 +279,8 @@ func TestOpen_KeepsTheKeysBeforeALostRecord(t *testing.T) {
 }
 
 // An index file is lost whose records follow a corrupt range of the log. The search for its keys
-// used to stop at the corruption. It also found unindexed keys in skipped records, so every Open
-// rebuilt the index.
+// must pass the corruption. It must also ignore the keys in skipped records, or every Open would
+// rebuild the index.
 func TestRebuild_RestoresAnIndexFileAfterASkippedRange(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()

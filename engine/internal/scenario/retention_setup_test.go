@@ -26,8 +26,8 @@ func aged(t testing.TB, o Options) (dir string) {
 	return dir
 }
 
-// A clock that was years ahead at Open used to make all files expire. Files that expired only while
-// the store was closed are now kept for an hour, even on a full disk, unless deletion is forced.
+// A clock that is years ahead at Open must not make all files expire. Files that expired only while
+// the store was closed are kept for an hour, even on a full disk, unless deletion is forced.
 func TestRetention_DistrustsTheClockForAnHourAfterOpen(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()

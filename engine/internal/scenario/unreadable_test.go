@@ -15,8 +15,8 @@ import (
 	"commitlab/engine/message"
 )
 
-// Readers used to skip a message that was temporarily unreadable, and never saw it. The test
-// truncates a log file externally and then restores it.
+// Readers must not skip a message that is temporarily unreadable. The test truncates a log file
+// externally and then restores it.
 func TestGet_LosesNoMessageAfterAFailedRead(t *testing.T) {
 	t.Parallel()
 	const size = 64 << 10
