@@ -132,7 +132,8 @@
 //
 // # Status
 //
-// The file format stays compatible with RocketMQ's. The API is not frozen yet.
+// The file format stays compatible with RocketMQ's, and every later release opens a store's files.
+// If a change of the API affects a program, CHANGELOG.md gives the upgrade step.
 //
 // DESIGN.md explains the implementation.
 package engine

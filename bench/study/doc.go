@@ -29,7 +29,7 @@
 //	disks: [real, gp3, "gp3,iops=6000"]      # see package disk
 //	workload: small                          # a name, a path, or the fields of a workload file
 //	rate: 5k,10k,20k                         # replaces the rates of the workload
-//	latencies: [end_to_end]                  # compared in addition to the usual ones
+//	latencies: [append.deleting]             # compared in addition to the usual ones
 //	objective: append=20ms,end-to-end=100ms
 //	pressure: page-writer=200MB/s
 //	smallModelNotes: [a caveat]              # shown if the log files are smaller than 1 GiB

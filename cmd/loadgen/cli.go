@@ -127,7 +127,7 @@ func checkSystem(goos string) error {
 func (c console) program() commandline.Program {
 	return commandline.Program{
 		Name:        "loadgen",
-		Description: "Measure a message store under a controlled load and compare configurations. Without arguments, loadgen runs the built-in study named quick, which compares the latencies of three configurations in about 2 minutes.",
+		Description: "Measure a message store under a controlled load and compare configurations. Without arguments, loadgen runs the built-in study named quick, which compares the latencies of three configurations in 2 to 4 minutes.",
 		Commands:    &commandLine{},
 		Stdout:      c.stdout,
 		Stderr:      c.stderr,

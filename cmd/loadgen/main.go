@@ -2,7 +2,7 @@
 //
 // Measuring:
 //
-//	loadgen                      run the built-in study "quick" (about 2 minutes)
+//	loadgen                      run the built-in study "quick"
 //	loadgen --disk gp3           the same on an emulated cloud volume
 //	loadgen study FILE|NAME      run a study file or a built-in study
 //	loadgen study ... --resume   continue the study that the same command line started

@@ -21,6 +21,6 @@
 // reported as the exact maximum. An empty distribution has no percentiles, so a report prints no
 // value rather than 0.
 //
-// For the percentile of several intervals, merge their distributions first. Runs are not merged:
-// a report gives the median of their percentiles.
+// For the percentile of several intervals, merge their distributions first. A report's table gives
+// the median of the runs' percentiles. Its histograms and the csv and hgrm exports merge the runs.
 package hist

@@ -4,7 +4,7 @@
 #   locked  plain with warmed and mlocked files.
 #   tuned   This engine's defaults.
 name: quick
-doc: the latencies of plain, locked and tuned at one load; about 2 minutes
+doc: the latencies of plain, locked and tuned at one load; 2 to 4 minutes
 configs:
   - {name: plain}
   - {name: locked}

@@ -20,4 +20,3 @@ workload:
   file: 48MiB    # the pool's five buffers are as large as a quarter of the memory
   duration: 12s  # fills four files
 fitDisks: true
-latencies: [end_to_end]

@@ -1,6 +1,6 @@
 # Adds one technique at a time to plain. The techniques of tuned are in scripts/ablation.yaml.
 name: techniques
-doc: what mlock, warm-up, prefaulting and each madvise hint gain and cost; 3 to 4 minutes
+doc: what mlock, warm-up, prefaulting and each madvise hint gain and cost; 3 to 5 minutes
 configs:
   - {name: plain}
   - name: mlock
