@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -61,6 +62,9 @@ var pprofSettings sync.Mutex
 func WriteFlameGraph(path string, profiles ...*pprof.Profile) error {
 	pprofSettings.Lock()
 	defer pprofSettings.Unlock()
+	if _, err := os.UserConfigDir(); err != nil { // pprof fails without one, although it only reads there
+		_ = os.Setenv("XDG_CONFIG_HOME", os.DevNull) // the name is valid
+	}
 	page := pageRecorder{header: http.Header{}}
 	source := flameGraphSource{&PprofInput{FlagSet: flag.NewFlagSet("pprof", flag.ContinueOnError), Profiles: profiles}}
 	err := driver.PProf(&driver.Options{

@@ -169,6 +169,8 @@ func TestProfile_ShowsADifferenceOfFilesInFewLinesAndReadableUnits(t *testing.T)
 }
 
 func TestProfile_SavesAFlameGraphThatNeedsNoServer(t *testing.T) {
+	t.Setenv("HOME", "") // as in some services and containers
+	t.Setenv("XDG_CONFIG_HOME", "")
 	path := filepath.Join(t.TempDir(), "graph.html")
 	process(t, "profile", explained(t, "plain"), "--html", path)
 	page, err := os.ReadFile(path)
