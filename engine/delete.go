@@ -3,6 +3,7 @@ package engine
 import (
 	"fmt"
 	"time"
+	"unicode/utf8"
 
 	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/segment"
@@ -80,6 +81,9 @@ func (s *Store) DeleteOldest(limit int64) (start int64, err error) {
 func (s *Store) DeleteTopic(topic string) error {
 	if isSystemTopic(topic) {
 		return fmt.Errorf("delete topic %s: %w: a system topic cannot be deleted", topic, ErrIllegalMessage)
+	}
+	if !utf8.ValidString(topic) { // no put accepts it, and the file of deletions would alter it
+		return nil
 	}
 	if err := s.cleaner.DeleteTopic(topic); err != nil {
 		return fmt.Errorf("delete topic %s: %w", topic, err)

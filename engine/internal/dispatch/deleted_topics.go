@@ -69,7 +69,7 @@ func (d *Dispatcher) recordDeletion(topic string, deletion storedir.DeletedTopic
 	if err := d.log.Flush(); err != nil {
 		return err
 	}
-	deletedTopics := d.Deleted().Clone()
+	deletedTopics := maps.Clone(d.Deleted()) // shares the other topics' maps, which never change
 	deletedTopics[topic] = deletion
 	return d.saveDeletions(deletedTopics)
 }

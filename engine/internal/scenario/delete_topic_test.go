@@ -501,3 +501,14 @@ func TestOpen_DoesNotRecreateQueuesOfADeletedTopic(t *testing.T) {
 		}
 	}
 }
+
+// JSON stores invalid UTF-8 as U+FFFD, which is a valid name.
+func TestDeleteTopic_WithAnInvalidNameDeletesNoOtherTopic(t *testing.T) {
+	dir, o := scratch(t), small(Options{})
+	s := openStore(t, dir, o)
+	put(t, s, newMessage("caf\ufffd", 0, "kept"))
+	noErrors(t, s.DeleteTopic("caf\xe9"), s.Close())
+	if _, bodies := queueBodies(t, openStore(t, dir, o), "caf\ufffd", 0); len(bodies) != 1 {
+		t.Errorf("got the messages %q, want one", bodies)
+	}
+}
