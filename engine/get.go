@@ -274,8 +274,8 @@ func (s *Store) addMessages(r *GetResult, req *getRequest, entries *consumequeue
 			s.endAtGap(r, req, end)
 			return nil
 		}
-		// The entries of a deleted queue file read as zeros, which a filter must not reject.
-		if entry.Valid() && rejectsEntry(req.filter, q, entry.TagsCode) {
+		// A filter must not reject a substitute, nor the zeros that a deleted queue file reads as.
+		if entry.Valid() && entry.Size != consumequeue.SubstituteSize && rejectsEntry(req.filter, q, entry.TagsCode) {
 			continue
 		}
 

@@ -135,7 +135,7 @@ func (s *Store) beginRebuild(check func(*recovery.Opener) error) error {
 	if err := opener.Inspect(); err != nil {
 		return err
 	}
-	ends, err := s.expiredQueueEnds(opener)
+	ends, err := s.queueEndsNotInLog(opener)
 	if err != nil {
 		return err
 	}
@@ -196,9 +196,9 @@ func hasWaitingMessages(opener *recovery.Opener) bool {
 	return false
 }
 
-// expiredQueueEnds returns the queue ends that are already saved, and the ends of all queues that
-// have no record in the log. If a queue is listed twice, recovery uses the higher offset.
-func (s *Store) expiredQueueEnds(opener *recovery.Opener) ([]storedir.QueueEnd, error) {
+// queueEndsNotInLog returns the queue ends that are already saved, and the ends of all queues whose
+// last record has expired or is skipped. If a queue is listed twice, recovery uses the higher offset.
+func (s *Store) queueEndsNotInLog(opener *recovery.Opener) ([]storedir.QueueEnd, error) {
 	entries, err := audit.LastExpired(string(s.dir), s.log.MinOffset())
 	if err != nil {
 		return nil, err
@@ -214,6 +214,12 @@ func (s *Store) expiredQueueEnds(opener *recovery.Opener) ([]storedir.QueueEnd, 
 		}
 		end := storedir.QueueEnd{Topic: e.Topic, ID: e.QueueID, NextOffset: e.QueueOffset + 1, LogEnd: e.End()}
 		if !saved[end] {
+			ends = append(ends, end)
+		}
+	}
+	for _, q := range opener.Queues.All() {
+		end := storedir.QueueEnd{Topic: q.Topic, ID: q.ID, NextOffset: q.Max(), LogEnd: q.MaxPhysical()}
+		if opener.End.Skipped.Overlaps(end.LogEnd-1, end.LogEnd) && !saved[end] {
 			ends = append(ends, end)
 		}
 	}

@@ -15,6 +15,10 @@ const (
 	EntryBytes = atTagsCode + 8
 )
 
+// SubstituteSize is the size in an entry that only marks the end of a rebuilt queue, whose last
+// record is gone. Such an entry has no tags code.
+const SubstituteSize = 1
+
 // An Entry is one element of a consume queue. It locates a record in the commit log.
 type Entry struct {
 	PhysicalOffset int64 `json:"offset"`   // log offset of the record

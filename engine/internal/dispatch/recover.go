@@ -26,12 +26,14 @@ type Plan struct {
 	DeletedUnsaved bool
 	// ExpiredEnds are the saved ends of the queues whose records have all been deleted.
 	ExpiredEnds []storedir.QueueEnd
+	// SkippedEnds are those of the queues whose last record lies in a skipped range.
+	SkippedEnds []storedir.QueueEnd
 	// Progress is called with the range of each finished batch.
 	Progress func(from, to int64)
 }
 
 // Recover completes the queues and the index after a restart, and returns a dispatcher that
-// continues from there. unrestored lists those of p.ExpiredEnds that could not be written.
+// continues from there. unrestored lists the saved ends that could not be written.
 //
 // Recover also tells the log which queue offsets to assign next. Records that it leaves to Step
 // have used up queue offsets too, which the caller must skip.
@@ -42,17 +44,11 @@ func Recover(c Config, p Plan) (d *Dispatcher, unrestored []storedir.QueueEnd, e
 	if err := d.recoverDeletions(p.Deleted); err != nil {
 		return nil, nil, err
 	}
-	for _, end := range p.ExpiredEnds {
-		if err := d.restoreExpired(end); err != nil {
-			d.logger.Warn("cannot restore the end of a consume queue whose messages have all expired; its next message still gets the right offset",
-				"topic", end.Topic, "queue", end.ID, "err", err)
-			d.log.RaiseQueueOffset(end.Topic, end.ID, end.NextOffset)
-			unrestored = append(unrestored, end)
-		}
-	}
+	unrestored = d.restoreEnds(p.ExpiredEnds)
 	if err := d.redispatch(p); err != nil {
 		return nil, nil, fmt.Errorf("rebuild consume queues and index from commit log offset %d: %w", p.From, err)
 	}
+	unrestored = append(unrestored, d.restoreEnds(p.SkippedEnds)...)
 	if err := d.queues.CorrectMin(d.log.MinOffset()); err != nil {
 		d.logger.Warn("cannot update the first offset of a consume queue; until the next retention pass the queue reports messages that are already deleted",
 			"err", err)

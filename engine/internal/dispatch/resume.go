@@ -1,6 +1,8 @@
 package dispatch
 
 import (
+	"errors"
+
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/mmap"
@@ -46,12 +48,28 @@ func (d *Dispatcher) countBacklog() (err error) {
 	return nil
 }
 
-// restoreExpired keeps a rebuilt queue from losing its next offset when all of its records have
-// expired. It writes a substitute for the queue's last entry. It does nothing if the queue has
+// restoreEnds calls restoreEnd for each of ends, and returns those that it could not write.
+func (d *Dispatcher) restoreEnds(ends []storedir.QueueEnd) (unrestored []storedir.QueueEnd) {
+	for _, end := range ends {
+		if err := d.restoreEnd(end); err != nil {
+			d.logger.Warn("cannot restore the end of a consume queue whose last messages are gone; its next message still gets the right offset",
+				"topic", end.Topic, "queue", end.ID, "err", err)
+			d.log.RaiseQueueOffset(end.Topic, end.ID, end.NextOffset)
+			unrestored = append(unrestored, end)
+		}
+	}
+	return unrestored
+}
+
+// restoreEnd keeps a rebuilt queue from losing its next offset when its last record has expired or
+// is skipped. It writes a substitute for the queue's last entry. It does nothing if the queue has
 // later entries, or if the topic was deleted after that entry was written.
-func (d *Dispatcher) restoreExpired(end storedir.QueueEnd) error {
-	// The deleted record is never read. Only its end matters, so a size of one byte is enough.
-	e := consumequeue.Entry{PhysicalOffset: end.LogEnd - 1, Size: 1}
+func (d *Dispatcher) restoreEnd(end storedir.QueueEnd) error {
+	if end.LogEnd > max(d.log.MinOffset(), d.nextOffset.Load()) {
+		return errors.New("earlier records are not dispatched yet")
+	}
+	// The record is never read, so only its end matters.
+	e := consumequeue.Entry{PhysicalOffset: end.LogEnd - consumequeue.SubstituteSize, Size: consumequeue.SubstituteSize}
 	offset := end.NextOffset - 1
 	if e.PhysicalOffset < d.Deleted()[end.Topic].BeforeIn(end.ID) {
 		return nil // deleted with its topic
@@ -60,15 +78,17 @@ func (d *Dispatcher) restoreExpired(end storedir.QueueEnd) error {
 	if err != nil {
 		return err
 	}
-	if q.MaxPhysical() > d.log.MinOffset() || q.Max() > offset {
-		return nil // the queue has unexpired records, or is already past offset
+	if q.MaxPhysical() > max(d.log.MinOffset(), e.PhysicalOffset) || q.Max() > offset {
+		return nil // the queue has later records, or is already past offset
 	}
 
 	// Move the end of the queue to offset. An empty queue needs no move: it can start anywhere.
 	if q.MaxPhysical() > e.PhysicalOffset { // appending e would break the log order of the entries
 		err = q.Reset(offset)
 	} else if q.MaxPhysical() > 0 { // the queue has older entries
-		err = d.skipTo(q, offset)
+		for err == nil && q.Max() < offset {
+			err = d.skipTo(q, offset)
+		}
 	}
 	if err != nil {
 		return err

@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"errors"
+	"slices"
 
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/dispatch"
@@ -30,7 +31,7 @@ func (o *Opener) rebuild() (err error) {
 	r.DispatchOffset = plan.From
 	r.RecordsDispatched = r.Dispatch.Records()
 	r.QueuesDurable = o.Checkpoint.Saved().Positions.QueuesDurable
-	for _, end := range plan.ExpiredEnds { // their restored entries are not synced
+	for _, end := range slices.Concat(plan.ExpiredEnds, plan.SkippedEnds) { // their restored entries are not synced
 		r.QueuesDurable = min(r.QueuesDurable, end.LogEnd-1)
 	}
 	if r.Dispatch.CompleteBelow() < o.Log.Committed() {
@@ -104,6 +105,8 @@ func (o *Opener) dispatchPlan() dispatch.Plan {
 	for _, end := range o.QueueEnds {
 		if end.LogEnd <= logStart {
 			plan.ExpiredEnds = append(plan.ExpiredEnds, end)
+		} else if o.result.Skipped.Overlaps(end.LogEnd-1, end.LogEnd) {
+			plan.SkippedEnds = append(plan.SkippedEnds, end)
 		}
 	}
 	logProgress := service.Progress(o.cfg.Logger, "dispatching the commit log", logEnd-plan.From)

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"syscall"
+	"slices"
 	"testing"
 	"time"
 
@@ -152,4 +153,29 @@ func TestOpen_IgnoresTheFilesOfARepairByAnOlderRelease(t *testing.T) {
 	noErrors(t, os.Mkdir(old, 0o755), os.WriteFile(filepath.Join(old, "commit.json"), []byte("{}"), 0o644))
 	noErrors(t, openUnaudited(t, f.Dir, f.Options, "audited below").Close(), os.RemoveAll(old))
 	wantRepaired(t, f)
+}
+
+// The rebuilt queue has no later record that would show its next offset.
+func TestRepair_KeepsTheNextOffsetOfAQueueWhoseLastMessagesAreSkipped(t *testing.T) {
+	t.Parallel()
+	const count = 5
+	for _, lost := range []int64{1, 3, count} {
+		o := small(Options{OnCorruption: CorruptionSkip})
+		messages := slices.Repeat([]*message.Message{keyedMessage("t", "paid", "key", "body")}, count)
+		dir, records := written(t, o, false, append(messages, newMessage("other", 0, "body"))...)
+		for _, r := range records[count-lost : count] {
+			patch(t, dir, o.CommitLogFileBytes, r.offset, func(b []byte) { b[int(r.size)-message.RecordCRCBytes] ^= 1 })
+		}
+		f := closedStore{dir, o}
+		noErrors(t, f.repair(t), f.repair(t))
+
+		s := openUnaudited(t, dir, o, "the test corrupts the store")
+		_, err := tryGet(s, "t", 0, count-1, 1, Tags("paid"))
+		if missed, ok := errors.AsType[*MissedError](err); !ok || missed.Next != count {
+			t.Errorf("%d lost: got %v, want a MissedError that continues at %d", lost, err, count)
+		}
+		if got := put(t, s, messages[0]).QueueOffset; got != count {
+			t.Errorf("%d lost: the next message got offset %d, want %d", lost, got, count)
+		}
+	}
 }

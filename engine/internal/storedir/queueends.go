@@ -9,7 +9,7 @@ import (
 
 // A QueueEnd is where a consume queue ends. The file config/queueEnds.json, which RocketMQ ignores,
 // is an array of them. It lists the queues whose last record retention has deleted before their
-// last entry was durable. During a repair, it lists all queues that have no record in the log.
+// last entry was durable. During a repair, it lists all queues whose last record is gone.
 type QueueEnd struct {
 	Topic      string `json:"topic"`
 	ID         int32  `json:"queue"`
