@@ -63,6 +63,8 @@ type batchReader struct {
 	// time by not hashing the keys of those records. If the hashes are needed after all,
 	// index.Set.Add computes them.
 	indexedBelow int64
+	// verifyBelow is the log offset below which checksums are verified; see Dispatcher.Step.
+	verifyBelow int64
 
 	queueCache commitlog.QueueMap[*consumequeue.Queue]
 	readAhead  *segment.ReadAhead // nil if the reader does not scan the log
@@ -180,6 +182,11 @@ func (r *batchReader) decode(data []byte, offset, end int64, jobs []job) ([]job,
 		}
 		if got := job.record.PhysicalOffset; got != offset {
 			return jobs[:n], &message.CheckError{Defect: message.DefectPosition, Got: got, Want: offset}
+		}
+		if offset < r.verifyBelow {
+			if err := commitlog.Decode(&job.record, data, offset); err != nil {
+				return jobs[:n], err
+			}
 		}
 		size := job.record.Size
 		prefetchRecord(data, prefetchDistance*size, size) // assumes that the next records have this size

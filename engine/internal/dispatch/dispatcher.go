@@ -177,7 +177,13 @@ func (d *Dispatcher) Step(time.Time) (records int, err error) {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	records, err = d.dispatchUpTo(d.dispatchableEnd())
+	end := d.dispatchableEnd()
+	// Back-pressure normally lets a record wait only for moments. One that a failure or replication
+	// holds up may come from the disk, and a changed tag or queue id would hide it from its readers.
+	if d.Err() != nil || d.Confirmed() != notReplicated {
+		d.verifyBelow = end
+	}
+	records, err = d.dispatchUpTo(end)
 	if logStart := d.log.MinOffset(); d.nextOffset.Load() < logStart {
 		// Retention has deleted records that only the index was missing; see CompleteBelow.
 		d.nextOffset.Store(logStart)

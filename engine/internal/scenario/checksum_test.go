@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -91,4 +92,21 @@ func TestRead_HidesTheChecksumFromPrograms(t *testing.T) {
 			t.Errorf("put %q in %d bytes, and got %q, forwarded in %d bytes", properties, first.Size, got, forwarded.Size)
 		}
 	}
+}
+
+// With a wrong tag in its queue entry, a filter would pass over the message without reading it.
+func TestDispatch_StopsAtARecordThatChangedWhileItWaited(t *testing.T) {
+	t.Parallel()
+	s := openUnaudited(t, scratch(t), small(Options{Replicated: true}), "the test corrupts it")
+	stored := put(t, s, keyedMessage("t", "paid", "key", "body"))
+	path := filepath.Join(layoutOf(s).CommitLogDir(), segment.FileName(0))
+	file, err := os.ReadFile(path)
+	noErrors(t, err)
+	overwrite(t, path, int64(bytes.Index(file, []byte("paid"))), []byte("q"))
+
+	noErrors(t, s.Confirm(stored.End()))
+	if err := s.Wait(t.Context(), "t", 0, 0); !errors.Is(err, ErrDispatchStopped) {
+		t.Errorf("got %v, want ErrDispatchStopped", err)
+	}
+	_ = s.Close() // reports the same error
 }
