@@ -20,7 +20,7 @@ import (
 	"commitlab/bench/result"
 )
 
-var flameGraphTitles = map[profile.Kind]string{profile.CPU: "CPU time", profile.Wall: "wall-clock time"}
+var flameGraphTitles = map[profile.Kind]string{profile.CPU: "CPU time", profile.Wall: "waiting and system calls"}
 
 // flameGraphPath returns the file that shows the difference between a configuration and the baseline.
 func (s profiledStudy) flameGraphPath(other Profiled, kind profile.Kind) string {

@@ -52,6 +52,11 @@ func newTally(base, other []Run) *tally {
 		}
 	}
 	for _, s := range samples {
+		// The wall profiler stops a running goroutine at its next call, and so blames the wrong
+		// function. The CPU profile has that time in the right place.
+		if isRunning := !s.parked && !s.inKernel; s.kind == Wall && isRunning && slices.Contains(t.kinds, CPU) {
+			continue
+		}
 		var isBusy bool
 		if s.activity, s.stack, isBusy = known.complete(s.stack).activity(); isBusy {
 			s.activity = t.countable(s.activity)
@@ -114,11 +119,6 @@ func (t *tally) series() (all []*series) {
 	byKey := map[key]*series{}
 	for i := range t.samples {
 		s := &t.samples[i]
-		// The wall profiler stops a running goroutine at its next call, and so blames the wrong
-		// function. The CPU profile has that time in the right place.
-		if isRunning := !s.parked && !s.inKernel; s.kind == Wall && isRunning && slices.Contains(t.kinds, CPU) {
-			continue
-		}
 		add := func(function, callee string, depth int) {
 			k := key{call{s.activity, function, callee}, s.kind}
 			x := byKey[k]
