@@ -50,7 +50,7 @@ put() {
   local side=$1 script=$2 end=$3 code=0 want=0 verb=write
   [ "$end" = close ] || want=137
   [ ! -e store ] || verb=append
-  [ "$side" = go ] || hand_to_java store
+  [ "$side" = go ] || hand_to_java store "$script"
   { # suppress bash's message about the killed process
     case $side in
       go) "$interop" apply --release "$g" --end "$end" "${@:4}" "$script" store > "$script.results" 2> log || code=$? ;;
@@ -65,13 +65,13 @@ put() {
   log_step "$side puts $(wc -l < "$script.results") operations, $end"
 }
 
-# hand_to_java DIR does nothing unless Go was killed. It then checks that Java refuses DIR, and lets
-# Go open and close it.
+# hand_to_java DIR SCRIPT does nothing unless Go was killed. It then checks that Java refuses DIR, and
+# lets Go open and close it with the settings of SCRIPT.
 hand_to_java() {
   [ "${last_put:-}" = "go kill" ] || return 0
-  ! timeout 180 "$rocketmq" "$g" read "$PWD/$1" "$last_script" > /dev/null 2> log || fail "java starts after go was killed"
+  ! timeout 180 "$rocketmq" "$g" read "$PWD/$1" "$2" > /dev/null 2> log || fail "java starts after go was killed"
   grep -q "failed to load" log || fail "java fails for another reason" log
-  "$interop" dump "$last_script" "$1" > /dev/null 2> log || fail "go cannot recover the store" log
+  "$interop" dump "$2" "$1" > /dev/null 2> log || fail "go cannot recover the store" log
 }
 
 # go_rejects TEXT checks that Go refuses ./store with an error that has TEXT, and changes nothing.
@@ -110,7 +110,7 @@ same() {
   rm -rf copy.go copy.java
   cp -a store copy.go
   cp -a store copy.java
-  hand_to_java copy.java
+  hand_to_java copy.java "${puts[0]}" # both copies must be recovered with the same delay levels
   "$interop" dump --release "$g" "${puts[0]}" copy.go > dump.go 2> log || fail "go cannot read the store" log
   timeout 180 "$rocketmq" "$g" read "$PWD/copy.java" "${puts[0]}" > dump.java 2> log || fail "java cannot read the store" log
   # After its own kill, RocketMQ drops its unfinished index file, but may index only the end of the
