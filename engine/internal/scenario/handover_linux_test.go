@@ -31,7 +31,7 @@ func TestOpen_CreatesTheInUseMarkerOnceThereIsRoom(t *testing.T) {
 		}
 		fillers = append(fillers, path)
 	}
-	s = openStore(t, dir, o)
+	openStore(t, dir, o)
 	if !rocketMQLoads(t, dir) {
 		t.Fatal("the volume had room for the marker")
 	}
