@@ -72,7 +72,7 @@ func (t *queueTable) auditFileSizes() {
 // load lists the files of the queue in dir, a path relative to the store directory, and adds the
 // queue to the table. If a file is misaligned, the queue is treated as having no entries.
 func (t *queueTable) load(topic, dir string) error {
-	if filepath.Base(dir) == consumequeue.DispatchedDirName {
+	if topic == consumequeue.DispatchedTopic && filepath.Base(dir) == consumequeue.DispatchedDirName {
 		return nil
 	}
 	id, ok := consumequeue.ParseID(filepath.Base(dir))

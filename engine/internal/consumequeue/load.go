@@ -147,9 +147,12 @@ func ReadTopics(root string) ([]os.DirEntry, error) {
 	}), err
 }
 
-// DispatchedDirName is a queue id that RocketMQ loads and this store ignores. A closed store may
-// have such a queue, to tell RocketMQ how much of the log is dispatched.
-const DispatchedDirName = "-1"
+// These name a queue that RocketMQ loads and this store ignores. A closed store may have it, to tell
+// RocketMQ how much of the log is dispatched. A broker never deletes a topic with the prefix rmq_sys_.
+const (
+	DispatchedTopic   = "rmq_sys_commitlab"
+	DispatchedDirName = "-1"
+)
 
 // listTopic returns the names of the queues in one topic directory, and warns about anything else
 // that it finds. If reading the directory fails partway, it returns the names so far and the error.
@@ -161,7 +164,7 @@ func listTopic(root string, topic os.DirEntry, logger *slog.Logger) (queues []Na
 	}
 	entries, readErr := fsutil.ReadDir(dir)
 	for _, e := range entries {
-		if e.Name() == DispatchedDirName {
+		if topic.Name() == DispatchedTopic && e.Name() == DispatchedDirName {
 			continue
 		}
 		id, ok := ParseID(e.Name())

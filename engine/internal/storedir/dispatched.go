@@ -12,9 +12,9 @@ import (
 )
 
 // dispatchedPaths returns the topic directory, the queue directory and the file of the queue that
-// SaveDispatched creates. A broker never deletes a topic with the prefix rmq_sys_.
+// SaveDispatched creates.
 func (l Layout) dispatchedPaths() (topicDir, queueDir, file string) {
-	topicDir = filepath.Join(l.ConsumeQueueDir(), "rmq_sys_commitlab")
+	topicDir = filepath.Join(l.ConsumeQueueDir(), consumequeue.DispatchedTopic)
 	queueDir = filepath.Join(topicDir, consumequeue.DispatchedDirName)
 	return topicDir, queueDir, filepath.Join(queueDir, segment.FileName(0))
 }
