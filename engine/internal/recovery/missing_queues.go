@@ -87,7 +87,7 @@ type topicState struct {
 }
 
 // topics returns the state of each topic that RocketMQ can delete, sorted by name.
-func (m MissingQueues) topics() []*topicState {
+func (m MissingQueues) topics() (topics []*topicState) {
 	byName := make(map[string]*topicState)
 	for _, key := range slices.SortedFunc(maps.Keys(m.End.QueueSpans), compareQueues) {
 		span := m.End.QueueSpans[key]
@@ -98,7 +98,7 @@ func (m MissingQueues) topics() []*topicState {
 		if t == nil {
 			unlisted := m.Handover.Topics != nil && !m.Handover.Topics[key.Topic]
 			t = &topicState{name: key.Topic, unlisted: unlisted, keptSince: m.End.Offset}
-			byName[key.Topic] = t
+			byName[key.Topic], topics = t, append(topics, t)
 		}
 		t.queues = append(t.queues, key)
 		t.writtenByRocketMQ = t.writtenByRocketMQ || span.To > m.Handover.EngineEnd
@@ -112,9 +112,7 @@ func (m MissingQueues) topics() []*topicState {
 			t.keptSince = min(t.keptSince, entries.From)
 		}
 	}
-	return slices.SortedFunc(maps.Values(byName), func(a, b *topicState) int {
-		return compareQueues(a.queues[0], b.queues[0])
-	})
+	return topics
 }
 
 // isIncomplete reports whether a queue has no directory, or was created again without its first
