@@ -7,9 +7,8 @@ import (
 )
 
 // DeletedTopics holds the deleted topics by name. A topic stays in it after its records have
-// expired, so that its queue offsets continue. It includes deletions made by this engine and queues
-// that RocketMQ deleted and created again. RocketMQ does not read this list, so its recovery may
-// put those records back into queues.
+// expired, so that its queue offsets continue. It includes the deletions of this engine and those
+// of RocketMQ. RocketMQ does not read this list; see [Layout.SaveDispatched].
 type DeletedTopics map[string]DeletedTopic
 
 // A DeletedTopic records the position in the commit log at which a topic was deleted.
@@ -20,7 +19,7 @@ type DeletedTopic struct {
 	// continue from there, and a consumer that skips the lower ones has missed nothing.
 	Next map[int32]int64 `json:"next"`
 	// QueueBefore maps a queue id to the log offset below which that queue's records are deleted.
-	// Recovery sets it when the offsets of a queue restart at 0 in the log.
+	// Recovery sets it for a queue that RocketMQ has deleted.
 	QueueBefore map[int32]int64 `json:"queueBefore,omitempty"`
 }
 
@@ -67,8 +66,7 @@ func (d DeletedTopics) Clone() DeletedTopics {
 	return clone
 }
 
-// DeleteQueue records that RocketMQ deleted a queue's records below a log offset. The queue's
-// offsets then restart at 0.
+// DeleteQueue records that RocketMQ deleted a queue's records below a log offset.
 func (d DeletedTopics) DeleteQueue(topic string, id int32, before int64) {
 	t := d[topic]
 	if t.QueueBefore == nil {

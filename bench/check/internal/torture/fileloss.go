@@ -114,8 +114,8 @@ func isInUseMarker(e fs.DirEntry) bool {
 }
 
 // rebuildable reports whether the consume queue in dir can be rebuilt from the commit log. It can
-// if the log still has one of the queue's messages, or if nothing has expired yet. Otherwise only
-// the queue's own files record its next offset. Unreadable files and directories count as empty.
+// if the log still has one of the queue's messages, or if nothing has expired yet. Unreadable files
+// and directories count as empty.
 func (i image) rebuildable(dir string) bool {
 	logFiles, _ := i.logFiles()
 	if len(logFiles) == 0 {
