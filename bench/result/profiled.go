@@ -12,8 +12,7 @@ import (
 // configuration. Those runs enter no table, so their histograms are not kept.
 const ProfilesDir = "profiles"
 
-// ProfiledDir returns the directory of a profiled run in a result. Up to version 0.6, a configuration
-// had only one such run, whose files were in the directory of the configuration.
+// ProfiledDir returns the directory of a profiled run in a result.
 func ProfiledDir(resultDir, config string, block int) string {
 	return filepath.Join(resultDir, ProfilesDir, config, strconv.Itoa(block))
 }
