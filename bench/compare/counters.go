@@ -71,7 +71,7 @@ func (c *Comparison) ExtraWrites(side int) float64 {
 		return 0
 	}
 	ratio := ratioByBlock(baseline.writeRates(c.Load), other.writeRates(c.Load))
-	if ratio == nil || ratio.verdict(Worse, Better) != Worse {
+	if ratio == nil || ratio.verdict(Worse, Better) != Worse || *baseline.Counters.DiskWrites == 0 {
 		return 0
 	}
 	if factor := *other.Counters.DiskWrites / *baseline.Counters.DiskWrites; factor >= minExtraWrites {

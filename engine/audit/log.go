@@ -316,6 +316,9 @@ func (l *logWalk) checkedRecordAt(
 	if decodeErr != nil {
 		return rec, "a blank or corrupt record", nil
 	}
+	if checksum == message.ChecksumNone {
+		return rec, "", nil
+	}
 	if _, _, err := message.Check(b, message.CheckOptions{Checksum: checksum}); err != nil {
 		return rec, "a record that does not match its checksum", nil
 	}

@@ -86,7 +86,7 @@ func (l Layout) findSignOfEarlierLog(logFiles []numberedFile) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		if len(files) < 2 {
+		if len(files) < 2 || files[0].size < consumequeue.EntryBytes {
 			continue
 		}
 		last, err := files[0].entryAt(files[0].size/consumequeue.EntryBytes - 1)
