@@ -1,6 +1,9 @@
 package message
 
-import "math/bits"
+import (
+	"encoding/binary"
+	"math/bits"
+)
 
 // crcMask clears the top bit, because the record format stores checksums as non-negative 32-bit
 // integers.
@@ -100,13 +103,20 @@ func (r *Record) verifyRecordCRC(b []byte) *CheckError {
 func putRecordCRC(dst []byte, crc uint32) {
 	dst = dst[:crcPropertyBytes]
 	copy(dst, crcPropertyPrefix)
-	// The CPU works on the two halves at the same time.
-	digits, low, high := dst[crcNameBytes:][:crcDigits], crc%1e5, crc/1e5
-	for i := range crcDigits / 2 {
-		digits[i], digits[crcDigits/2+i] = '0'+byte(low%10), '0'+byte(high%10)
-		low, high = low/10, high/10
-	}
+	digits, high := dst[crcNameBytes:][:crcDigits], byte(crc/1e8)
+	binary.LittleEndian.PutUint64(digits, eightDigits(crc%1e8))
+	digits[8], digits[9] = '0'+high%10, '0'+high/10
 	dst[crcPropertyBytes-1] = propertySeparator
+}
+
+// eightDigits returns the decimal digits of n < 1e8 as characters, the least significant one in the
+// lowest byte. Each step splits all groups of digits in half at once, and divides by multiplying.
+func eightDigits(n uint32) uint64 {
+	fours := uint64(n%1e4) | uint64(n/1e4)<<32
+	hundreds := fours * 10486 >> 20 & 0x0000007F_0000007F
+	twos := (fours - 100*hundreds) | hundreds<<16
+	tens := twos * 103 >> 10 & 0x000F_000F_000F_000F
+	return (twos - 10*tens) | tens<<8 | 0x30303030_30303030
 }
 
 // parseRecordCRC parses the record CRC property at the end of b. It returns false if there is none.

@@ -34,6 +34,17 @@ func TestCheck_FindsAnyChangeOfARecordWithRequiredCRC(t *testing.T) {
 	}
 }
 
+func TestRecordCRC_KeepsEveryGroupOfDigits(t *testing.T) {
+	b := make([]byte, crcPropertyBytes)
+	for group := range uint32(1e4) {
+		want := group%21*1e8 + (9999-group)*1e4 + group
+		putRecordCRC(b, want)
+		if got, ok := parseRecordCRC(b); !ok || got != int64(want) {
+			t.Fatalf("%d became %q", want, b)
+		}
+	}
+}
+
 func TestCheck_VerifiesTheRecordCRCOfRocketMQ(t *testing.T) {
 	b := fromHex(t, vectorCRC)
 	if _, _, err := Check(b, strongest); err != nil {
