@@ -144,8 +144,9 @@ func (p *Plan) Encode(dst []byte, m *Message, queueOffset, physicalOffset, store
 	be.PutUint32(afterHosts[reconsumeTimesBytes+logOffsetBytes:], uint32(len(m.Body)))
 	n += afterHostsBytes
 
-	bodyStart, bodyEnd := n, n+len(m.Body)
-	n = bodyEnd // the body is copied later, while the CPU still computes the record CRC
+	bodyStart := n
+	n += copy(dst[n:], m.Body)
+	bodyEnd := n
 	n += putTopic(dst[n:], p.Version, m.Topic)
 	be.PutUint16(dst[n:], uint16(p.propertiesBytes))
 	n += propertiesLenBytes
@@ -172,7 +173,6 @@ func (p *Plan) Encode(dst []byte, m *Message, queueOffset, physicalOffset, store
 	if n != p.Size {
 		panic("message: the message was modified between Prepare and Encode")
 	}
-	copy(dst[bodyStart:], m.Body)
 	// The header comes last, so that a partly written record is never valid.
 	be.PutUint32(dst[offMagic:], p.Version.magic())
 	be.PutUint32(dst[offSize:], uint32(p.Size))
