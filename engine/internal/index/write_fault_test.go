@@ -1,3 +1,7 @@
+// The race detector performs atomic stores in C, where Go cannot recover from a memory fault.
+
+//go:build !race
+
 package index
 
 import (
