@@ -88,7 +88,10 @@ func TestFioMeasuresTheModel(t *testing.T) {
 				wantRate(t, d, "--bs=1m --rw="+direction, 8, m.BytesPerSecond/(1<<20))
 				wantRate(t, d, "--runtime=1 --bs=4k --rw=rand"+direction, 32, iops)
 			}
-			got := fio(t, d, "--runtime=1 --bs=4k --iodepth=1 --rw=randread").median()
+			// A virtual CPU that has been idle for milliseconds can take hundreds of microseconds to
+			// wake, and a request passes through several threads. fio's idle threads keep the CPUs
+			// awake. The machine can only add time, so the fastest requests show the model best.
+			got := fio(t, d, "--runtime=1 --bs=4k --iodepth=1 --rw=randread --idle-prof=system").Completion.Percentile["10.000000"]
 			if (got - latency).Abs() > 500*time.Microsecond {
 				t.Errorf("latency at depth 1: got %v, want %v within 0.5 ms", got, latency)
 			}
