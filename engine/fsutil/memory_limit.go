@@ -99,7 +99,7 @@ func parseCgroupMount(line string) (cgroupMount, bool) {
 	if len(mountFields) < 5 || len(fsFields) < 3 {
 		return cgroupMount{}, false
 	}
-	mount := cgroupMount{rootCgroup: mountFields[3], mountPoint: mountFields[4]}
+	mount := cgroupMount{rootCgroup: UnescapeMountPath(mountFields[3]), mountPoint: UnescapeMountPath(mountFields[4])}
 	fsType := fsFields[0]
 	options := strings.Split(fsFields[2], ",")
 	switch {

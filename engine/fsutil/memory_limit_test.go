@@ -78,6 +78,14 @@ func TestMemoryLimit_UsesTheLowestCgroupLimit(t *testing.T) {
 			},
 			1 << 20, "memory/memory.stat",
 		},
+		"escaped mount point": {
+			"0::/app\n", `42 32 0:39 / /sys/fs/cgroup/a\040b rw - cgroup2 cgroup2 rw`,
+			map[string]string{"a b/app/memory.max": "1048576"}, 1 << 20, "a b/app/memory.max",
+		},
+		"escaped cgroup at the mount point": {
+			`0::/a\x2db.scope/app`, `42 32 0:39 /a\134x2db.scope /sys/fs/cgroup rw - cgroup2 cgroup2 rw`,
+			map[string]string{"app/memory.max": "1048576"}, 1 << 20, "app/memory.max",
+		},
 		"outside the mounted cgroup": {
 			"4:memory:/other\n", inner,
 			map[string]string{"memory/memory.limit_in_bytes": "1073741824"}, 1 << 30, "memory/memory.limit_in_bytes",
