@@ -63,7 +63,7 @@ func WriteFlameGraph(path string, profiles ...*pprof.Profile) error {
 	pprofSettings.Lock()
 	defer pprofSettings.Unlock()
 	if _, err := os.UserConfigDir(); err != nil { // pprof fails without one, although it only reads there
-		_ = os.Setenv("XDG_CONFIG_HOME", os.DevNull) // the name is valid
+		defer setenv("XDG_CONFIG_HOME", os.DevNull)()
 	}
 	page := pageRecorder{header: http.Header{}}
 	source := flameGraphSource{&PprofInput{FlagSet: flag.NewFlagSet("pprof", flag.ContinueOnError), Profiles: profiles}}
@@ -84,6 +84,16 @@ func WriteFlameGraph(path string, profiles ...*pprof.Profile) error {
 		return fmt.Errorf("draw the flame graph %s: %w", path, err)
 	}
 	return writePage(path, page.Bytes())
+}
+
+// setenv sets an environment variable, whose name must be valid, until restore is called.
+func setenv(name, value string) (restore func()) {
+	previous, wasSet := os.LookupEnv(name)
+	_ = os.Setenv(name, value)
+	if wasSet {
+		return func() { _ = os.Setenv(name, previous) }
+	}
+	return func() { _ = os.Unsetenv(name) }
 }
 
 // linkedFrom returns answers whose flame graphs are URLs relative to the page at a path.
