@@ -1,9 +1,6 @@
 package commitlog
 
-import (
-	"iter"
-	"maps"
-)
+import "iter"
 
 // A QueueKey identifies a consume queue by topic and queue ID.
 type QueueKey struct {
@@ -18,11 +15,13 @@ type QueueKey struct {
 type QueueMap[V any] struct {
 	all    map[QueueKey]*queueValue[V]
 	recent [recentQueues]*queueValue[V] // indexed by cacheSlot
+	newest map[string]*queueValue[V]    // by topic, the start of the list of its queues
 }
 
 type queueValue[V any] struct {
 	QueueKey
 	value V
+	older *queueValue[V] // the next in the list of the topic's queues
 }
 
 // recentQueues is the number of entries in a QueueMap's cache of recently used queues. It is a
@@ -79,9 +78,10 @@ func (m *QueueMap[V]) Get(topic string, id int32) (value V) {
 func (m *QueueMap[V]) add(key QueueKey) *queueValue[V] {
 	if m.all == nil {
 		m.all = make(map[QueueKey]*queueValue[V])
+		m.newest = make(map[string]*queueValue[V])
 	}
-	v := &queueValue[V]{QueueKey: key}
-	m.all[key] = v
+	v := &queueValue[V]{QueueKey: key, older: m.newest[key.Topic]}
+	m.all[key], m.newest[key.Topic] = v, v
 	return v
 }
 
@@ -99,8 +99,23 @@ func (m *QueueMap[V]) All() iter.Seq2[QueueKey, V] {
 	}
 }
 
+// Topic returns an iterator over the IDs and values of one topic's queues, in unspecified order. It
+// visits no other topic.
+func (m *QueueMap[V]) Topic(topic string) iter.Seq2[int32, V] {
+	return func(yield func(int32, V) bool) {
+		for v := m.newest[topic]; v != nil; v = v.older {
+			if !yield(v.ID, v.value) {
+				return
+			}
+		}
+	}
+}
+
 // DropTopic removes all queues of a topic from the map.
 func (m *QueueMap[V]) DropTopic(topic string) {
-	maps.DeleteFunc(m.all, func(key QueueKey, _ *queueValue[V]) bool { return key.Topic == topic })
+	for id := range m.Topic(topic) {
+		delete(m.all, QueueKey{topic, id})
+	}
+	delete(m.newest, topic)
 	clear(m.recent[:]) // the cache may point to removed queues
 }

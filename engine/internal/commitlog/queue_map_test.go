@@ -36,6 +36,20 @@ func TestQueueMap_BehavesLikeAMap(t *testing.T) {
 	}
 }
 
+func TestQueueMap_VisitsOnlyTheQueuesOfOneTopic(t *testing.T) {
+	var m QueueMap[int]
+	*m.GetOrAdd("a", 9) = 1
+	m.DropTopic("a")
+	for id := range int32(3) {
+		*m.GetOrAdd("a", id) = int(id) + 10
+		*m.GetOrAdd("b", id) = 1
+	}
+	m.all[QueueKey{"b", 0}] = nil // a visit would panic
+	if got, want := maps.Collect(m.Topic("a")), map[int32]int{0: 10, 1: 11, 2: 12}; !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
 func TestQueueMap_AllocatesOnlyForNewQueues(t *testing.T) {
 	var m QueueMap[int64]
 	topics := make([][]byte, 50)

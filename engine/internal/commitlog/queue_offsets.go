@@ -13,9 +13,9 @@ func (l *Log) QueueOffsets(topic string) (logEnd int64, nextOffsets map[int32]in
 	l.lock.Lock()
 	defer l.lock.Unlock()
 	nextOffsets = make(map[int32]int64)
-	for key, offset := range l.nextQueueOffsets.All() {
-		if key.Topic == topic && offset > 0 {
-			nextOffsets[key.ID] = offset
+	for id, offset := range l.nextQueueOffsets.Topic(topic) {
+		if offset > 0 {
+			nextOffsets[id] = offset
 		}
 	}
 	return l.Appended(), nextOffsets
