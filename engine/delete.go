@@ -72,7 +72,7 @@ func (s *Store) DeleteOldest(limit int64) (start int64, err error) {
 //
 // Putting a message to the topic later creates its queue again. Queue offsets continue where they
 // left off, so that no offset is used twice. For that, the store keeps the next offsets of all
-// deleted topics in one file, which each call rewrites.
+// deleted topics, in memory and in a file.
 //
 // The error is [ErrIllegalMessage] for a system topic, or [ErrClosing]. If files
 // cannot be removed, DeleteTopic returns that error and may be called again; the store also retries

@@ -45,6 +45,27 @@ func ReplaceFile(path string, data []byte) error {
 	return SyncDir(filepath.Dir(path))
 }
 
+// AppendFile durably adds data to the end of an existing file. After an error, it tries to restore
+// the file's length. A crash can leave a part of data.
+func AppendFile(path string, data []byte) (err error) {
+	f, err := OpenFile(path, syscall.O_WRONLY|syscall.O_APPEND|syscall.O_NOFOLLOW)
+	if err != nil {
+		return fmt.Errorf("fsutil: append: %w", err)
+	}
+	defer func() { err = errors.Join(err, f.Close()) }()
+	before, err := f.Stat()
+	if err != nil {
+		return fmt.Errorf("fsutil: append: %w", err)
+	}
+	if _, err = f.Write(data); err == nil {
+		err = f.Sync()
+	}
+	if err != nil {
+		return errors.Join(fmt.Errorf("fsutil: append %d bytes: %w", len(data), err), f.Truncate(before.Size()))
+	}
+	return nil
+}
+
 // writeSynced makes data the contents of the file at path, and syncs that file.
 func writeSynced(path string, data []byte) error {
 	f, err := CreateOrReuse(path, syscall.O_NOFOLLOW)

@@ -71,7 +71,14 @@ func (d *Dispatcher) recordDeletion(topic string, deletion storedir.DeletedTopic
 	}
 	deletedTopics := maps.Clone(d.Deleted()) // shares the other topics' maps, which never change
 	deletedTopics[topic] = deletion
-	return d.saveDeletions(deletedTopics)
+	// If the append fails, a rewrite may still succeed, because it can use the spare files.
+	if d.appendsLeft == 0 || d.dir.AppendDeletedTopic(topic, deletion) != nil {
+		return d.saveDeletions(deletedTopics)
+	}
+	d.appendsLeft--
+	d.deletionsAppended = true
+	d.deletedTopics.Store(&deletedTopics)
+	return nil
 }
 
 // RemoveQueues removes the files of a topic after DeleteTopic. That takes seconds for thousands of
@@ -89,14 +96,30 @@ func (d *Dispatcher) PruneDeletions() error {
 	defer d.deletedMu.Unlock()
 	logMin := d.log.MinOffset()
 	topicsWithFiles := d.queues.Detached()
-	remaining := maps.Clone(d.Deleted())
-	maps.DeleteFunc(remaining, func(topic string, deletion storedir.DeletedTopic) bool {
-		return len(deletion.Next) == 0 && deletion.Last() <= logMin && !slices.Contains(topicsWithFiles, topic)
-	})
-	if len(remaining) == len(d.Deleted()) && !d.deletionsUnsaved {
+	var obsolete []string
+	for topic, deletion := range d.Deleted() {
+		if len(deletion.Next) == 0 && deletion.Last() <= logMin && !slices.Contains(topicsWithFiles, topic) {
+			obsolete = append(obsolete, topic)
+		}
+	}
+	if len(obsolete) == 0 && !d.deletionsUnsaved {
 		return nil
 	}
+	remaining := maps.Clone(d.Deleted())
+	for _, topic := range obsolete {
+		delete(remaining, topic)
+	}
 	return d.saveDeletions(remaining)
+}
+
+// mergeAppendedDeletions rewrites the file of deletions as one JSON value, in which any truncation
+// is noticed.
+func (d *Dispatcher) mergeAppendedDeletions() {
+	d.deletedMu.Lock()
+	defer d.deletedMu.Unlock()
+	if d.deletionsAppended {
+		_ = d.saveDeletions(d.Deleted()) // after a failure, the file is still complete
+	}
 }
 
 // truncateDeletions adjusts the list of deleted topics after recovery has truncated the commit log
@@ -132,18 +155,28 @@ func (d *Dispatcher) WithDeletions(f func(storedir.DeletedTopics) error) error {
 
 // saveDeletions writes a new list of deleted topics to disk and then makes it the current list. The
 // caller holds deletedMu.
+//
+// The next rewrite is due after as many appends as the list has topics. On average, a deletion thus
+// writes a constant amount, and deleting one topic again and again does not make the file grow.
 func (d *Dispatcher) saveDeletions(deleted storedir.DeletedTopics) error {
+	d.appendsLeft = 0 // a failure leaves the file in an unknown state
 	if err := d.dir.SaveDeletedTopics(deleted); err != nil {
 		return err
 	}
 	d.deletedTopics.Store(&deleted)
-	d.deletionsUnsaved = false
+	d.deletionsUnsaved, d.deletionsAppended = false, false
+	d.appendsLeft = len(deleted)
 	return nil
 }
 
 // recoverDeletions sets the list of deleted topics, and completes the deletions that a crash
 // interrupted. It removes the queues of each deleted topic that has received no message since.
 func (d *Dispatcher) recoverDeletions(deleted storedir.DeletedTopics) error {
+	if d.deletionsAppended {
+		if err := d.dir.SyncDeletedTopics(); err != nil {
+			return err
+		}
+	}
 	deleted, err := truncateDeletions(d.dir, deleted, d.log.Committed())
 	if err != nil {
 		return err

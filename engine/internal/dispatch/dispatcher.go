@@ -96,6 +96,9 @@ type Dispatcher struct {
 	deletedMu        sync.Mutex
 	deletedTopics    atomic.Pointer[storedir.DeletedTopics] // see Deleted
 	deletionsUnsaved bool                                   // guarded by deletedMu
+	// These fields describe the file of deletions, and are guarded by deletedMu.
+	deletionsAppended bool // it may have appended lines
+	appendsLeft       int  // before it must be rewritten; 0 at first, because a crash may have torn its end
 
 	// mu is held while records are dispatched and while a topic's queues are detached, so that no
 	// record is written to a deleted queue. Other goroutines never hold it during I/O.
@@ -336,6 +339,7 @@ func (d *Dispatcher) Finish() error {
 	for _, topic := range d.queues.Detached() {
 		_ = d.RemoveQueues(topic) // after a failure, the next Open removes the files
 	}
+	d.mergeAppendedDeletions()
 	for {
 		if records, err := d.Step(time.Now()); records == 0 || err != nil {
 			return d.Err()

@@ -24,6 +24,8 @@ type Plan struct {
 	// Deleted lists the deleted topics. If DeletedUnsaved is set, PruneDeletions saves the list.
 	Deleted        storedir.DeletedTopics
 	DeletedUnsaved bool
+	// Crashed states that the store was not closed cleanly.
+	Crashed bool
 	// ExpiredEnds are the saved ends of the queues whose records have all been deleted.
 	ExpiredEnds []storedir.QueueEnd
 	// SkippedEnds are those of the queues whose last record lies in a skipped range.
@@ -41,6 +43,7 @@ func Recover(c Config, p Plan) (d *Dispatcher, unrestored []storedir.QueueEnd, e
 	d = newDispatcher(c)
 	d.queuedEndAtOpen = p.QueuedEnd
 	d.deletionsUnsaved = p.DeletedUnsaved
+	d.deletionsAppended = p.Crashed && len(p.Deleted) > 0
 	if err := d.recoverDeletions(p.Deleted); err != nil {
 		return nil, nil, err
 	}

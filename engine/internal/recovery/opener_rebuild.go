@@ -97,6 +97,7 @@ func (o *Opener) dispatchPlan() dispatch.Plan {
 		QueuedEnd:      o.queuedEnd,
 		Deleted:        o.deleted,
 		DeletedUnsaved: o.deletedUnsaved,
+		Crashed:        !o.onDisk.CleanShutdown,
 	}
 	if plan.From == o.loadedCheckpoint.Positions.QueuesDurable {
 		// At this offset, the checkpoint has the store time of the preceding record.

@@ -76,28 +76,3 @@ func (d DeletedTopics) DeleteQueue(topic string, id int32, before int64) {
 	delete(t.Next, id)
 	d[topic] = t
 }
-
-// deletedTopicsFile is the format of config/deletedTopics.json.
-type deletedTopicsFile struct {
-	Topics DeletedTopics `json:"topics"`
-}
-
-// DeletedTopicsPath returns the path of the file that lists the deleted topics.
-func (l Layout) DeletedTopicsPath() string { return l.configFile("deletedTopics.json") }
-
-// LoadDeletedTopics reads the list of deleted topics. A missing file gives an empty list.
-func (l Layout) LoadDeletedTopics() (DeletedTopics, error) {
-	var f deletedTopicsFile
-	if err := loadJSON(l.DeletedTopicsPath(), &f); err != nil {
-		return nil, withRemedy(err, "the messages of deleted topics may reappear, and their queue offsets may be used again")
-	}
-	return f.Topics, nil
-}
-
-// SaveDeletedTopics durably replaces the list of deleted topics. An empty list removes the file.
-func (l Layout) SaveDeletedTopics(topics DeletedTopics) error {
-	if len(topics) == 0 {
-		return removeIfExists(l.DeletedTopicsPath())
-	}
-	return l.saveJSON(l.DeletedTopicsPath(), deletedTopicsFile{topics})
-}

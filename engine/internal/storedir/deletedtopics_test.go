@@ -1,8 +1,11 @@
 package storedir
 
 import (
+	"bytes"
+	"errors"
 	"os"
 	"reflect"
+	"slices"
 	"testing"
 )
 
@@ -35,5 +38,54 @@ func TestDeletedTopics_RoundTrip(t *testing.T) {
 	}
 	if _, err := l.LoadDeletedTopics(); err == nil {
 		t.Error("a corrupt file was accepted")
+	}
+}
+
+// appendedDeletions returns a list of deleted topics that ends with two appended lines, and the
+// position of the last one.
+func appendedDeletions(t *testing.T) (content []byte, lastLine int) {
+	l := Layout(t.TempDir())
+	err := errors.Join(
+		l.SaveDeletedTopics(DeletedTopics{"a": {Before: 1, QueueBefore: map[int32]int64{1: 2}}, "b": {Before: 2}}),
+		l.AppendDeletedTopic("a", DeletedTopic{Before: 3, Next: map[int32]int64{0: 7}}),
+		l.AppendDeletedTopic("new\nline", DeletedTopic{Before: 4}),
+	)
+	content, readErr := os.ReadFile(l.DeletedTopicsPath())
+	if err != nil || readErr != nil {
+		t.Fatal(err, readErr)
+	}
+	return content, bytes.LastIndexByte(content, '\n')
+}
+
+func TestDeletedTopics_LoseOnlyAnUnfinishedAppend(t *testing.T) {
+	content, lastLine := appendedDeletions(t)
+	want := DeletedTopics{"a": {Before: 3, Next: map[int32]int64{0: 7}}, "b": {Before: 2}}
+	check := func(content []byte) {
+		t.Helper()
+		if got, err := decodeDeletedTopics(content); err != nil || !reflect.DeepEqual(got, want) {
+			t.Fatalf("%q: got %v, %v; want %v", content, got, err, want)
+		}
+	}
+	for at := lastLine; at < len(content); at++ {
+		check(content[:at])
+		check(slices.Concat(content[:at], make([]byte, len(content)-at)))
+		check(slices.Concat(content[:lastLine], make([]byte, at+1-lastLine), content[at+1:]))
+	}
+	want["new\nline"] = DeletedTopic{Before: 4}
+	check(content)
+}
+
+func TestDeletedTopics_RejectWhatNoCrashLeaves(t *testing.T) {
+	content, lastLine := appendedDeletions(t)
+	for name, corrupt := range map[string][]byte{
+		"empty":                    {},
+		"only zeros":               make([]byte, 10),
+		"zero in an earlier line":  slices.Concat(content[:lastLine-1], []byte{0}, content[lastLine:]),
+		"earlier line cut short":   slices.Concat(content[:lastLine-1], content[lastLine:]),
+		"garbage in the last line": slices.Concat(content[:len(content)-1], []byte("x")),
+	} {
+		if got, err := decodeDeletedTopics(corrupt); err == nil {
+			t.Errorf("%s: accepted as %v", name, got)
+		}
 	}
 }

@@ -135,6 +135,7 @@ func FuzzDeletedTopics(f *testing.F) {
 	f.Add([]byte(`{"topics":{"":{"before":-1,"next":{"-1":-9223372036854775808}}}}`))
 	f.Add([]byte(`{"topics":{"t":{"next":{"99999999999":1}}}}`))
 	f.Add([]byte(`{"topics":null}`))
+	f.Add([]byte(`{"topics":{"t":{"before":1}}}` + "\n" + `{"topics":{"t":{"before":2}}}` + "\n" + `{"topics":{"u`))
 	f.Add([]byte(`{"topics":{"t":{}`))
 	f.Fuzz(func(t *testing.T, content []byte) {
 		l := Layout(t.TempDir())
