@@ -19,8 +19,8 @@
 // consume queue extension files are not checked.
 //
 // Verify reads files sequentially and in chunks. It keeps in memory only one bit per queue entry,
-// one index file and the current record. This relies on index items being in log order, so an item
-// that is out of order is a fault.
+// a small buffer per queue, the hash slots of one index file and the current record. This relies on
+// index items being in log order, so an item that is out of order is a fault.
 //
 // # Faults and notes
 //

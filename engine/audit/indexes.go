@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/index"
 	"commitlab/engine/message"
 )
@@ -60,12 +61,16 @@ type indexWalk struct {
 	report      *Report
 	log         *logWalk
 
-	content       []byte  // contents of files[0]; nil until loaded
+	buffer        window
+	loaded        bool    // loadFile has checked files[0]
 	itemNumber    int     // number of the current item in files[0]
 	lastLogOffset int64   // log offset in the last item consumed
 	keyHashes     []int32 // hashes of the current record's keys
 	tagsHash      int32   // hash of the current record's tags; noTagsHash if it has none
 }
+
+// itemReadBytes is how much of an index file the walk reads at a time.
+const itemReadBytes = 64 << 10
 
 // noTagsHash is the tags hash of a record without tags. Real hashes are never negative.
 const noTagsHash = -1
@@ -82,6 +87,7 @@ func loadIndex(r *Report, root string, layout index.Layout, log *logWalk) (*inde
 
 	layoutGiven := layout != index.Layout{}
 	w := &indexWalk{layout: layout, layoutGiven: layoutGiven, report: r, log: log}
+	w.buffer.minReadBytes = itemReadBytes
 	for _, f := range files {
 		if f.Empty() {
 			r.addNote("index file %s is empty", f.name)
@@ -121,15 +127,11 @@ func (w *indexWalk) fileWasUnsynced() bool {
 	return beingFilled || !checkpointed
 }
 
-// loadFile reads the current index file, w.files[0], into w.content, checks its structure, and
-// moves to its first item. If the layout (the number of slots and items) cannot be determined, it
-// instead reports a fault and removes the file from w.files.
+// loadFile checks the structure of the current index file, w.files[0], and moves to its first item.
+// If the layout (the number of slots and items) cannot be determined, it instead reports a fault
+// and removes the file from w.files.
 func (w *indexWalk) loadFile() error {
 	f := &w.files[0]
-	content, err := readSparse(f.Path, f.Bytes)
-	if err != nil {
-		return err
-	}
 	if !w.layoutGiven {
 		layout, ok, err := f.Layout(w.layout) // the previous file's layout is the first guess
 		if err != nil {
@@ -139,34 +141,42 @@ func (w *indexWalk) loadFile() error {
 			w.layout = layout
 		}
 	}
-	if w.layout.FileBytes() != int64(len(content)) {
+	if w.layout.FileBytes() != f.Bytes {
 		w.report.addFault(queueOrIndexSeverity(w.fileWasUnsynced()), Index, f.name, 0,
 			"cannot determine the number of slots and items in this index file of %d bytes; it is corrupt or truncated",
-			len(content))
+			f.Bytes)
 		w.files = w.files[1:]
 		return nil
 	}
 	w.report.Index.FileSlots, w.report.Index.FileItems = w.layout.Slots, w.layout.Items
-	w.content = content
+	w.loaded = true
 	w.itemNumber = 1 // item 0 is unused
-	w.checkStructure(f)
-	return nil
+	return w.checkStructure(f)
 }
 
-// checkStructure checks the header, the slots and the hash chains of f, whose bytes are in
-// w.content. If the item count is impossible, f is treated as empty from then on.
-func (w *indexWalk) checkStructure(f *indexFile) {
+// checkStructure checks the header, the slots and the hash chains of f. If the item count is
+// impossible, f is treated as empty from then on.
+func (w *indexWalk) checkStructure(f *indexFile) error {
+	file, err := fsutil.Open(f.Path)
+	if err != nil {
+		return fmt.Errorf("audit: %w", err)
+	}
+	defer file.Close()
 	slotsMayBeStale := w.fileWasUnsynced() && f.hasRoom(w.layout)
-	w.layout.Audit(w.content, slotsMayBeStale, func(what string) {
+	err = index.Reader{File: file, Layout: w.layout}.Audit(f.Header, slotsMayBeStale, func(what string) {
 		repairedByOpen := w.fileWasUnsynced()
 		w.report.addFault(queueOrIndexSeverity(repairedByOpen), Index, f.name, 0, "%s", what)
 	})
+	if err != nil {
+		return fmt.Errorf("audit: read %s: %w", f.name, err)
+	}
 	if f.Header.EndMs < 0 { // engine.Open would copy this time to the checkpoint
 		w.report.addFault(Rebuildable, Index, f.name, 0, "the index header has a negative end time, %d", f.Header.EndMs)
 	}
 	if f.itemCount() >= w.layout.Items {
 		f.Header.Count = 0 // Audit has already reported the invalid count
 	}
+	return nil
 }
 
 // peek returns the current index item without consuming it, and loads the next file when necessary.
@@ -174,7 +184,7 @@ func (w *indexWalk) checkStructure(f *indexFile) {
 // last file.
 func (w *indexWalk) peek() (item index.Item, ok bool, err error) {
 	for len(w.files) > 0 {
-		if w.content == nil {
+		if !w.loaded {
 			if err := w.loadFile(); err != nil {
 				return item, false, err
 			}
@@ -182,11 +192,18 @@ func (w *indexWalk) peek() (item index.Item, ok bool, err error) {
 		}
 		if w.itemNumber > w.files[0].itemCount() { // the current file is finished
 			w.files = w.files[1:]
-			w.content = nil
+			w.loaded = false
 			continue
 		}
-		item = w.layout.Item(w.content, w.itemNumber)
-		inLogOrder := w.lastLogOffset <= item.Physical && item.Physical <= w.maxLogOffset()
+		// Read the next item too, unless the file ends here.
+		f := &w.files[0]
+		position := index.Reader{Layout: w.layout}.Position(w.itemNumber)
+		b, err := w.buffer.bytesAt(numberedFile{name: f.name, path: f.Path, size: f.Bytes}, position, 2*index.ItemBytes)
+		if err != nil {
+			return item, false, err
+		}
+		item = index.DecodeItem(b)
+		inLogOrder := w.lastLogOffset <= item.Physical && item.Physical <= w.maxLogOffset(b[index.ItemBytes:])
 		if inLogOrder {
 			return item, true, nil
 		}
@@ -200,12 +217,12 @@ func (w *indexWalk) peek() (item index.Item, ok bool, err error) {
 
 // maxLogOffset returns the highest log offset that the current item may point to. That is the
 // offset in the next item or, for the last item of a file, the end offset in the header.
-func (w *indexWalk) maxLogOffset() int64 {
+func (w *indexWalk) maxLogOffset(nextItem []byte) int64 {
 	f := &w.files[0]
 	if w.itemNumber >= f.itemCount() {
 		return f.Header.EndPhysical
 	}
-	nextOffset := w.layout.Item(w.content, w.itemNumber+1).Physical
+	nextOffset := index.DecodeItem(nextItem).Physical
 	if nextOffset < w.lastLogOffset {
 		return noLimit // the following item is itself out of order
 	}

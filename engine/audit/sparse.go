@@ -31,18 +31,3 @@ func dataExtents(path string, position, size int64) (extents []segment.Extent, e
 		extents = append(extents, segment.Extent{From: dataStart, To: position})
 	}
 }
-
-// readSparse returns the contents of a file of the given size, without reading its holes.
-func readSparse(path string, size int64) ([]byte, error) {
-	extents, err := dataExtents(path, 0, size)
-	if err != nil {
-		return nil, err
-	}
-	b := make([]byte, size)
-	for _, e := range extents {
-		if _, err := fsutil.Peek(path, b[e.From:e.To], e.From); err != nil {
-			return nil, fmt.Errorf("audit: read %s: %w", path, err)
-		}
-	}
-	return b, nil
-}

@@ -153,7 +153,7 @@ func (c *Cursor) itemAt(position int) (item Item, cold bool) {
 	if cold {
 		encoded = c.file.readCold(encoded, position)
 	}
-	return decodeItem(encoded), cold
+	return DecodeItem(encoded), cold
 }
 
 // checkBelongsInChain reports corruption if item n is zeroed or belongs to another slot.

@@ -89,7 +89,7 @@ func (l Layout) Slot(b []byte, slot int) int32 {
 }
 
 // Item returns item n, given the file contents b. The item is not validated.
-func (l Layout) Item(b []byte, n int) Item { return decodeItem(b[l.itemPosition(n):]) }
+func (l Layout) Item(b []byte, n int) Item { return DecodeItem(b[l.itemPosition(n):]) }
 
 // A Header holds the fields at the start of an index file, in their order on disk.
 type Header struct {
@@ -126,7 +126,8 @@ type Item struct {
 	Previous int32 // number of the next older item in the slot; 0 ends the chain
 }
 
-func decodeItem(b []byte) Item {
+// DecodeItem decodes the item at the start of b. It panics if b is shorter than ItemBytes.
+func DecodeItem(b []byte) Item {
 	_ = b[ItemBytes-1] // one bounds check for all fields
 	return Item{
 		Hash:     int32(binary.BigEndian.Uint32(b[hashAt:])),

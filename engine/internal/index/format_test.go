@@ -69,7 +69,7 @@ func TestFormat_MatchesTestVectors(t *testing.T) {
 	if want := "0102030411121314151617182122232431323334"; hex.EncodeToString(b) != want {
 		t.Errorf("item is %x, want %s", b, want)
 	}
-	if got := decodeItem(b); got != it {
+	if got := DecodeItem(b); got != it {
 		t.Errorf("decoded %+v, want %+v", got, it)
 	}
 }

@@ -253,7 +253,7 @@ func TestGolden_FilesAreRebuiltIdentically(t *testing.T) {
 				}
 				if i > 0 {
 					at := goldenLayout.itemPosition(1)
-					first := decodeItem(original[at:])
+					first := DecodeItem(original[at:])
 					if late := secondsBetween(want[i-1].EndTimestamp, h.BeginMs); first.Seconds != late {
 						t.Errorf("%s: first item at %d s, expected %d", want[i].Name, first.Seconds, late)
 					}

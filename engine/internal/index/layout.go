@@ -111,7 +111,7 @@ func (e Listed) looksUnfinished(l Layout, file io.ReaderAt) bool {
 	if err != nil || int(e.Header.Count) >= l.Items {
 		return false
 	}
-	unusedItem, firstItem := decodeItem(b[:]), decodeItem(b[ItemBytes:])
+	unusedItem, firstItem := DecodeItem(b[:]), DecodeItem(b[ItemBytes:])
 	return unusedItem == Item{} && firstItem != Item{} && firstItem.Physical == e.Header.BeginPhysical
 }
 

@@ -30,7 +30,7 @@ func (r Reader) FindSlot(slot, lastItem int) (int, error) {
 			return 0, err
 		}
 		for i := count - 1; i >= 0; i-- {
-			if r.Layout.SlotOf(decodeItem(buffer[i*ItemBytes:]).Hash) == slot {
+			if r.Layout.SlotOf(DecodeItem(buffer[i*ItemBytes:]).Hash) == slot {
 				return firstItem + i, nil
 			}
 		}
@@ -42,7 +42,7 @@ func (r Reader) FindSlot(slot, lastItem int) (int, error) {
 func (r Reader) Item(n int) (Item, error) {
 	var b [ItemBytes]byte
 	_, err := r.File.ReadAt(b[:], r.Position(n))
-	return decodeItem(b[:]), err
+	return DecodeItem(b[:]), err
 }
 
 // Position returns the position of item n in the file, in bytes.

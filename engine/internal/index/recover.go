@@ -325,7 +325,7 @@ func (f *File) relink(table *slotTable, to int) (usedSlots int32, changed bool) 
 		prefetch(n + prefetchDistance)
 
 		encoded := f.mapped[f.layout.itemPosition(n):]
-		item := decodeItem(encoded)
+		item := DecodeItem(encoded)
 		previous := table.exchange(slot, int32(n))
 		if item.Previous != previous {
 			item.Previous = previous
