@@ -129,10 +129,11 @@ func (c chain) mostCommonSize() (best int64) {
 // A window is a read buffer that caches one part of one file at a time. It opens and closes the
 // file for each read, so that auditing thousands of queues does not exhaust file descriptors.
 type window struct {
-	minReadBytes int64
-	path         string
-	bufPosition  int64
-	buf          []byte
+	minReadBytes  int64
+	readAheadFrom int64 // earlier positions in a file are read without the kernel's read-ahead
+	path          string
+	bufPosition   int64
+	buf           []byte
 }
 
 // bytesAt returns n bytes of f from the given byte position, or fewer at the end of the file. The
@@ -161,6 +162,9 @@ func (w *window) fill(f numberedFile, position, n int64) error {
 		return fmt.Errorf("audit: %w", err)
 	}
 	defer file.Close()
+	if position < w.readAheadFrom {
+		fsutil.DisableReadAhead(file)
+	}
 	w.buf = slices.Grow(w.buf[:0], int(n))[:n]
 	if _, err := file.ReadAt(w.buf, position); err != nil {
 		return fmt.Errorf("audit: read %d bytes at position %d of %s: %w", n, position, f.name, err)

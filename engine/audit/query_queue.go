@@ -72,7 +72,7 @@ func (l *queueListing) pass(ctx context.Context, showRecord, showFault lineFunc)
 	if err != nil {
 		return err
 	}
-	queues, err := loadQueues(log.report, dir)
+	queues, err := loadQueuesOf(log.report, dir, func(topic string) bool { return topic == q.Topic })
 	if err != nil {
 		return err
 	}

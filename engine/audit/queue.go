@@ -14,6 +14,10 @@ import (
 // queueReadBytes is small because every queue has its own buffer.
 const queueReadBytes = 4 << 10
 
+// queueReadAheadFrom is the position in a queue file at which read-ahead begins. In a short queue,
+// it would only fill the page cache with the zeros after the last entry.
+const queueReadAheadFrom = 64 << 10
+
 // A queue describes one consume queue on disk.
 type queue struct {
 	topic          string
@@ -67,18 +71,17 @@ func (q *queue) offsets() iter.Seq[int64] {
 }
 
 // matchedBit locates the bit that says whether the entry at a queue offset has been matched with a
-// record in the log. Each file has its own bitmap, which is allocated on first use. A file must
+// record in the log. Each file has its own bitmap, which grows with the entries in use. A file must
 // cover the offset.
 func (q *queue) matchedBit(offset int64) (word *uint64, mask uint64) {
 	const wordBits = 64
 	fileIndex := q.files.indexOf(offset * consumequeue.EntryBytes)
-	f := q.files[fileIndex]
-	if q.matchedBitmaps[fileIndex] == nil {
-		entries := f.size / consumequeue.EntryBytes
-		q.matchedBitmaps[fileIndex] = make([]uint64, (entries+wordBits-1)/wordBits)
+	entryIndex := offset - q.files[fileIndex].base/consumequeue.EntryBytes
+	bitmap := &q.matchedBitmaps[fileIndex]
+	if missingWords := int(entryIndex/wordBits) + 1 - len(*bitmap); missingWords > 0 {
+		*bitmap = append(*bitmap, make([]uint64, missingWords)...)
 	}
-	entryIndex := offset - f.base/consumequeue.EntryBytes
-	return &q.matchedBitmaps[fileIndex][entryIndex/wordBits], 1 << (entryIndex % wordBits)
+	return &(*bitmap)[entryIndex/wordBits], 1 << (entryIndex % wordBits)
 }
 
 func (q *queue) setMatched(offset int64) {

@@ -26,6 +26,11 @@ type queueTable struct {
 
 // loadQueues lists the files of all queues and checks their names and sizes.
 func loadQueues(r *Report, root string) (*queueTable, error) {
+	return loadQueuesOf(r, root, func(string) bool { return true })
+}
+
+// loadQueuesOf is like loadQueues, but includes only the wanted topics.
+func loadQueuesOf(r *Report, root string, wanted func(topic string) bool) (*queueTable, error) {
 	t := &queueTable{
 		byName:            make(map[string]map[int32]*queue),
 		report:            r,
@@ -37,6 +42,9 @@ func loadQueues(r *Report, root string) (*queueTable, error) {
 		return nil, err
 	}
 	for _, topic := range topics {
+		if !wanted(topic) {
+			continue
+		}
 		dir := filepath.Join("consumequeue", topic)
 		queueDirs, err := subdirectories(r, root, dir)
 		if err != nil {
@@ -85,7 +93,8 @@ func (t *queueTable) load(topic, dir string) error {
 		return err
 	}
 	t.report.Queues.Files += len(files)
-	q := &queue{topic: topic, id: id, dir: dir, allFiles: files, buffer: window{minReadBytes: queueReadBytes}}
+	q := &queue{topic: topic, id: id, dir: dir, allFiles: files}
+	q.buffer = window{minReadBytes: queueReadBytes, readAheadFrom: queueReadAheadFrom}
 	aligned := t.checkAligned(files)
 	if aligned && len(files) > 0 {
 		q.files = files

@@ -31,3 +31,11 @@ func Peek(path string, p []byte, off int64) (n int, err error) {
 	}
 	return n, nil
 }
+
+// DisableReadAhead asks the kernel to load only the requested pages for reads through f.
+func DisableReadAhead(f *os.File) {
+	_ = withDescriptor(f, func(fd int) error { // if f is closed, the next read fails
+		disableReadAhead(fd)
+		return nil
+	})
+}
