@@ -3,7 +3,7 @@ package segment
 // folioBytes is the size of the folios that a Window creates. A folio is the unit of the page cache.
 // The kernel maps, reclaims and frees a large folio almost as fast as one page, but a flush writes it
 // as a whole.
-const folioBytes = 16 << 10
+const folioBytes = 64 << 10
 
 // createFolios caches the unused part of [pos, pos+n) in folios of folioBytes, by writing zeros. The
 // size of a write is the only way to choose that size. A file system without large folios creates
