@@ -60,10 +60,9 @@
 //   - [Store.At] reads the message at an offset in the commit log.
 //   - [Store.OffsetByTime] finds the queue offset for a point in time.
 //
-// Get, Query and At do not copy cached messages, which point into the mapped files. The others
-// are read with direct I/O into the store's buffers, so that they do not evict recent data from the
-// page cache; see [ColdDirect]. In both cases a message is valid only until the result is released;
-// see [Result].
+// Get, Query and At do not copy messages, which point into the mapped files. The exception is a
+// backlog that does not fit in memory, which Get reads into the store's buffers; see [ColdDirect].
+// In both cases a message is valid only until the result is released; see [Result].
 //
 //	var found engine.QueryResult
 //	defer found.Release()

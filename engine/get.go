@@ -82,11 +82,10 @@ var defaultReadLimits = readLimits{
 // Get first releases the previous contents of r. The caller must release r after the last use; see
 // [Result] for how long the messages' bytes are valid.
 //
-// Whatever the limit, one call returns at most 32 messages and 256 KiB, or 8 messages and 64 KiB if
-// they are probably not in memory. It may return fewer old messages, to keep consumers that catch
-// up together in the log. The first message is returned even if it is larger. Continue at r.Next,
-// which is past all messages that were returned or filtered out. A reader that does so always makes
-// progress and misses no message without an error.
+// Whatever the limit, one call returns at most 32 messages and 256 KiB. It may return fewer old
+// messages, to keep consumers that catch up together in the log. The first message is returned even
+// if it is larger. Continue at r.Next, which is past all messages that were returned or filtered out.
+// A reader that does so always makes progress and misses no message without an error.
 //
 // Get returns an error if the offset is no valid place to continue. r.Status, r.Next, r.Min and
 // r.Max are then still set, as in RocketMQ:
@@ -222,9 +221,8 @@ func readError(q *consumequeue.Queue, offset int64, err error) error {
 	return fmt.Errorf("get from queue %s: read the message at queue offset %d: %w", q.Dir(), offset, err)
 }
 
-// readMessages adds to r the messages that entries point to, starting at r.Next. The age of the
-// first record decides how they are loaded. If retention has deleted that record, readMessages adds
-// nothing, and moves r.Next to the start of the queue.
+// readMessages adds to r the messages that entries point to, starting at r.Next. If retention has
+// deleted the first of them, readMessages adds nothing, and moves r.Next to the start of the queue.
 //
 // If reading a mapped file faults, the error is an unwrapped *mmap.FaultError, and r.Next is the
 // queue offset of the message that caused it.
@@ -240,14 +238,25 @@ func (s *Store) readMessages(r *GetResult, req *getRequest, entries *consumequeu
 			return nil
 		}
 	}
-	var source recordSource
-	if s.log.ShouldGather(firstLogOffset) {
-		source.unusedCopies, source.inPageCache = s.gatherOldRecords(r, req, entries)
-	} else if req.filter == nil {
+	source := recordSource{takesFaults: s.opt.ColdRead == ColdFault}
+	var catchUp consumequeue.CatchUp
+	var catchingUp bool
+	if !source.takesFaults {
+		catchUp, catchingUp = s.loadRecords(r, req, entries, &source)
+	}
+	if req.filter == nil && source.unusedCopies == nil {
 		// Without a filter, every record is needed, so prefetch them into the CPU cache.
 		source.prefetcher.entryCount = min(req.maxMessages, s.readLimits.cached.messages, entries.Len())
 	}
-	return s.addMessages(r, req, entries, &source)
+	err = s.addMessages(r, req, entries, &source)
+	if source.assumedCached {
+		s.log.CountAssumed(firstLogOffset, source.pagesRead)
+	}
+	if catchingUp {
+		catchUp.Next = r.Next
+		req.queue.PutCatchUp(catchUp)
+	}
+	return err
 }
 
 // addMessages adds the message of each entry to r, and advances r.Next. It stops at a read limit, a
@@ -259,7 +268,7 @@ func (s *Store) addMessages(r *GetResult, req *getRequest, entries *consumequeue
 		offset := req.startOffset + int64(i)
 		r.Next = offset // before the entry is read, which may fault
 		entry := entries.At(i)
-		if !s.fitsReadLimits(r, entry, req.maxMessages, source.inMemory()) {
+		if !s.fitsReadLimits(r, entry, req.maxMessages, source.inMemory(entry.PhysicalOffset)) {
 			return nil
 		}
 		source.prefetcher.Advance(s.log, entries, entry)
@@ -279,7 +288,10 @@ func (s *Store) addMessages(r *GetResult, req *getRequest, entries *consumequeue
 			continue
 		}
 
-		kept, err := source.addMessage(&s.reader, &r.Result, req, offset, entry)
+		if source.exhausted() {
+			return nil
+		}
+		kept, err := source.addMessage(s.reader, &r.Result, req, offset, entry)
 		switch {
 		case kept:
 			r.Status = Found

@@ -154,8 +154,10 @@ type Options struct {
 	// 1/32 of MemoryBytes if that is less, but not below 4 MiB.
 	PopulateWindowBytes int64
 	// ColdAfterBytes is the distance from the end of the commit log beyond which a record is cold,
-	// that is, may have left the page cache. It does not limit how much stays cached. Default: 40%
-	// of MemoryBytes, or with ColdDirect of what remains after 96 MiB for the store's other needs.
+	// that is, may have left the page cache. It does not limit how much stays cached. A backlog
+	// fits in memory if it has no cold record, or if the whole log is at most twice this size.
+	// Default: 40% of MemoryBytes, or with ColdDirect of what remains after 96 MiB for the store's
+	// other needs.
 	// RocketMQ: accessMessageInMemoryMaxRatio.
 	ColdAfterBytes int64
 
@@ -351,12 +353,14 @@ const (
 type ColdRead string
 
 const (
-	// ColdDirect reads what is not in the page cache with O_DIRECT, so that old data cannot evict
-	// recent data. The store writes new data back continuously, except on overlayfs. It marks the
-	// log beyond Options.ColdAfterBytes as cold (MADV_COLD). Consumers of uncached records share a
-	// cache of up to that size, between 4 and 512 MiB. If the file system has no direct I/O, the
-	// store logs a warning and loads records into the page cache with a system call
-	// (MADV_POPULATE_READ).
+	// ColdDirect loads records into the page cache with system calls (MADV_WILLNEED and
+	// MADV_POPULATE_READ), and reads ahead only for consumers. A backlog that does not fit in memory
+	// is read with O_DIRECT instead, so that it cannot evict recent data; see Options.ColdAfterBytes.
+	// Such consumers share a cache of up to that size, between 4 and 512 MiB. If the file system has
+	// no direct I/O, the store logs a warning, and they use the page cache too.
+	//
+	// The store also writes new data back continuously, except on overlayfs, and marks the log
+	// beyond Options.ColdAfterBytes as cold (MADV_COLD).
 	ColdDirect ColdRead = "direct"
 	// ColdFault reads the mapping directly, as RocketMQ does. The Go scheduler cannot see the page
 	// fault, so one of the GOMAXPROCS threads stalls until the disk answers.

@@ -13,6 +13,7 @@ import (
 type recordReader struct {
 	log     *commitlog.Log
 	closing <-chan struct{} // closed when Store.Close begins
+	cached  bool            // the records are known to be in the page cache
 }
 
 // IsClosing reports whether Close has begun. From then on, a read can fail even though the message
@@ -39,8 +40,12 @@ const unknownSize = 0
 
 // ReadRecord reads the record at a log offset into rec. It returns a view that starts with the
 // record's bytes, which the caller must release. likelyBytes is the expected size, or unknownSize.
-func (r *recordReader) ReadRecord(rec *message.Record, offset, likelyBytes int64) (segment.View, error) {
-	view, err := r.log.ReadRecord(rec, offset, likelyBytes)
+func (r *recordReader) ReadRecord(rec *message.Record, offset, likelyBytes int64) (view segment.View, err error) {
+	if r.cached {
+		view, err = r.log.ReadCached(rec, offset, likelyBytes)
+	} else {
+		view, err = r.log.ReadRecord(rec, offset, likelyBytes)
+	}
 	if err == nil {
 		return view, nil
 	}

@@ -115,7 +115,6 @@ type CommitLogSnapshot struct {
 
 	FailedReads      int64 `json:"failedReads"`      // reads that failed with an I/O error
 	DirectBlockBytes int64 `json:"directBlockBytes"` // read with direct I/O into the block cache
-	DirectSmallBytes int64 `json:"directSmallBytes"` // read with direct I/O for single records
 }
 
 // CheckWatermarks returns an error unless the minimum, flushed, committed and appended offsets are

@@ -40,8 +40,8 @@ type Technique struct {
 // succeed and do nothing. A technique is in effect if most checks saw it work; for mlock, all must.
 //
 // A technique is missing until the store has needed it. For example, a slow writer gets no
-// prefaulting, and only uncached records are read with direct I/O. Huge pages are checked only where
-// the store faults them in ahead of the writer, so they may be missing with PopulateNone.
+// prefaulting, and only a long backlog is read with direct I/O. Huge pages are checked only
+// where the store faults them in ahead of the writer, so they may be missing with PopulateNone.
 //
 // Techniques is safe for concurrent use.
 func (s *Store) Techniques() (all []Technique) {

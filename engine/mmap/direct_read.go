@@ -14,17 +14,13 @@ import (
 // a direct read. It covers the block size of all common devices.
 const DirectAlignment = 4096
 
-// Aligned returns a zeroed buffer of n bytes whose address suits Region.ReadDirect.
+// Aligned returns a zeroed buffer of n bytes whose address suits Region.Gather.
 func Aligned(n int) []byte {
 	b := make([]byte, n+DirectAlignment-1)
 	address := uintptr(unsafe.Pointer(unsafe.SliceData(b)))
 	// Unsigned negation gives the distance to the next aligned address, such as 96 for 4000.
 	skip := int(-address % DirectAlignment)
 	return b[skip : skip+n : skip+n]
-}
-
-func (r *region) ReadDirect(path string, p []byte, off int64) (int, error) {
-	return r.readDirect(path, []Read{{Buffers: [][]byte{p}, Off: off}})
 }
 
 // A Read is one request of Region.Gather, which fills the buffers in turn with the file's bytes
@@ -36,7 +32,7 @@ type Read struct {
 
 func (r *region) Gather(path string, reads []Read) error {
 	for part := range slices.Chunk(reads, ConcurrentReads) {
-		if _, err := r.readDirect(path, part); err != nil {
+		if err := r.readDirect(path, part); err != nil {
 			return err
 		}
 	}
@@ -73,14 +69,13 @@ func preadv(fd int, read Read) (n int, err error) {
 	return n, err
 }
 
-// readDirect opens path with O_DIRECT, performs between one and ConcurrentReads reads, and returns
-// the total number of bytes read. It submits the reads together, and repeats any incomplete one
-// with a blocking call.
-func (r *region) readDirect(path string, reads []Read) (total int, err error) {
+// readDirect opens path with O_DIRECT, and performs between one and ConcurrentReads reads. It submits
+// the reads together, and repeats any incomplete one with a blocking call.
+func (r *region) readDirect(path string, reads []Read) error {
 	// withFileRange keeps the region mapped during the reads. It validates only the first read's
 	// range.
 	first := reads[0]
-	err = r.withFileRange("read directly", first.Off, int64(r.bytesWithinMapping(first)), func([]byte) error {
+	err := r.withFileRange("read directly", first.Off, int64(r.bytesWithinMapping(first)), func([]byte) error {
 		fd, err := openDirect(path)
 		if err != nil {
 			return err
@@ -94,7 +89,6 @@ func (r *region) readDirect(path string, reads []Read) (total int, err error) {
 				// not submitted, or failed for a reason that preadv will report
 				bytesRead[i], err = preadv(fd, read)
 			}
-			total += max(bytesRead[i], 0) // a failed read has a negative count
 			if bytesRead[i] >= want {
 				continue
 			}
@@ -108,7 +102,7 @@ func (r *region) readDirect(path string, reads []Read) (total int, err error) {
 	if errors.Is(err, unix.EINVAL) { // the file system does not support direct I/O
 		err = fmt.Errorf("%w: %w", err, errors.ErrUnsupported)
 	}
-	return total, err
+	return err
 }
 
 // ConcurrentReads is the number of reads that Gather has in flight.

@@ -69,14 +69,11 @@ type Region interface {
 	// fault: it returns an error for an unreadable block, and io.EOF if the file was truncated.
 	ReadAt(p []byte, off int64) (int, error)
 
-	// ReadDirect is like ReadAt, but bypasses the page cache (O_DIRECT). It opens the file again,
-	// under the given path. The offset and the length and address of p must be multiples of
-	// DirectAlignment, but p may extend past the end of the mapping. If the file system has no
-	// direct I/O, the error wraps errors.ErrUnsupported.
-	ReadDirect(path string, p []byte, off int64) (int, error)
-
-	// Gather is like ReadDirect for several ranges, which it reads concurrently where the system
-	// allows. It fails unless it has read all bytes of the ranges that lie within the mapping.
+	// Gather reads several ranges and bypasses the page cache (O_DIRECT). It opens the file again,
+	// under the given path, and reads concurrently where the system allows. The offsets, and the
+	// lengths and addresses of the buffers, must be multiples of DirectAlignment. A range may extend
+	// past the end of the mapping, but Gather fails unless it has read all bytes within it. If the
+	// file system has no direct I/O, the error wraps errors.ErrUnsupported.
 	Gather(path string, reads []Read) error
 
 	// StartWriteback starts writing the dirty pages of [off,off+n) to storage and does not wait for

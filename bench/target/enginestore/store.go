@@ -181,7 +181,7 @@ func (s *store) unusedTechniques(now map[string]engine.Technique) (unused []resu
 			}
 		case engine.TechniqueDirectIO:
 			if _, used := now[name]; !used {
-				unused = append(unused, result.Shortfall{Feature: name, Reason: "no read went to the disk", Remedy: "lower --memory"})
+				unused = append(unused, result.Shortfall{Feature: name, Reason: "no backlog exceeded the memory", Remedy: "lower --memory"})
 			}
 		}
 	}

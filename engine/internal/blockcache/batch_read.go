@@ -134,13 +134,15 @@ func (c *Cache) readsOf(batch *batch) []mmap.Read {
 }
 
 // readBatch reads a batch from the disk, adds its pages to the cache, wakes the waiting readers and
-// starts further batches. A read error is dropped: the readers find their pages absent, and read
+// starts further batches. After a read error, the readers find their pages absent, and read
 // their records without the cache.
 func (c *Cache) readBatch(batch *batch) {
 	err := batch.file.Gather(c.readsOf(batch))
 	succeeded := err == nil
 	if succeeded {
 		c.loadedBytes.Add(int64(len(batch.frames)) * pageBytes)
+	} else if !batch.file.Destroying() {
+		c.readFailed(err)
 	}
 
 	c.mu.Lock()

@@ -14,8 +14,6 @@ const (
 	aheadBytes = 2 << 20
 	// idleTime is how long an unused cache keeps its memory, at least.
 	idleTime = 15 * time.Second
-	// maxSingleReads is the most single reads in flight. They do not queue behind the batches.
-	maxSingleReads = 16
 )
 
 // A Cache reads old records of one log. All readers share it, and it is safe for concurrent use.
@@ -24,9 +22,9 @@ type Cache struct {
 	putsWaiting func() bool                      // immutable
 	now         func() time.Time                 // immutable
 	maxBytes    int64                            // immutable
-	singleSlots chan struct{}
+	readFailed  func(error)                      // immutable
 
-	loadedBytes, singleBytes atomic.Int64
+	loadedBytes atomic.Int64
 
 	mu              sync.Mutex // guards the following fields
 	memory          memory
@@ -44,14 +42,14 @@ type Cache struct {
 
 // New returns a cache that uses at most maxBytes of memory, and frees that memory when idle.
 // findFile returns the file that holds a log offset, or nil. putsWaiting reports whether puts are
-// waiting for the disk, and must not block.
-func New(maxBytes int64, findFile func(offset int64) *segment.File, putsWaiting func() bool) *Cache {
+// waiting for the disk, and must not block. readFailed receives the error of each failed disk read.
+func New(maxBytes int64, findFile func(offset int64) *segment.File, putsWaiting func() bool, readFailed func(error)) *Cache {
 	c := &Cache{
 		findFile:    findFile,
 		putsWaiting: putsWaiting,
 		now:         time.Now,
 		maxBytes:    maxBytes,
-		singleSlots: make(chan struct{}, maxSingleReads),
+		readFailed:  readFailed,
 	}
 	c.memory = memory{mu: &c.mu, maxFrames: int(maxBytes / pageBytes)}
 	c.noUsers.L = &c.mu
@@ -95,7 +93,7 @@ func (c *Cache) leaveAndUnlock() {
 }
 
 // resetIfIdle runs every idleTime. It empties the cache if nobody has used it since the previous
-// run. Otherwise it only closes idle streams and restarts the timer.
+// run. Otherwise it restarts the timer.
 func (c *Cache) resetIfIdle() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -103,7 +101,6 @@ func (c *Cache) resetIfIdle() {
 	case c.closed: // Close resets the cache
 	case c.recentlyUsed || c.users > 0:
 		c.recentlyUsed = false
-		c.streams.closeIfIdle(c.now())
 		c.idleTimer.Reset(idleTime)
 	default:
 		c.reset()
@@ -124,8 +121,8 @@ func (c *Cache) Close() {
 	c.reset()
 }
 
-// ReadBytes returns the number of bytes that have been read into the cache, and by single reads.
-func (c *Cache) ReadBytes() (loaded, single int64) { return c.loadedBytes.Load(), c.singleBytes.Load() }
+// ReadBytes returns the number of bytes that have been read into the cache.
+func (c *Cache) ReadBytes() int64 { return c.loadedBytes.Load() }
 
 // extentOf converts a range of the log to a range of a file, and reports whether the cache can hold
 // that range. The arguments are validated, because they may come from a corrupt queue entry.
@@ -160,36 +157,17 @@ func (c *Cache) needsDiskRead(e extent) bool {
 	return false
 }
 
-// These are the values of the parameter miss, which says whether a read went to the disk.
-const (
-	cacheMiss = true
-	cacheHit  = false
-)
-
-// queueHotBlocks detects blocks that get so many small reads that loading them whole is cheaper. It
-// adds the cost of reading e to the running total of each block that e covers, and queues the
-// blocks that are now worth loading. miss says whether the read goes to the disk. The caller holds
-// mu.
-//
-// sequential is true if a queued block directly follows another that was worth loading, which
-// suggests a scan.
-func (c *Cache) queueHotBlocks(e extent, miss bool) (sequential bool) {
+// queueHotBlocks counts a disk read of e that nobody has announced, and queues those of its blocks
+// that are now worth loading whole. The caller holds mu.
+func (c *Cache) queueHotBlocks(e extent) {
 	for b, pages := range c.memory.blocksOf(e) {
-		roomBytes := int64(c.memory.availableFrames()) * pageBytes
-		worthLoading := c.readCosts.addRead(b.offset(), pages, miss, roomBytes)
-		if !worthLoading {
-			continue
-		}
-		unqueuedPages := b.absent(allPages) &^ b.queued
-		// No reader has asked for these pages, so nothing protects them from eviction. Let the
-		// cache grow by that many pages before it evicts any.
-		c.memory.speculativePages += unqueuedPages.len()
-		c.queuePages(b, allPages)
-		if previousBlock := c.readCosts.accounts[b.offset()-BlockBytes]; previousBlock.wasWorthLoading {
-			sequential = true
+		if c.readCosts.addRead(b.offset(), pages, int64(c.memory.availableFrames())*pageBytes) {
+			// No reader has asked for these pages, so nothing protects them from eviction. Let the
+			// cache grow by that many pages before it evicts any.
+			c.memory.speculativePages += (b.absent(allPages) &^ b.queued).len()
+			c.queuePages(b, allPages)
 		}
 	}
-	return sequential
 }
 
 // queueExtent queues the pages of e for reading, unless they are in memory or being read. The

@@ -9,7 +9,7 @@ import (
 
 // Consumers that take turns need little longer than the better of one pass over the log and one
 // request for each record. They lose more on disks whose requests cost much less or more than
-// requestCostBytes.
+// RequestCostBytes.
 func TestGather_ApproachesTheLimitOfTheDisk(t *testing.T) {
 	if testing.Short() {
 		t.Skip("reads several large logs, which is too slow for -short")
@@ -105,24 +105,6 @@ func TestCache_FreesItsMemoryWhenIdle(t *testing.T) {
 				t.Fatalf("the memory is kept: got %v, want %v", !wantKept, wantKept)
 			}
 		}
-	}
-}
-
-// Lookups keep the cache in use, but never close a stream.
-func TestCache_ForgetsAbandonedStreamsWhileOnlyLookupsContinue(t *testing.T) {
-	l, m := backlog{4 << 20, 1200, 4, 4}, &model{speed: cloudVolume}
-	c := newCache(t, m, 4<<20, l.logBytes)
-	l.consumers()[0].get(t, c, m)
-	for _, wantKept := range []bool{true, false} {
-		c.ReadCached(0, func([]byte) int64 { return l.recordBytes })
-		c.resetIfIdle()
-		c.mu.Lock()
-		kept := c.memory.wantedPages > 0
-		c.mu.Unlock()
-		if kept != wantKept {
-			t.Fatalf("the announced pages are kept: got %v, want %v", kept, wantKept)
-		}
-		_ = m.serve(cost{bytes: int64(2 * idleTime.Seconds() * m.bytes)}) // advances the clock
 	}
 }
 

@@ -1,5 +1,5 @@
-// Package blockcache reads old parts of the commit log with direct I/O, so that they take no page
-// cache from recent data, and in few requests.
+// Package blockcache serves consumers whose backlog does not fit in memory. It reads the commit log
+// with direct I/O, so that they take no page cache from recent data, and in few requests.
 //
 // The records of one queue are scattered over the log, but the queue's entries say where they are.
 // A consumer therefore announces its next records, and the cache marks their pages as wanted:
@@ -12,8 +12,8 @@
 // ones read only their own records. A wanted page stays in memory until its last consumer has
 // copied it. All other pages are evictable, and are replaced oldest first.
 //
-// Reads that nobody has announced are charged to their block, which is loaded as a whole once they
-// have cost as much as that would.
+// A consumer's first records are not announced. Such reads are charged to their block, which is
+// loaded as a whole once they have cost as much as that would.
 //
 // The decisions are pure functions in plan.go. One mutex guards all state, and readers
 // get copies, so nothing refers to the cache's memory after a call has returned.

@@ -87,7 +87,7 @@ func (c *Cache) startReads(s *stream, extents []extent, lastOffset int64) (total
 	continuesEarlierRead := s.windowBytes > 0 // a new stream has no window yet
 	for _, e := range extents {
 		if !continuesEarlierRead && c.needsDiskRead(e) {
-			c.queueHotBlocks(e, cacheMiss) // a block with many unexpected reads is loaded whole
+			c.queueHotBlocks(e)
 		}
 		c.memory.markWanted(e)
 		c.queueExtent(e)

@@ -111,7 +111,7 @@ func newCache(t *testing.T, m *model, cacheBytes, logBytes int64) *Cache {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := New(cacheBytes, files.Find, func() bool { return false })
+	c := New(cacheBytes, files.Find, func() bool { return false }, func(error) {})
 	c.now = m.now
 	t.Cleanup(func() {
 		audit(t, c)

@@ -11,10 +11,10 @@ const (
 	blockPages = 64
 	// BlockBytes is the size and alignment, within a file, of the ranges that no request crosses.
 	BlockBytes = blockPages * pageBytes
-	// requestCostBytes is how many bytes are worth reading to save one request: a disk's rate of
+	// RequestCostBytes is how many bytes are worth reading to save one request: a disk's rate of
 	// bytes, divided by its rate of requests. That is 16 to 128 KiB for most SSDs and cloud
 	// volumes.
-	requestCostBytes = 64 << 10
+	RequestCostBytes = 64 << 10
 )
 
 // A pageSet has one bit for each page of a block.
@@ -66,7 +66,7 @@ func (s pageSet) all(yield func(int) bool) {
 // sets, until reading a gap would cost more than a separate request. For example, needed {5} and
 // wanted {2, 9, 40} give the pages 2 to 9.
 func planRequest(needed, wanted pageSet) pageSet {
-	const maxGapPages = requestCostBytes / pageBytes
+	const maxGapPages = RequestCostBytes / pageBytes
 	wanted |= needed
 	from, to := needed.first(), needed.first()+1
 	laterPages := wanted &^ pageRange(0, to)
@@ -104,42 +104,26 @@ func itemsToServe(cachedItems, maxFromDisk, reservedFrames, totalFrames int) int
 // have cost as much as that would. Neither scattered nor dense reads then cost more than about
 // twice their minimum. The zero value is ready for use.
 type tally struct {
-	accounts map[int64]account // by the log offset of the block
-	missCost int64             // the cost of all reads in accounts that went to the disk
+	costs map[int64]int64 // by the log offset of the block
+	total int64
 }
 
-type account struct {
-	cost            int64 // since the block was last found worth loading
-	wasWorthLoading bool
-}
-
-// addRead adds the cost of reading pages to a block's running total, and reports whether that total
-// now exceeds the cost of loading the whole block. Costs are in bytes. For example, one page costs
-// 64+4 KiB and a block 64+256 KiB, so the fifth one-page read returns true.
-//
-// miss says whether the read goes to the disk. Cache hits count too, so that a scan keeps reading
-// ahead. roomBytes is the available cache memory.
-func (t *tally) addRead(blockOffset int64, pages pageSet, miss bool, roomBytes int64) bool {
-	// An account holds the running total of one block. Cache hits add accounts without raising
-	// t.missCost, so the number of accounts needs its own limit.
-	tooManyAccounts := int64(len(t.accounts)) > roomBytes/pageBytes
-	full := t.missCost > roomBytes || tooManyAccounts
-	if t.accounts == nil || full {
+// addRead adds the cost of reading pages from the disk to a block's running total, and reports
+// whether that now exceeds the cost of loading the whole block. Costs are in bytes. For example, one
+// page costs 64+4 KiB and a block 64+256 KiB, so the fifth one-page read returns true. roomBytes is
+// the available cache memory.
+func (t *tally) addRead(blockOffset int64, pages pageSet, roomBytes int64) bool {
+	if t.costs == nil || t.total > roomBytes {
 		// Forget the earlier reads. Otherwise even random reads of a large log would add up, and
 		// load more blocks than fit in the cache.
-		*t = tally{accounts: make(map[int64]account)}
+		*t = tally{costs: make(map[int64]int64)}
 	}
-	cost := requestCostBytes + int64(pages.len())*pageBytes // a fixed cost per request, plus the bytes
-	if miss {
-		t.missCost += cost
-	}
-	blockAccount := t.accounts[blockOffset]
-	blockAccount.cost += cost
-	const wholeBlockCost = requestCostBytes + BlockBytes
-	worthLoading := blockAccount.cost > wholeBlockCost
+	cost := RequestCostBytes + int64(pages.len())*pageBytes
+	t.total += cost
+	t.costs[blockOffset] += cost
+	worthLoading := t.costs[blockOffset] > RequestCostBytes+BlockBytes
 	if worthLoading {
-		blockAccount = account{wasWorthLoading: true} // the cost starts again from 0
+		delete(t.costs, blockOffset)
 	}
-	t.accounts[blockOffset] = blockAccount
 	return worthLoading
 }

@@ -19,7 +19,7 @@ func pagesOf(picture string, mark rune) (s pageSet) {
 func TestPlanRequest_ReadsGapsThatCostLessThanARequest(t *testing.T) {
 	// An underscore is the longest gap that is worth reading, and an equals sign the same gap when
 	// read.
-	const gap = requestCostBytes / pageBytes
+	const gap = RequestCostBytes / pageBytes
 	expand := strings.NewReplacer("_", strings.Repeat(".", gap), "=", strings.Repeat("#", gap)).Replace
 	for block, want := range map[string]string{
 		"w._wNw_.w":                             ".._###",
@@ -38,10 +38,10 @@ func TestPlanRequest_ReadsGapsThatCostLessThanARequest(t *testing.T) {
 func TestTally_LoadsABlockOnceItsReadsHaveCostAsMuch(t *testing.T) {
 	var l tally
 	reads := 1
-	for !l.addRead(0, 1, true, 64<<20) {
+	for !l.addRead(0, 1, 64<<20) {
 		reads++
 	}
-	if want := (requestCostBytes+BlockBytes)/(requestCostBytes+pageBytes) + 1; reads != want {
+	if want := (RequestCostBytes+BlockBytes)/(RequestCostBytes+pageBytes) + 1; reads != want {
 		t.Errorf("loaded after %d reads, want %d", reads, want)
 	}
 }
@@ -50,7 +50,7 @@ func TestTally_IgnoresRandomReadsOfALargeLog(t *testing.T) {
 	var l tally
 	random := rand.New(rand.NewPCG(1, 2))
 	for read := range 100_000 {
-		if l.addRead(random.Int64N(1<<30/BlockBytes)*BlockBytes, 1, true, 32<<20) {
+		if l.addRead(random.Int64N(1<<30/BlockBytes)*BlockBytes, 1, 32<<20) {
 			t.Fatalf("read %d loads its block", read)
 		}
 	}

@@ -120,9 +120,8 @@ func (set *streams) put(s *stream, now time.Time) {
 	}
 }
 
-// leastRecentlyUsed and mostRecentlyUsed require at least one open stream.
+// leastRecentlyUsed requires at least one open stream.
 func (set *streams) leastRecentlyUsed() *stream { return set.lru.Front().Value.(*stream) }
-func (set *streams) mostRecentlyUsed() *stream  { return set.lru.Back().Value.(*stream) }
 
 // abandoned reports whether the consumer of s has probably stopped reading. Two conditions must
 // hold:
@@ -137,15 +136,6 @@ func (set *streams) abandoned(s *stream, now time.Time) bool {
 	}
 	memoryShort := !set.memory.canReadAhead(blockPages)
 	return memoryShort || now.Sub(s.usedAt) >= idleTime
-}
-
-// closeIfIdle closes all streams if none has been used for idleTime, which releases their pages. It
-// is needed because put, which normally closes abandoned streams, no longer runs once all consumers
-// have stopped.
-func (set *streams) closeIfIdle(now time.Time) {
-	for set.lru.Len() > 0 && now.Sub(set.mostRecentlyUsed().usedAt) >= idleTime {
-		set.close(set.leastRecentlyUsed())
-	}
 }
 
 // close removes an open stream and releases all its records.

@@ -9,110 +9,125 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// wholePages returns the number of bytes from pos to the end of the last page of a record of the
-// given size, but at most limit. It always covers the record's header.
-func wholePages(pos, size, limit int64) int64 {
-	const headerBytes = message.BlankBytes // size and magic, with which every record starts
-	end := pos + max(size, headerBytes)
-	pageEnd := (end + pageBytes - 1) &^ (pageBytes - 1)
-	return min(pageEnd-pos, limit)
-}
-
 // IsOld reports whether the record at a log offset is more than ColdAfterBytes before the end.
 func (l *Log) IsOld(offset int64) bool { return l.Committed()-offset > l.opt.ColdAfterBytes }
 
-// MayBeUncached reports whether the record at a log offset is old, was written before Open, or is
-// among pages that the kernel was seen to evict. All other records are taken to be in the page cache.
-func (l *Log) MayBeUncached(offset int64) bool { return offset < l.recentFrom() }
-
-// recentFrom returns the log offset from which MayBeUncached is false.
-func (l *Log) recentFrom() int64 {
-	return max(l.Committed()-l.opt.ColdAfterBytes, l.assumeCachedFrom.Load())
+// Fits reports whether the log from an offset on is expected to fit in the page cache.
+// ColdAfterBytes is less than half of the memory, so a whole log of twice that size fits too.
+func (l *Log) Fits(offset int64) bool {
+	return !l.IsOld(offset) || (l.Committed()-l.MinOffset())/2 <= l.opt.ColdAfterBytes
 }
 
-// ShouldGather reports whether the record at a log offset and those after it should be read with
-// Gather, unless they are Cached.
-func (l *Log) ShouldGather(offset int64) bool {
-	return l.readsDirectly.Load() && l.MayBeUncached(offset)
+// AssumeCached reports whether about n bytes of records, between the log offsets first and last,
+// should be read from the mapping without asking the kernel. A caller that does so must call
+// CountAssumed afterwards. The log must have the option ColdDirect.
+func (l *Log) AssumeCached(first, last, n int64) bool {
+	return !l.guesses.inDoubt(last) && l.guesses.trusts(first, n)
 }
 
-// Cached asks the kernel whether the first page of the record at a log offset is in the page cache.
-func (l *Log) Cached(offset int64) bool {
-	f := l.files.Find(offset)
-	return f != nil && isResident(f, offset-f.Base(), 1)
+// CountAssumed notes the pages that were read after AssumeCached had allowed it for a log offset.
+func (l *Log) CountAssumed(offset int64, read PageCount) { l.guesses.spend(offset, read.pages) }
+
+// A PageCount counts the pages of records that are read in the order of the log. Each of these pages
+// could have cost a page fault. The zero value is ready for use.
+type PageCount struct{ pages, nextPage int64 }
+
+// Add counts the pages of a record, except one that it shares with the previous record.
+func (c *PageCount) Add(offset, size int64) {
+	endPage := (offset+size-1)/pageBytes + 1
+	c.pages += max(endPage-max(offset/pageBytes, c.nextPage), 0)
+	c.nextPage = endPage
 }
 
-// isResident reports whether [pos, pos+n) of f is known to be in the page cache.
-func isResident(f *segment.File, pos, n int64) bool {
-	resident, _ := f.Resident(pos, n)
-	return resident
-}
-
-// Gather reads old records of one queue with direct I/O, in few disk requests. It appends their
-// bytes to copies, and points each item's Bytes at its copy. It returns the extended buffer and the
-// number of records to consume now. See blockcache.Cache.Gather for the details.
-//
-// The copies are not verified. The caller must leave out the records in ranges that recovery
-// skipped.
-func (l *Log) Gather(
-	queue any, consumer blockcache.Consumer, records []blockcache.Item, maxFromDisk int, copies []byte,
-) (_ []byte, n int) {
-	return l.blockCache.Gather(queue, consumer, records, maxFromDisk, copies)
-}
-
-// maxHintBytes limits how much of a size hint is believed before the record's header has been read.
-const maxHintBytes = 64 << 10
-
-// coldView returns a view of at most readableBytes that starts with the record at byte pos of f. It
-// is for records that may be missing from the page cache, and asks the kernel each time. A cached
-// record is used in place, and any other is read from the disk.
-//
-// The record is then in memory, and so is the rest of its last page.
-func (l *Log) coldView(f *segment.File, pos, sizeHint, readableBytes int64) (segment.View, error) {
-	if l.readsDirectly.Load() {
-		f.DisableReadAhead() // a page fault must not bring the following pages into the page cache
-	}
-	askedBytes := wholePages(pos, min(sizeHint, maxHintBytes), readableBytes)
-	if !isResident(f, pos, askedBytes) {
-		return l.uncachedView(f, pos, sizeHint, readableBytes)
-	}
-	view, err := f.View(pos, readableBytes)
+// ask asks the kernel whether all of r is in the page cache. If it cannot say, both results are
+// false.
+func (l *Log) ask(r fileRange) (cached, known bool) {
+	cached, err := r.file.Resident(r.pos, r.end-r.pos)
 	if err != nil {
-		return segment.View{}, err
+		l.recordFailure(r.file, "mincore", err, "every read asks the kernel to load its pages")
+		return false, false
 	}
-	size := statedSize(&view, readableBytes)
-	if size > askedBytes && !isResident(f, pos+askedBytes, size-askedBytes) {
-		view.Release()
-		return l.uncachedView(f, pos, size, readableBytes)
+	if !cached {
+		l.guesses.noteMiss(r.offset())
 	}
-	return view, nil
+	if !cached || !l.Fits(r.offset()) {
+		r.file.DisableReadAhead() // so that a wrong guess reads only its own pages
+	}
+	return cached, true
 }
 
-// uncachedView returns a view of the record at byte pos of f, which is not in the page cache. It
-// tries the block cache, and then a direct read. If that fails, it loads the record through the
-// mapping.
-func (l *Log) uncachedView(f *segment.File, pos, sizeHint, readableBytes int64) (segment.View, error) {
-	if !l.readsDirectly.Load() {
-		return l.populatedView(f, pos, readableBytes)
+// await waits until r is in the page cache, and maps it. If that fails, the reader faults the pages
+// in, and gets any error of the disk that way.
+func (l *Log) await(r fileRange) {
+	if err := r.file.LoadPages(r.pos, r.end-r.pos); err != nil {
+		l.recordFailure(r.file, "populate cold record", err, "readers take page faults")
 	}
-	if record := l.blockCache.ReadCached(f.Base()+pos, recordSize); record != nil {
-		return segment.HeapView(record), nil
+}
+
+// recordFailure records the failure of an optional call, unless f has been deleted or closed.
+func (l *Log) recordFailure(f *segment.File, call string, err error, fallback string) {
+	if f.Available() {
+		l.opt.Files.OptionalCalls.Record(call, err, fallback)
 	}
-	record, err := l.blockCache.ReadUncached(f, pos, sizeHint, readableBytes, recordSize)
-	switch {
-	case err == nil:
-		return segment.HeapView(record), nil
-	case errors.Is(err, segment.ErrClosed):
-		return segment.View{}, err
-	case errors.Is(err, segment.ErrStillWritten): // the record is at the very end of the log
-		return l.populatedView(f, pos, readableBytes)
-	case errors.Is(err, errors.ErrUnsupported):
-		l.readsDirectly.Store(false)
+}
+
+// A fileRange is the bytes [pos, end) of a file.
+type fileRange struct {
+	file     *segment.File
+	pos, end int64
+}
+
+// offset returns the log offset at which r starts.
+func (r fileRange) offset() int64 { return r.file.Base() + r.pos }
+
+const (
+	// maxTrustedBytes is the size of the largest single record that is read without asking.
+	maxTrustedBytes = 16 << 10
+	// maxHintBytes is the largest size hint that is believed before the record's header is read.
+	maxHintBytes = 64 << 10
+)
+
+// loadRecord brings the record at byte pos of f into the page cache, unless it is probably there.
+// mapped is the readable part of f from pos on. The pages of sizeHint bytes are read with one
+// request, and a longer record takes a second one.
+func (l *Log) loadRecord(f *segment.File, pos, sizeHint int64, mapped []byte) {
+	loadedEnd := pos
+	if offset := f.Base() + pos; l.guesses.trusts(offset, 1) {
+		l.guesses.spend(offset, 1)
+	} else {
+		if sizeHint <= 0 || sizeHint > maxHintBytes {
+			sizeHint = pageBytes
+		}
+		loadedEnd = pos + min(sizeHint, int64(len(mapped)))
+		l.loadExactly(fileRange{f, pos, loadedEnd})
 	}
-	// Fall back to the mapping, which works even if the process is out of descriptors. This hides
-	// no disk error, because reading the mapping then fails too.
-	l.opt.Files.OptionalCalls.Record("direct read", err, "old records are read through the page cache")
-	return l.populatedView(f, pos, readableBytes)
+	size, _ := peekSize(mapped)
+	if trusted := loadedEnd == pos; trusted && size <= maxTrustedBytes {
+		return
+	}
+	if wholePagesEnd := (loadedEnd + pageBytes - 1) &^ (pageBytes - 1); pos+size > wholePagesEnd {
+		l.loadExactly(fileRange{f, wholePagesEnd, pos + size})
+	}
+}
+
+// loadExactly reads the pages of r that are not in the page cache, and no others.
+func (l *Log) loadExactly(r fileRange) {
+	if cached, _ := l.ask(r); cached {
+		l.guesses.noteHit(r.offset())
+		return
+	}
+	r.file.Request(r.pos, r.end)
+	l.await(r)
+}
+
+// peekSize is recordSize for mapped memory. The size is 0 if it exceeds b, or after a memory fault.
+// The caller meets the same fault when it decodes the record.
+func peekSize(b []byte) (size int64, fault error) {
+	defer mmap.Recover(&fault, mmap.GuardFaults())
+	if size := recordSize(b); size <= int64(len(b)) {
+		return size, nil
+	}
+	return 0, nil
 }
 
 // recordSize returns the size field of the record at the start of b, or 0 if none starts there
@@ -126,40 +141,27 @@ func recordSize(b []byte) int64 {
 	return size
 }
 
-// populatedView loads the pages of the record at pos and returns a view of the mapping. It loads
-// the header first, to learn the record's size. If loading fails, the caller faults the pages in as
-// usual.
-func (l *Log) populatedView(f *segment.File, pos, readableBytes int64) (segment.View, error) {
-	view, err := f.View(pos, readableBytes)
-	if err != nil {
-		return segment.View{}, err
-	}
-	probeBytes := wholePages(pos, 0, readableBytes)
-	loaded := l.loadPages(f, pos, probeBytes)
-	if !loaded {
-		return view, nil
-	}
-	if size := statedSize(&view, readableBytes); size > probeBytes {
-		f.StartLoading(pos+probeBytes, pos+size) // in large requests, even without read-ahead
-		l.loadPages(f, pos+probeBytes, size-probeBytes)
-	}
-	return view, nil
+// ReadsDirectly reports whether Gather can be used.
+func (l *Log) ReadsDirectly() bool { return l.readsDirectly.Load() }
+
+// Gather reads old records of one queue with direct I/O, in few disk requests. It appends their
+// bytes to copies, and points each item's Bytes at its copy. It returns the extended buffer and the
+// number of records to consume now. See blockcache.Cache.Gather for the details.
+//
+// The copies are not verified. The caller must leave out the records in ranges that recovery
+// skipped.
+func (l *Log) Gather(
+	queue any, consumer blockcache.Consumer, records []blockcache.Item, maxFromDisk int, copies []byte,
+) (_ []byte, n int) {
+	return l.blockCache.Gather(queue, consumer, records, maxFromDisk, copies)
 }
 
-// loadPages reads [pos, pos+n) of f into the page cache, and reports whether it succeeded.
-func (l *Log) loadPages(f *segment.File, pos, n int64) bool {
-	err := f.LoadPages(pos, n)
-	return l.opt.Files.OptionalCalls.Record("populate cold record", err, "readers take page faults")
-}
-
-// statedSize returns the size field of the record at the start of view, without validating the
-// record. It returns 0 if the size exceeds limit, or after a memory fault. The caller meets the same
-// fault when it decodes the record.
-func statedSize(view *segment.View, limit int64) int64 {
-	var fault error
-	defer mmap.Recover(&fault, mmap.GuardFaults())
-	if size, _ := message.PeekHeader(view.Bytes()); size <= limit {
-		return size
+// directReadFailed notes that the block cache could not read. The records are then read through the
+// mapping, which works even if the process is out of descriptors. That hides no disk error, because
+// reading the mapping then fails too.
+func (l *Log) directReadFailed(err error) {
+	if errors.Is(err, errors.ErrUnsupported) {
+		l.readsDirectly.Store(false)
 	}
-	return 0
+	l.opt.Files.OptionalCalls.Record("direct read", err, "old records are read through the page cache")
 }

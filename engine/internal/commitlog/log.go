@@ -63,9 +63,7 @@ type Log struct {
 	lastStoreMs atomic.Int64 // store time of the last published append; written under lock
 
 	failedReads atomic.Int64
-	// assumeCachedFrom is the offset from which the log was written since it was opened, and has not
-	// been seen to leave the page cache. See MayBeUncached.
-	assumeCachedFrom atomic.Int64
+	guesses     *cacheGuesses // nil if readers take page faults
 	// readsDirectly is true from Start, because recovery may change data that the block cache would
 	// keep, until the file system rejects a direct read.
 	readsDirectly atomic.Bool
@@ -129,7 +127,8 @@ func Open(dir string, o Options) (*Log, error) {
 	}
 	l.files = files
 	if o.ColdRead == segment.ColdDirect {
-		l.blockCache = blockcache.New(o.ColdCacheBytes, files.Find, l.putsWaitForDisk)
+		l.blockCache = blockcache.New(o.ColdCacheBytes, files.Find, l.putsWaitForDisk, l.directReadFailed)
+		l.guesses = newCacheGuesses(o.ColdAfterBytes)
 	}
 	l.prealloc = segment.NewPrealloc(dir, &l.opt.Files, l.services.Prealloc.Waker.Wake)
 	l.services.Prealloc.Service = l.prealloc
@@ -160,7 +159,6 @@ func (l *Log) openPool() error {
 // Start prepares a recovered log for appends and requests its next file. The caller then runs the
 // Services.
 func (l *Log) Start() {
-	l.assumeCachedFrom.Store(l.Committed())
 	l.readsDirectly.Store(l.blockCache != nil)
 	// The prefaulter must see the end of the log before the first append.
 	if l.prefaulter != nil {

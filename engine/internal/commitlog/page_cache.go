@@ -66,7 +66,7 @@ func (c *PageCache) Step(time.Time) (int, error) {
 	markCold := rangeCall{name: "madvise cold", fallback: "the kernel finds old pages itself", do: (*segment.File).MarkCold}
 	handledBytes := c.processNextChunk(&c.writebackCursor, l.Committed(), writeBack)
 	handledBytes += c.processNextChunk(&c.coldCursor, c.coldLimit(), markCold)
-	return handledBytes + c.noticeEviction(), nil
+	return handledBytes, nil
 }
 
 // startWriteback starts writing [pos, pos+n) of f to the disk.
@@ -86,24 +86,6 @@ func (c *PageCache) coldLimit() int64 {
 		return min(limit, tail.Base()-tail.Size()) // the last two files may be locked
 	}
 	return limit
-}
-
-// noticeEviction checks whether the oldest recent records are still cached. Other programs can make
-// the kernel evict even those, which readers must then know. It returns the number of bytes that are
-// no longer assumed to be cached.
-func (c *PageCache) noticeEviction() (evictedBytes int) {
-	l := c.log
-	assumed := l.assumeCachedFrom.Load()
-	from := max(l.recentFrom(), l.MinOffset())
-	f := l.files.Find(from)
-	if f == nil {
-		return 0
-	}
-	cachedFrom := f.Base() + f.SkipEvicted(from-f.Base(), f.ReadPosition())
-	if cachedFrom > from {
-		l.assumeCachedFrom.CompareAndSwap(assumed, cachedFrom) // unless Evict has just raised it
-	}
-	return int(cachedFrom - from)
 }
 
 // processNextChunk applies call to the next chunk of the log between
@@ -165,7 +147,6 @@ func (l *Log) Evict() error {
 	if err := l.Flush(); err != nil {
 		return err
 	}
-	l.assumeCachedFrom.Store(l.Committed())
 	for _, f := range l.files.Files() {
 		if err := f.Evict(); err != nil && !f.Destroying() { // a deleted file needs no eviction
 			return err

@@ -14,8 +14,8 @@ import (
 // returned view and is valid until the view is released. sizeHint is the expected record size in
 // bytes, or 0 if unknown.
 //
-// The view starts with the record. It may also cover following records that are probably in memory,
-// which the caller can pass to Decode.
+// The view starts with the record. It also covers following records, which the caller can pass to
+// Decode if they are in memory.
 //
 // After an error, the contents of rec are undefined. The errors are:
 //
@@ -24,9 +24,18 @@ import (
 //   - ErrUnreadable: an I/O error occurred.
 //   - *CorruptionError: the bytes are not a record.
 //
-// The ColdRead option says how to read a record that MayBeUncached. A successful call does not
-// allocate, except for a direct read.
+// The ColdRead option says how to read a record that is not in the page cache. A successful call does
+// not allocate.
 func (l *Log) ReadRecord(rec *message.Record, offset, sizeHint int64) (segment.View, error) {
+	return l.readRecord(rec, offset, sizeHint, l.guesses != nil)
+}
+
+// ReadCached is like ReadRecord, for a record that the caller has found or put in the page cache.
+func (l *Log) ReadCached(rec *message.Record, offset, sizeHint int64) (segment.View, error) {
+	return l.readRecord(rec, offset, sizeHint, false)
+}
+
+func (l *Log) readRecord(rec *message.Record, offset, sizeHint int64, load bool) (segment.View, error) {
 	maxViewBytes := int64(math.MaxInt64) // no limit so far
 	if len(l.skippedRanges) > 0 {
 		skippedRange, ok := l.skippedRanges.AtOrAfter(offset)
@@ -52,14 +61,7 @@ func (l *Log) ReadRecord(rec *message.Record, offset, sizeHint int64) (segment.V
 		return segment.View{}, l.outOfRangeError(offset)
 	}
 
-	var view segment.View
-	var err error
-	asksKernel := l.opt.ColdRead == segment.ColdDirect && l.MayBeUncached(offset)
-	if asksKernel {
-		view, err = l.coldView(f, pos, sizeHint, readableBytes)
-	} else {
-		view, err = f.View(pos, readableBytes)
-	}
+	view, err := f.View(pos, readableBytes)
 	if errors.Is(err, segment.ErrClosed) {
 		return segment.View{}, fmt.Errorf("read offset %d: %w", offset, err)
 	}
@@ -67,13 +69,13 @@ func (l *Log) ReadRecord(rec *message.Record, offset, sizeHint int64) (segment.V
 		return segment.View{}, l.countFailedRead(offset, f, err)
 	}
 
+	if load {
+		l.loadRecord(f, pos, sizeHint, view.Bytes())
+	}
 	bytesToFileEnd := f.Size() - pos
 	if err := decodeGuarded(rec, view.Bytes(), offset, bytesToFileEnd); err != nil {
 		view.Release()
 		return segment.View{}, l.decodeFailure(offset, f, err)
-	}
-	if asksKernel { // later pages may be uncached
-		maxViewBytes = wholePages(pos, int64(rec.Size), maxViewBytes)
 	}
 	if maxViewBytes < int64(len(view.Bytes())) {
 		view.Clip(max(int(maxViewBytes), rec.Size)) // the view always covers the whole record

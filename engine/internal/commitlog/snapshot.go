@@ -9,12 +9,12 @@ type Snapshot struct {
 	Files                                                     int
 	Prepared                                                  bool
 
-	Appends, AppendBytes                            int64
-	Rolls                                           int64
-	Syncs                                           int64
-	SyncGroups, GroupedAppends                      int64
-	RetiredFiles                                    int64
-	FailedReads, DirectBlockBytes, DirectSmallBytes int64
+	Appends, AppendBytes          int64
+	Rolls                         int64
+	Syncs                         int64
+	SyncGroups, GroupedAppends    int64
+	RetiredFiles                  int64
+	FailedReads, DirectBlockBytes int64
 }
 
 // Snapshot returns the log's current offsets and counters. It does not wait for an append, and
@@ -38,7 +38,7 @@ func (l *Log) Snapshot() Snapshot {
 		FailedReads:     l.failedReads.Load(),
 	}
 	if l.blockCache != nil {
-		s.DirectBlockBytes, s.DirectSmallBytes = l.blockCache.ReadBytes()
+		s.DirectBlockBytes = l.blockCache.ReadBytes()
 	}
 	return s
 }

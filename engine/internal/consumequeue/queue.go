@@ -97,6 +97,8 @@ type Queue struct {
 	syncMu  sync.Mutex // acquired before putMu
 	syncErr error      // first sync failure; guarded by syncMu
 
+	catchUps atomic.Pointer[catchUps] // nil until a consumer has needed the disk
+
 	ext extension
 
 	held heldFiles // deleted files that readers still hold

@@ -74,8 +74,8 @@ func TestReads_DoNotAllocate(t *testing.T) {
 }
 
 func TestColdRead_InPlaceDoesNotAllocate(t *testing.T) {
-	for _, how := range coldReads { // the first read finds that direct I/O is unsupported
-		o := small(withMapper(Options{ColdRead: how, ColdAfterBytes: 1}, &reading{noDirect: true}))
+	for _, how := range coldReads {
+		o := small(newPageCache().neverCached(Options{ColdRead: how, ColdAfterBytes: 1}))
 		s := openStore(t, scratch(t), o)
 		p := put(t, s, newMessage("t", 0, text("long", 9000)))
 		if n := allocationsOf(func() {

@@ -14,7 +14,6 @@ import (
 	. "commitlab/engine"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
-	"commitlab/engine/mmap"
 )
 
 var coldReads = []ColdRead{ColdFault, ColdDirect}
@@ -96,99 +95,39 @@ func TestColdRead_FailsOnATruncatedFile(t *testing.T) {
 	}
 }
 
-// A reading is a mapper that counts the calls made on its mappings. It can simulate a system that
-// does not support Populate or direct reads, and reports no page as resident.
-type reading struct {
-	populates, direct, gathers atomic.Int64
-	refuse                     error // returned by Populate, ReadDirect and Gather; immutable
-	noDirect                   bool  // only ReadDirect is unsupported; immutable
-}
-
-type readingRegion struct {
-	mmap.Region
-	calls *reading
-}
-
-func (r *reading) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error) {
-	region, err := mmap.OS.Map(f, length, p)
-	return &readingRegion{region, r}, err
-}
-
-func (r *readingRegion) Populate(off, n int64, m mmap.PopulateMode) error {
-	if m == mmap.PopulateRead {
-		r.calls.populates.Add(1)
-		if r.calls.refuse != nil {
-			return r.calls.refuse
-		}
-	}
-	return r.Region.Populate(off, n, m)
-}
-
-func (r *readingRegion) ReadDirect(_ string, p []byte, off int64) (int, error) {
-	r.calls.direct.Add(1)
-	if r.calls.refuse != nil {
-		return 0, r.calls.refuse
-	} else if r.calls.noDirect {
-		return 0, errors.ErrUnsupported
-	}
-	return copy(p, r.Bytes()[off:]), nil
-}
-
-func (r *readingRegion) Gather(_ string, reads []mmap.Read) error {
-	r.calls.gathers.Add(1)
-	for _, read := range reads {
-		for _, p := range read.Buffers {
-			read.Off += int64(copy(p, r.Bytes()[read.Off:]))
-		}
-	}
-	return r.calls.refuse
-}
-
-func (r *readingRegion) Resident(int64, int64) (bool, error) { return false, nil }
-
 // In couchbase/moss#31 a page fault kept other goroutines off the CPU, so cold readers stalled the
-// whole process. A system call lets the Go scheduler run other goroutines instead. The store makes
-// one only for records that are cold according to ColdAfterBytes, or two if the record ends in
-// another page.
-func TestColdRead_AppliesOnlyToOldRecords(t *testing.T) {
+// whole process. A system call lets the Go scheduler run other goroutines instead. The store waits in
+// one for a record that is not cached, or in two if the record is longer than expected.
+func TestColdRead_WaitsForTheDiskInASystemCall(t *testing.T) {
 	t.Parallel()
-	for name, calls := range map[string]func(*reading) int64{
-		"fault":              func(r *reading) int64 { return r.populates.Load() + r.direct.Load() },
-		"direct":             func(r *reading) int64 { return r.direct.Load() },
-		"direct unsupported": func(r *reading) int64 { return r.populates.Load() },
-	} {
-		t.Run(name, func(t *testing.T) {
-			mode, _, noDirect := strings.Cut(name, " ")
-			how, counted := ColdRead(mode), reading{noDirect: noDirect}
-			o := small(withMapper(Options{ColdRead: how, ColdAfterBytes: 10_000}, &counted))
-			o.Populate = PopulateNone // otherwise populating ahead of the writer would be counted too
-			s := openStore(t, scratch(t), o)
-			if how == ColdDirect {
-				stopService(s, "page-cache") // it would find that even the recent records are not cached
-			}
-			short := put(t, s, newMessage("t", 0, "short"))
-			long := put(t, s, newMessage("t", 0, text("long", 9000)))
-			recent := short
-			for logOf(s).Committed()-long.End() <= 10_000 {
-				recent = put(t, s, newMessage("t", 0, text("more", 500)))
-			}
-			dispatched(t, s) // a dispatcher that is behind also loads old pages
-			for _, c := range []struct {
-				name  string
-				at    PutResult
-				calls int64
-			}{{"recent", recent, 0}, {"short", short, 1}, {"long", long, 2}} {
-				want := c.calls
+	for _, how := range coldReads {
+		for name, c := range map[string]struct {
+			bodyBytes int
+			evicted   bool
+			calls     int64
+		}{"cached": {9000, false, 0}, "short": {10, true, 1}, "long": {9000, true, 2}} {
+			t.Run(string(how)+" "+name, func(t *testing.T) {
+				o, cache := small(Options{ColdRead: how, Populate: PopulateNone}), newPageCache()
+				s := openStore(t, scratch(t), withMapper(o, cache))
+				p := put(t, s, newMessage("t", 0, text("body", c.bodyBytes)))
+				dispatched(t, s) // a dispatcher that is behind also loads pages
+				if c.evicted {
+					cache.evict(0)
+				}
+				cost := cache.costOf(func() {
+					v, err := s.At(p.PhysicalOffset)
+					noErrors(t, err)
+					defer v.Release()
+					cache.use(&v.StoredMessage)
+				})
 				if how == ColdFault {
-					want = 0
+					c.calls = 0
 				}
-				before := calls(&counted)
-				read(t, s, c.at.PhysicalOffset)
-				if got := calls(&counted) - before; got != want {
-					t.Errorf("%s record: %d calls, want %d", c.name, got, want)
+				if cost.populates != c.calls || cost.gathers > 0 || (cost.faults > 0) != (c.evicted && how == ColdFault) {
+					t.Errorf("got %+v, want %d calls, and page faults only with ColdFault", cost, c.calls)
 				}
-			}
-		})
+			})
+		}
 	}
 }
 
@@ -197,21 +136,18 @@ func TestColdRead_AppliesOnlyToOldRecords(t *testing.T) {
 func TestColdRead_WorksWithoutItsSystemCalls(t *testing.T) {
 	t.Parallel()
 	var log warnings
-	o := small(Options{ColdAfterBytes: 1})
-	o = withMapper(o, &reading{refuse: errors.ErrUnsupported})
-	o.Logger = log.logger()
-	s := openStore(t, scratch(t), o)
-	for i := range 5 {
-		m := newMessage("t", 0, text(body(i), 3000*i))
-		if want := asStored(m, put(t, s, m)); read(t, s, want.offset) != want {
-			t.Errorf("record %d differs from what was put", i)
-		}
+	c := newPageCache()
+	c.directErr, c.populateErr = errors.ErrUnsupported, errors.ErrUnsupported
+	b := newBacklog(t, c, Options{ColdAfterBytes: backlogDoesNotFit, Logger: log.logger()}, shortLog)
+	for _, read := range []func(){b.replay, b.lookUp} {
+		b.evict(0)
+		read()
 	}
 	for _, call := range []string{"direct read", "populate cold record"} {
 		if n := log.count(call); n != 1 {
 			t.Errorf("%d warnings with %s, want 1:\n%s", n, call, log.String())
 		}
-		if got := s.Snapshot().SystemCalls[call]; !strings.HasPrefix(got, "failed: ") {
+		if got := b.Snapshot().SystemCalls[call]; !strings.HasPrefix(got, "failed: ") {
 			t.Errorf("the snapshot reports %q for %s", got, call)
 		}
 	}
@@ -220,15 +156,13 @@ func TestColdRead_WorksWithoutItsSystemCalls(t *testing.T) {
 // A direct read opens its file, which fails if the process has no descriptor left.
 func TestColdRead_WorksWithoutDescriptors(t *testing.T) {
 	t.Parallel()
-	counted := &reading{refuse: syscall.EMFILE}
-	s := openStore(t, scratch(t), small(withMapper(Options{ColdAfterBytes: 1}, counted)))
-	m := newMessage("t", 0, "old")
-	want := asStored(m, put(t, s, m))
-	put(t, s, newMessage("t", 0, text("new", 9000)))
-	for reads := range int64(2) {
-		if read(t, s, want.offset) != want || counted.direct.Load() != reads+1 {
-			t.Errorf("read %d: wrong record, or %d direct reads were tried; want one each time",
-				reads+1, counted.direct.Load())
+	c := newPageCache()
+	c.directErr = syscall.EMFILE
+	b := newBacklog(t, c, Options{ColdAfterBytes: backlogDoesNotFit}, shortLog)
+	for pass := range 2 {
+		b.evict(0)
+		if cost := b.costOf(b.replay); cost.gathers == 0 {
+			t.Errorf("pass %d tried no direct read", pass+1)
 		}
 	}
 }

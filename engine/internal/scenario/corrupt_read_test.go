@@ -146,6 +146,8 @@ func TestRead_ReportsCorruptRecords(t *testing.T) {
 		"recent, direct": {ColdRead: ColdDirect},
 		"old, mapped":    {ColdRead: ColdFault, ColdAfterBytes: 1},
 		"old, direct":    {ColdRead: ColdDirect, ColdAfterBytes: 1},
+		"read ahead":     newPageCache().neverCached(Options{ColdAfterBytes: backlogFits}),
+		"block cache":    newPageCache().neverCached(Options{ColdAfterBytes: backlogDoesNotFit}),
 	} {
 		o.CommitLogFileBytes = 64 << 10
 		u := newOldStore(t, o, 3000)

@@ -13,13 +13,17 @@ func TestGet_ReadsRecordsTogetherDespiteASkippedRange(t *testing.T) {
 	t.Parallel()
 	u := newOldStore(t, directOptions(Options{OnCorruption: CorruptionSkip}), 200)
 	u.overwriteLog(t, u.all[2].offset+inBodyAt, []byte{0})
-	counted := new(reading)
-	u.o = withMapper(u.o, counted)
-	if _, got := get(t, u.open(t), "t", 0, 0, 4, nil); !slices.Equal(got, []int64{0, 1}) {
-		t.Errorf("got the messages %v, want those before the skipped one", got)
-	}
-	if gathers, single := counted.gathers.Load(), counted.direct.Load(); gathers == 0 || single > 0 {
-		t.Errorf("%d gathered and %d single reads, want only gathered ones", gathers, single)
+	cache := newPageCache()
+	u.o = cache.neverCached(u.o)
+	s := u.open(t)
+	dispatched(t, s)
+	cost := cache.costOf(func() {
+		if _, got := get(t, s, "t", 0, 0, 4, nil); !slices.Equal(got, []int64{0, 1}) {
+			t.Errorf("got the messages %v, want those before the skipped one", got)
+		}
+	})
+	if cost.gathers+cost.populates != 1 {
+		t.Errorf("the Get cost %+v, want one read", cost)
 	}
 }
 

@@ -136,21 +136,28 @@ func TestGet_RespectsCountAndSizeLimits(t *testing.T) {
 		"the default, in memory": {0, func(*readLimits) {}, records},
 		"old, but in memory":     {1, func(*readLimits) {}, records},
 		"the default, on disk":   {1, func(*readLimits) {}, 8},
-		"half of it on disk":     {26 * recordBytes, func(l *readLimits) { l.ColdMessages = 2 }, 2},
+		"half of it on disk":     {14 * recordBytes, func(l *readLimits) { l.ColdMessages = 2 }, 2},
+		"on disk, but it fits":   {16 * recordBytes, func(l *readLimits) { l.ColdMessages = 2 }, records - 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := Options{ColdAfterBytes: c.cold}
-			if strings.Contains(name, "on disk") {
-				o = withMapper(o, new(reading)) // reports every page as uncached
+			onDisk := strings.Contains(name, "on disk")
+			if onDisk {
+				o = newPageCache().neverCached(o)
 			}
 			s := open(o)
+			var from int64
+			if onDisk { // the lower limits apply to a consumer that continues
+				first, _ := get(t, s, "t", 0, 0, 1, nil)
+				from = first.Next
+			}
 			limits := rocketMQReads
 			c.change(&limits)
 			if limits != rocketMQReads { // otherwise test the store's own defaults
 				partsOf(s).SetReadLimits(limits)
 			}
-			if _, at := get(t, s, "t", 0, 0, 1000, nil); !slices.Equal(at, span(0, int64(c.want))) {
-				t.Errorf("found %v, want the first %d", at, c.want)
+			if _, at := get(t, s, "t", 0, from, 1000, nil); !slices.Equal(at, span(from, from+int64(c.want))) {
+				t.Errorf("found %v, want %d from offset %d", at, c.want, from)
 			}
 		})
 	}

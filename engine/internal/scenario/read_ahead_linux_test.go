@@ -94,7 +94,7 @@ func TestReadAhead_DispatcherThatIsBehind(t *testing.T) {
 			o.Replicated = true
 			s := openUnaudited(t, t.TempDir(), scanned(o), "the audit does not confirm its own puts")
 			fillAndEvict(t, s, scannedBytes, 3000)
-			read(t, s, 0) // a direct read turns the kernel's read-ahead off for the file
+			read(t, s, 0) // a read that misses turns the kernel's read-ahead off for the file
 			inLargeRequests(t, scannedBytes, func() {
 				if err := s.Confirm(logOf(s).Appended()); err != nil {
 					t.Fatal(err)
@@ -111,9 +111,8 @@ func TestReadAhead_DispatcherThatIsBehind(t *testing.T) {
 // is open.
 func TestReadAhead_ConsumerOfRecentRecordsThatAreNotCached(t *testing.T) {
 	skipIfShort(t)
-	skipWithoutDirectIO(t, t.TempDir())
 	for _, reboot := range []bool{true, false} {
-		dir, o := t.TempDir(), scanned(Options{})
+		dir, o := t.TempDir(), scanned(Options{ColdAfterBytes: backlogFits})
 		o.CommitLogFileBytes, o.Populate = 16<<20, PopulateWindow
 		s := openStore(t, dir, o)
 		all := putMiB(t, s, scannedBytes>>20)
@@ -127,16 +126,9 @@ func TestReadAhead_ConsumerOfRecentRecordsThatAreNotCached(t *testing.T) {
 		noErrors(t, err, unix.Madvise(view.Bytes(), unix.MADV_DONTNEED))
 		view.Release()
 		evictFiles(t, filepath.Join(dir, "commitlog"))
-		eventually(t, "the store has noticed the eviction", func() bool { return logOf(s).MayBeUncached(0) })
-		inLargeRequests(t, scannedBytes, func() {
-			var r GetResult
-			defer r.Release()
-			for r.Next < int64(len(all)) {
-				noErrors(t, s.Get(&r, "t", 0, r.Next, 32, nil))
-			}
-		})
-		if n := s.Snapshot().CommitLog.DirectBlockBytes; n == 0 {
-			t.Errorf("reboot %v: the consumer did not use the block cache", reboot)
+		inLargeRequests(t, scannedBytes, func() { noErrors(t, consume(s, all, 32)) })
+		if n := s.Snapshot().CommitLog.DirectBlockBytes; n > 0 {
+			t.Errorf("reboot %v: %d bytes of a backlog that fits were kept out of the page cache", reboot, n)
 		}
 	}
 }

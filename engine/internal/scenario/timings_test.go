@@ -96,13 +96,15 @@ func TestSnapshot_SaysWhyPutsWait(t *testing.T) {
 
 func TestSnapshot_TimesSyncsDirectReadsAndRecovery(t *testing.T) {
 	t.Parallel()
-	o := withMapper(Options{ColdRead: ColdDirect, ColdAfterBytes: 10_000}, new(reading))
+	o := newPageCache().neverCached(Options{ColdRead: ColdDirect, ColdAfterBytes: backlogDoesNotFit})
 	s := openStore(t, scratch(t), small(o))
 	m := newMessage("t", 0, text("large", 9000))
-	old := put(t, s, m)
-	put(t, s, m)
-	noErrors(t, s.Flush())
-	read(t, s, old.PhysicalOffset)
+	var all []stored
+	for range 3 {
+		all = append(all, asStored(m, put(t, s, m)))
+	}
+	dispatched(t, s)
+	noErrors(t, consume(s, all, 1))
 
 	got := s.Snapshot()
 	checkTimed(t, "syncs", got.LogSyncs)

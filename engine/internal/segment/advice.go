@@ -40,8 +40,8 @@ func (f *File) endWriteAdvice() {
 	}
 }
 
-// DisableReadAhead turns off the kernel's read-ahead, for a file that should stay out of the page
-// cache. With read-ahead, one page fault could lead to much of the file being cached again. Pages
+// DisableReadAhead turns off the kernel's read-ahead, for a file that is not expected to be cached as
+// a whole. With read-ahead, one page fault could lead to much of the file being read again. Pages
 // in use may then be evicted too; see mmap.Random. It does nothing while the file is still being
 // written, or if it has already turned read-ahead off.
 func (f *File) DisableReadAhead() {

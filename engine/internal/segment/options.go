@@ -63,7 +63,7 @@ const (
 	// ColdFault reads directly from the mapping. The Go scheduler is not aware of page faults, so
 	// one of its GOMAXPROCS slots is blocked while the disk is read.
 	ColdFault ColdRead = "fault"
-	// ColdDirect reads through package blockcache and does not touch the mapping.
+	// ColdDirect loads them with system calls, and reads a long backlog through package blockcache.
 	ColdDirect ColdRead = "direct"
 )
 

@@ -8,11 +8,11 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// LoadPages reads the pages of [pos, pos+n) into memory with one blocking system call. The caller
-// must hold a View of the file. It fails if the kernel does not support the call
-// (errors.ErrUnsupported) or cannot read a page; the caller can then still fault the pages in.
+// LoadPages reads the pages of [pos, pos+n) into memory with one blocking system call. It fails if
+// the kernel does not support the call (errors.ErrUnsupported) or cannot read a page; the caller can
+// then still fault the pages in.
 func (f *File) LoadPages(pos, n int64) error {
-	return f.region.Populate(pos, n, mmap.PopulateRead)
+	return f.whileMapped(func() error { return f.region.Populate(pos, n, mmap.PopulateRead) })
 }
 
 // Resident reports whether the pages of [pos, pos+n) are in the page cache.

@@ -54,16 +54,23 @@ func (a *ReadAhead) Load(f *File, pos, n, scanEndPos int64) (nextLoadPos int64) 
 	return loadEndPos
 }
 
-// StartLoading starts to read [pos, end) into the page cache, unless all of it is there. The caller
-// must hold a View of f. Errors are ignored, because the pages can still be faulted in.
+// StartLoading starts to read [pos, end) into the page cache, unless all of it is there. Errors are
+// ignored, because the pages can still be faulted in.
 func (f *File) StartLoading(pos, end int64) {
-	if resident, _ := f.region.Resident(pos, end-pos); resident {
-		return
+	if cached, _ := f.Resident(pos, end-pos); !cached {
+		f.Request(pos, end)
 	}
-	// The kernel may shorten a request to as little as minWillNeedBytes, depending on the device.
-	// Advance by only that much, to leave no gap. Where requests overlap, the kernel skips the
-	// pages that were already requested.
-	for ; pos < end; pos += minWillNeedBytes {
-		_ = f.region.Advise(pos, min(readAheadBytes, end-pos), mmap.WillNeed)
-	}
+}
+
+// Request is like StartLoading, for a range that is known not to be cached.
+func (f *File) Request(pos, end int64) {
+	_ = f.whileMapped(func() error {
+		// The kernel may shorten a request to as little as minWillNeedBytes, depending on the device.
+		// Advance by only that much, to leave no gap. Where requests overlap, the kernel skips the
+		// pages that were already requested.
+		for ; pos < end; pos += minWillNeedBytes {
+			_ = f.region.Advise(pos, min(readAheadBytes, end-pos), mmap.WillNeed)
+		}
+		return nil
+	})
 }

@@ -66,16 +66,11 @@ func (r *region) ReadAt(p []byte, off int64) (read int, err error) {
 	return read, err
 }
 
-// ReadDirect is like ReadAt, except that p may extend past the end of the mapping.
-func (r *region) ReadDirect(_ string, p []byte, off int64) (int, error) {
-	remainingBytes := max(int64(len(r.Bytes()))-off, 0)
-	return r.ReadAt(p[:min(int64(len(p)), remainingBytes)], off)
-}
-
-func (r *region) Gather(path string, reads []mmap.Read) error {
+func (r *region) Gather(_ string, reads []mmap.Read) error {
 	for _, read := range reads {
 		for _, p := range read.Buffers {
-			if _, err := r.ReadDirect(path, p, read.Off); err != nil {
+			remainingBytes := max(int64(len(r.Bytes()))-read.Off, 0)
+			if _, err := r.ReadAt(p[:min(int64(len(p)), remainingBytes)], read.Off); err != nil {
 				return err
 			}
 			read.Off += int64(len(p))

@@ -136,8 +136,12 @@ func (c *child) setUpDisk() error {
 		c.firstLogFile = &firstFile{Disk: disk, reporter: c.reporter}
 		disk = c.firstLogFile
 	}
+	var mapper mmap.Mapper = c.faults
+	if c.options.ColdAfterBytes > 0 {
+		mapper = mmaptest.Uncached(mapper) // the block cache reads only what is known to be uncached
+	}
 	c.batchKiller = &batchKiller{
-		Mapper:      c.faults,
+		Mapper:      mapper,
 		usesBuffers: c.options.SyncPath == engine.SyncPwrite,
 		kill:        c.killInBatch,
 		files:       make(map[int64]*cuttableFile),

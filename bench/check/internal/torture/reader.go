@@ -9,7 +9,6 @@ import (
 
 // These conditions appear in the summary, with the number of sessions in which they occurred.
 const (
-	readDirectly  = "old records read with direct I/O"
 	readBlocks    = "old records read through the block cache"
 	deletedCached = "log file deleted while its blocks were cached"
 )
@@ -56,7 +55,6 @@ func (r *reader) readOldest() {
 	if after.DirectBlockBytes > before.DirectBlockBytes {
 		r.blockCached = true // stays set until releaseIfDeleted sees that the file is deleted
 	}
-	r.reportCoveredIf(readDirectly, after.DirectSmallBytes > 0)
 	r.reportCoveredIf(readBlocks, after.DirectBlockBytes > 0)
 }
 
@@ -87,7 +85,7 @@ func (r *reader) readQueues() {
 	defer got.Release()
 	for _, q := range r.store.Queues() {
 		got.Next, _ = r.store.QueueBounds(q.Topic, q.ID) // start at the queue's first offset
-		// Read several times, because each Get prepares the block cache for the next one.
+		// Read several times, because only a Get that continues another is sure to use the block cache.
 		for range 3 {
 			// Get may fail while the queue is rebuilt. Only the returned messages are checked.
 			_ = r.store.Get(&got, q.Topic, q.ID, got.Next, messagesPerGet, nil)

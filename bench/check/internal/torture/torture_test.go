@@ -114,7 +114,7 @@ func TestRun_FindsNoViolationInTwentyRounds(t *testing.T) {
 		"found by queue": r.Checks.ByQueue - int64(r.Stored),
 		"queries by key": r.Checks.ByKey - int64(r.Stored),
 		"found by tag":   r.Checks.ByTag,
-		readDirectly:     int64(r.Disturbances[readDirectly]),
+		readBlocks:       int64(r.Disturbances[readBlocks]),
 		"audits":         r.Checks.Audits - rounds,
 		// Depending on machine load, the disk may have space again before any put needs it, so also
 		// count a full disk during Open.

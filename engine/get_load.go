@@ -1,0 +1,197 @@
+package engine
+
+import (
+	"math"
+
+	"commitlab/engine/internal/blockcache"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
+)
+
+// loadRecords decides where the records of a Get come from, brings them into memory with one round
+// of disk requests, and tells source where they are:
+//
+//   - Cached records are used in place.
+//   - An isolated Get whose records lie together reads only that range into the page cache.
+//   - A consumer whose backlog fits in memory reads ahead into the page cache.
+//   - Any other consumer gets copies from the block cache, and may get fewer than it asked for.
+//
+// If the result is true, the caller must keep the returned state for the consumer's next Get.
+func (s *Store) loadRecords(
+	r *GetResult, req *getRequest, entries *consumequeue.Entries, source *recordSource,
+) (_ consumequeue.CatchUp, catchingUp bool) {
+	limit := s.readLimits.cached
+	limit.messages = min(limit.messages, req.maxMessages)
+	count := min(limit.messages, entries.Len())
+	first, last := entries.At(0), entries.At(count-1)
+	state, continues := req.queue.TakeCatchUp(req.startOffset)
+	likelyBytes := min(int64(count)*int64(first.Size), limit.bytes)
+	if !continues && s.log.AssumeCached(first.PhysicalOffset, last.PhysicalOffset, likelyBytes) {
+		source.cachedBefore, source.assumedCached = math.MaxInt64, true
+		return state, false
+	}
+
+	// The buffers are part of r's pooled holder, so they stay valid until r is released.
+	r.ensureLease()
+	g := &r.lease.holder.cold
+	g.log, g.request, g.lookAheadEntries = s.log, *req, s.readLimits.entriesToExamine
+	defer g.forgetStore()
+	g.needed, _ = g.appendRecords(g.needed[:0], entries, req.startOffset, limit)
+	if len(g.needed) == 0 {
+		return state, continues
+	}
+	s.log.Plan(&g.batch, g.needed)
+	isolated := !continues && g.batch.Requests() == 1
+	direct := !isolated && s.log.ReadsDirectly() && !s.log.Fits(g.needed[0].Offset)
+	source.cachedBefore = g.needed[len(g.needed)-1].Offset + 1
+
+	if readingAhead := continues && !direct; !readingAhead {
+		cached, known := s.log.Cached(&g.batch)
+		if cached {
+			source.cachedBefore = math.MaxInt64
+			return state, false
+		}
+		direct = direct && known // a direct read would go to the disk even for cached records
+	}
+	source.loaded = len(g.needed)
+	switch {
+	case isolated:
+		g.batch.RequestExactly()
+		s.log.Await(&g.batch)
+	case direct:
+		source.cachedBefore = 0
+		source.unusedCopies = g.gather(countWithin(g.needed, s.readLimits.cold))
+		source.loaded = len(source.unusedCopies)
+	default:
+		bytesPerRecord := s.log.RequestBlocks(&g.batch)/int64(len(g.needed)) + 1
+		allCached := continues && g.readAhead(&state, bytesPerRecord) && g.batch.Requests() == 0
+		s.log.Await(&g.batch)
+		return state, !allCached
+	}
+	return state, true
+}
+
+// A coldGet is the state of a Get whose records may not be cached. It implements blockcache.Consumer.
+type coldGet struct {
+	log              *commitlog.Log
+	request          getRequest
+	lookAheadEntries int // number of queue entries that one call of Upcoming examines
+
+	// These buffers are reused by later calls of Get.
+	needed, upcoming []blockcache.Item
+	batch, ahead     commitlog.Batch // of those records
+	copyBuffer       []byte          // for the block cache's copies
+}
+
+// forgetStore keeps g, which is pooled, from keeping the store alive.
+func (g *coldGet) forgetStore() {
+	g.log, g.request = nil, getRequest{}
+	g.batch.Reset()
+	g.ahead.Reset()
+}
+
+// gather returns the first needed records as copies from the block cache. At most maxFromDisk of them
+// need a new disk read.
+func (g *coldGet) gather(maxFromDisk int) []blockcache.Item {
+	var supplied int
+	g.copyBuffer, supplied = g.log.Gather(g.request.queue.Queue, g, g.needed, maxFromDisk, g.copyBuffer[:0])
+	return g.needed[:supplied]
+}
+
+// countWithin returns how many leading records fit within limit. The first one always fits.
+func countWithin(records []blockcache.Item, limit batchLimit) int {
+	var bytes int64
+	for i, record := range records {
+		bytes += record.Size
+		if i > 0 && !limit.allows(i+1, bytes) {
+			return i
+		}
+	}
+	return len(records)
+}
+
+const (
+	// readAheadBytes is how much of the log a consumer requests at a time. It does so when it starts
+	// on the previous portion. More would only make a sync of the log wait longer for the disk.
+	readAheadBytes = 1 << 20
+	// maxReadAheadSteps limits the queue entries that are examined for one portion, which a filter
+	// may all reject.
+	maxReadAheadSteps = 64
+)
+
+// readAhead starts to read the consumer's next records into the page cache, if that is due. It
+// reports whether it has found them all cached. Each is expected to take bytesPerRecord of the log.
+func (g *coldGet) readAhead(state *consumequeue.CatchUp, bytesPerRecord int64) (allCached bool) {
+	if g.request.startOffset < state.RefillAt {
+		return false
+	}
+	state.RefillAt = max(state.RequestedTo, g.request.startOffset)
+	state.RequestedTo = state.RefillAt
+	allCached = true
+	for steps, bytes := 0, int64(0); steps < maxReadAheadSteps && bytes < readAheadBytes; steps++ {
+		limit := batchLimit{messages: int((readAheadBytes-bytes)/bytesPerRecord) + 1, bytes: readAheadBytes - bytes}
+		records, next := g.listFrom(state.RequestedTo, limit)
+		if next == state.RequestedTo { // the queue ends here
+			break
+		}
+		state.RequestedTo = next
+		g.log.Plan(&g.ahead, records)
+		bytes += g.log.RequestBlocks(&g.ahead)
+		allCached = allCached && g.ahead.Requests() == 0
+	}
+	return allCached
+}
+
+// Upcoming implements blockcache.Consumer. It lists about maxBytes of the records that the consumer
+// will read, starting at the queue offset from. next is the queue offset after them. The next call
+// overwrites the list.
+func (g *coldGet) Upcoming(from, maxBytes int64) (records []blockcache.Item, next int64) {
+	from = max(from, g.request.startOffset) // the consumer has passed the earlier messages
+	return g.listFrom(from, batchLimit{messages: g.lookAheadEntries, bytes: maxBytes})
+}
+
+func (g *coldGet) listFrom(from int64, limit batchLimit) (records []blockcache.Item, next int64) {
+	entries, err := g.request.queue.ColdEntries(from, g.lookAheadEntries)
+	if err != nil { // the queue ends here, or the Get that reaches these entries reports the error
+		return nil, from
+	}
+	defer entries.Release()
+	g.upcoming, next = g.appendRecords(g.upcoming[:0], &entries, from, limit)
+	return g.upcoming, next
+}
+
+// appendRecords lists the records that the consumer needs, by appending their log offsets and sizes
+// to items. It scans entries until it reaches the limit. from is the queue offset of the first entry,
+// and next is the queue offset at which the scan stopped.
+func (g *coldGet) appendRecords(
+	items []blockcache.Item, entries *consumequeue.Entries, from int64, limit batchLimit,
+) (_ []blockcache.Item, next int64) {
+	var bytes int64
+	i := 0
+	for ; i < entries.Len() && len(items) < limit.messages; i++ {
+		entry := entries.At(i)
+		if !g.needsRecord(entry) {
+			continue
+		}
+		bytes += int64(entry.Size)
+		if bytes > limit.bytes && len(items) > 0 { // the first record always fits
+			break
+		}
+		items = append(items, blockcache.Item{Offset: entry.PhysicalOffset, Size: int64(entry.Size)})
+	}
+	return items, from + int64(i)
+}
+
+// needsRecord reports whether the record of a queue entry is worth reading from the disk. The
+// record must exist, must lie outside the corrupt ranges that recovery has skipped, and must not be
+// rejected by the filter.
+func (g *coldGet) needsRecord(e consumequeue.Entry) bool {
+	if !e.Valid() || e.IsPrefill() { // a lost entry or a placeholder has no record
+		return false
+	}
+	inSkippedRange := g.log.SkippedRanges().Overlaps(e.PhysicalOffset, e.PhysicalOffset+1)
+	if inSkippedRange {
+		return false
+	}
+	return !rejectsEntry(g.request.filter, g.request.queue.Queue, e.TagsCode)
+}
