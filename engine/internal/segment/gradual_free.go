@@ -21,13 +21,24 @@ const (
 	piecesPerSecond = 100
 	// maxPauseFactor is the longest pause, as a multiple of the time that the last piece took.
 	maxPauseFactor = 2
+	// A piece that takes less than cheapPieceTime has hardly occupied the disk. The next one is then
+	// twice as large, up to maxBytesFreedAtOnce.
+	cheapPieceTime = 500 * time.Microsecond
 )
 
+// usualPieceAfter returns the size of the next piece, after one of freedBytes that took elapsed.
+func usualPieceAfter(freedBytes int64, elapsed time.Duration) int64 {
+	if elapsed < cheapPieceTime {
+		return min(2*freedBytes, maxBytesFreedAtOnce)
+	}
+	return minPieceBytes
+}
+
 // pieceBytes returns how many bytes the next truncation of a deleted file should free. That is
-// normally minPieceBytes. At a high rate the pieces grow, so that piecesPerSecond truncations are
+// normally usualBytes. At a high rate the pieces grow, so that piecesPerSecond truncations are
 // enough: 1000 MiB/s gives pieces of 10 MiB.
-func pieceBytes(remainingBytes int64, minBytesPerSecond float64) int64 {
-	wantedBytes := max(minPieceBytes, minBytesPerSecond/piecesPerSecond)
+func pieceBytes(remainingBytes, usualBytes int64, minBytesPerSecond float64) int64 {
+	wantedBytes := max(float64(usualBytes), minBytesPerSecond/piecesPerSecond)
 	return int64(min(wantedBytes, float64(remainingBytes)))
 }
 
@@ -79,13 +90,14 @@ func (f *File) shrink() (pauseTime time.Duration, err error) {
 // truncation fails. The kernel then frees the rest when the last user closes the file.
 func (f *File) truncateGradually(file *os.File) (actualPause time.Duration) {
 	var plannedPause time.Duration // a running total, so that oversleeping shortens later pauses
+	usualBytes := int64(minPieceBytes)
 	for size := f.size; size > 0; {
 		rate := f.opt.Reaper.minFreeRate(f)
 		wantedAtOnce := math.IsInf(rate, 1)
 		if wantedAtOnce {
 			break
 		}
-		piece := pieceBytes(size, rate)
+		piece := pieceBytes(size, usualBytes, rate)
 		size -= piece
 		start := time.Now()
 		err := fsutil.TruncateUnshared(file, size)
@@ -96,6 +108,7 @@ func (f *File) truncateGradually(file *os.File) (actualPause time.Duration) {
 			break
 		}
 		end := time.Now()
+		usualBytes = usualPieceAfter(piece, end.Sub(start))
 		plannedPause += pauseAfter(piece, end.Sub(start), rate)
 		if plannedPause > actualPause {
 			time.Sleep(plannedPause - actualPause)
