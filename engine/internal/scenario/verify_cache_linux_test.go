@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	. "commitlab/engine"
 	"commitlab/engine/audit"
 	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
@@ -12,7 +13,7 @@ import (
 
 func TestVerify_CachesLittleOfAShortQueue(t *testing.T) {
 	dir := t.TempDir()
-	s := openWithDefaults(t, dir)
+	s := openStore(t, dir, ignoringDiskUsage(Options{}))
 	put(t, s, newMessage("t", 0, "one"))
 	noErrors(t, s.Close())
 	evictFiles(t, dir)
