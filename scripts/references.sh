@@ -172,12 +172,14 @@ save() {
   mv "$new"/* "$to"
 }
 
-# save_summaries PART DIRECTORY keeps what report needs: the plan, and a line for each run.
+# save_summaries PART DIRECTORY keeps what the tables need: the plan, and a line for each run.
+# Histograms would make every clone much larger, so only one study keeps them.
 save_summaries() {
-  local raw
+  local raw histograms=false
+  [ "$1" != stores-ext4 ] || histograms=true
   raw=$(latest "$1")
   cp "$raw/study.json" "$2"
-  go run ./scripts/summarize "$raw" > "$2/runs.jsonl"
+  go run ./scripts/summarize -histograms=$histograms "$raw" > "$2/runs.jsonl"
   report "$2" > /dev/null # fails if the reference cannot be read
 }
 

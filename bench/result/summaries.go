@@ -19,7 +19,7 @@ const summariesFile = "runs.jsonl"
 type summarizedRun struct {
 	Run
 	// Histograms has one line of an interval log for each step and metric. Their times are all 0.
-	// The results of version 0.3 have none.
+	// It may be left out, since the tables do not need it.
 	Histograms string `json:"histograms,omitempty"`
 }
 

@@ -9,7 +9,7 @@ import (
 
 func TestOutput_IsMarkdownAloneWhileChartsAreSaved(t *testing.T) {
 	const log = "testdata/hlog/untagged.hlog"
-	for _, args := range [][]string{{"../../results/reference-mlock"}, {"compare", log, log}} {
+	for _, args := range [][]string{{"../../results/reference-stores-ext4"}, {"compare", log, log}} {
 		var out strings.Builder
 		dir := t.TempDir()
 		if err := run(append(args, "--format", "markdown", "--svg", dir), &out, io.Discard); err != nil {

@@ -2,10 +2,11 @@
 //
 // Usage:
 //
-//	summarize RESULT
+//	summarize [-histograms] RESULT
 package main
 
 import (
+	"flag"
 	"log"
 	"os"
 
@@ -14,12 +15,19 @@ import (
 
 func main() {
 	log.SetFlags(0)
-	if len(os.Args) != 2 {
-		log.Fatal("usage: summarize RESULT")
+	histograms := flag.Bool("histograms", false, "keep the histograms, which make the output about eight times as large")
+	flag.Parse()
+	if flag.NArg() != 1 {
+		log.Fatal("usage: summarize [-histograms] RESULT")
 	}
-	r, err := result.Read(os.Args[1])
+	r, err := result.Read(flag.Arg(0))
 	if err != nil {
 		log.Fatal(err)
+	}
+	if !*histograms {
+		for _, run := range r.Runs {
+			run.DropLog()
+		}
 	}
 	if err := result.WriteSummaries(os.Stdout, r.Runs); err != nil {
 		log.Fatal(err)
