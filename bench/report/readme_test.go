@@ -36,8 +36,6 @@ func tunedAgainst(baseline string) []pair {
 
 func logFits(baseline string) pair { return pair{"ext4, log fits", "stale-cache", baseline, "tuned"} }
 
-func withWriter(baseline string) pair { return pair{"ext4, other writer", "writer", baseline, "tuned"} }
-
 // The panels of a chart are in rows of two.
 var (
 	allPanels = []string{
@@ -65,8 +63,6 @@ var charts = map[string]findingChart{
 	"gain":     {"tuned compared with plain", allPanels, append(tunedAgainst("plain"), logFits("plain"))},
 	"file":     {"tuned compared with file", panelsWithoutDispatch, append(tunedAgainst("file"), logFits("file"))},
 	"rocketmq": {"tuned compared with RocketMQ's store", allPanels, tunedAgainst("rocketmq")},
-	"release": {"tuned 0.6 compared with tuned 0.5", allPanels,
-		append(tunedAgainst("tuned-0.5"), logFits("tuned-0.5"), withWriter("tuned-0.5"))},
 	"techniques": {"The effect of each technique of tuned", allPanels, []pair{
 		{"prefaulting", "ablation-ext4", "no-prefaulting", "tuned"},
 		{"direct I/O", "ablation-ext4", "no-direct-io", "tuned"},
@@ -94,8 +90,9 @@ var charts = map[string]findingChart{
 // losses lists the pairs whose every clear loss is on the results page.
 var losses = slices.Concat(
 	charts["gain"].pairs,
-	[]pair{withWriter("plain"), {"ext4, 2,000 queues", "queues", "plain", "tuned"}},
 	[]pair{
+		{"ext4, other writer", "writer", "plain", "tuned"},
+		{"ext4, 2,000 queues", "queues", "plain", "tuned"},
 		{"ext4, 1 GiB files", "production", "plain", "tuned"},
 		{"discard, 1 GiB files", "discard", "plain", "tuned"},
 		{"discard, no journal, 1 GiB files", "own-disk", "plain", "tuned"},
@@ -103,7 +100,6 @@ var losses = slices.Concat(
 	charts["file"].pairs,
 	[]pair{{"ext4, 1 GiB files", "production", "file", "tuned"}},
 	charts["rocketmq"].pairs,
-	charts["release"].pairs,
 )
 
 // To write these files, run go test ./bench/report -run Readme -update.

@@ -15,7 +15,7 @@ import (
 
 func main() {
 	log.SetFlags(0)
-	histograms := flag.Bool("histograms", false, "keep the histograms, which make the output about eight times as large")
+	histograms := flag.Bool("histograms", false, "keep the histograms, which make the output about ten times as large")
 	flag.Parse()
 	if flag.NArg() != 1 {
 		log.Fatal("usage: summarize [-histograms] RESULT")
