@@ -17,8 +17,8 @@
 # READMEs.
 set -euo pipefail
 
-all_parts="quick stores-ext4 stores-xfs stores-gp3 ablation-ext4 ablation-xfs techniques mlock"
-all_parts+=" mlock-16mib production discard own-disk writer queues stale-cache benchmarks tails profiles soak"
+all_parts="quick stores-ext4 stores-xfs stores-gp3 ablation-ext4 ablation-xfs techniques techniques-large"
+all_parts+=" production discard own-disk writer queues stale-cache benchmarks tails profiles soak"
 all_parts+=" rocketmq-ext4 rocketmq-gp3 rocketmq-disks rocketmq-4mib broker-read-ahead broker-threads"
 all_parts+=" sparse-ext4 sparse-gp3 sparse-disks sparse-4mib"
 ext4=real,fs=ext4
@@ -68,17 +68,13 @@ measure() {
   local out=(--out "results/$1") half=(--workload scripts/half.yaml)
   local fits=(--workload scripts/fits.yaml --pressure stale-cache)
   local sparse=(--workload scripts/sparse-queues.yaml --blocks 6)
-  local techniques=(loadgen study techniques --workload production --log-size 3GiB --memory 2GiB --duration 20s --blocks 9)
   local production=(loadgen study production "${out[@]}") ablation=(loadgen study scripts/ablation.yaml "${out[@]}")
   case $1 in
     stores-*) "${production[@]}" "${half[@]}" --config plain,file,rocketmq,tuned --disk "${disks[${1#*-}]}" ;;
     ablation-ext4) "${ablation[@]}" --disk $ext4 ;;
     ablation-xfs) "${ablation[@]}" --config tuned,no-prefaulting,no-direct-io --disk "${disks[xfs]}" ;;
-    techniques)
-      "${techniques[@]}" --config plain,mlock,warm-up,prefault,willneed,sequential,random,hugepage,locked \
-        --file-size 128MiB --disk $ext4 "${out[@]}" ;;
-    mlock) "${production[@]}" --config plain,locked --blocks 6 --memory 8GiB --log-size 10GiB --duration 100s --disk $ext4 ;;
-    mlock-16mib) "${techniques[@]}" --config plain,locked --file-size 16MiB --disk $ext4 "${out[@]}" ;;
+    techniques) on_ext4 defaults as_nobody techniques study techniques ;;
+    techniques-large) loadgen study techniques --workload large --disk $ext4 "${out[@]}" ;;
     production) "${production[@]}" --blocks 6 --disk $ext4 ;;
     discard) on_ext4 discard measure_discard ;;
     own-disk) "${production[@]}" --config plain,tuned --blocks 6 ;; # ours has discard and no journal
@@ -90,7 +86,8 @@ measure() {
     sparse-gp3) measure_rocketmq gp3 "${sparse[@]}" --config rocketmq,no-mmap,flush-100ms "${out[@]}" ;;
     sparse-*) measure_rocketmq "${1#sparse-}" "${sparse[@]}" "${out[@]}" ;;
     broker-*) measure_broker "${1#broker-}" "${out[@]}" ;;
-    quick | benchmarks | tails | profiles | soak) on_ext4 defaults "measure_$1" ;;
+    quick) on_ext4 defaults as_nobody quick ;;
+    benchmarks | tails | profiles | soak) on_ext4 defaults "measure_$1" ;;
   esac | tee "results/$1.txt"
 }
 
@@ -119,13 +116,13 @@ measure_discard() {
   loadgen study production --config plain,tuned --blocks 6 --dir "$mounted" --out results/discard
 }
 
-# measure_quick runs the README's first command as a user without privileges.
-measure_quick() {
+# as_nobody PART ARG… runs loadgen as a user without privileges, as in the README's quick start.
+as_nobody() {
   cp results/bin/loadgen "$mounted"
   chown nobody "$mounted"
   prlimit --memlock=$((8 << 20)) setpriv --reuid=nobody --regid=65534 --clear-groups \
-    env -i -C "$mounted" HOME="$mounted" ./loadgen --out quick
-  cp -r "$mounted/quick" results
+    env -i -C "$mounted" HOME="$mounted" ./loadgen "${@:2}" --out "$1"
+  cp -r "$mounted/$1" results
 }
 
 measure_benchmarks() {

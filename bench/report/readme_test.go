@@ -44,7 +44,7 @@ var (
 		"lookup p99", "client lookup p99",
 		"lookup p50", "destroy p50",
 	}
-	// The store file has no dispatch, and that of version 0.5 measured a sleep.
+	// These have the median append in place of dispatch, which the store file lacks.
 	panelsWithoutDispatch = []string{
 		"append p99.9", "client append p99",
 		"lookup p99", "client lookup p99",
@@ -71,14 +71,14 @@ var charts = map[string]findingChart{
 		{"prefaulting, XFS", "ablation-xfs", "no-prefaulting", "tuned"},
 		{"direct I/O, XFS", "ablation-xfs", "no-direct-io", "tuned"},
 	}},
-	"mlock": {"The effect of adding a technique to plain (version 0.5)", panelsWithoutDispatch, []pair{
-		{"mlock", "techniques", "plain", "mlock"},
-		{"warm-up", "techniques", "plain", "warm-up"},
-		{"MADV_WILLNEED", "techniques", "plain", "willneed"},
-		{"MADV_RANDOM", "techniques", "plain", "random"},
-		{"locked, 16 MiB", "mlock-16mib", "plain", "locked"},
-		{"locked, 128 MiB", "techniques", "plain", "locked"},
-		{"locked, 1 GiB", "mlock", "plain", "locked"},
+	"mlock": {"The effect of adding a technique to plain, with files of 1 GiB", panelsWithoutDispatch, []pair{
+		{"mlock", "techniques-large", "plain", "mlock"},
+		{"warm-up", "techniques-large", "plain", "warm-up"},
+		{"prefaulting", "techniques-large", "plain", "prefault"},
+		{"MADV_WILLNEED", "techniques-large", "plain", "willneed"},
+		{"MADV_SEQUENTIAL", "techniques-large", "plain", "sequential"},
+		{"MADV_RANDOM", "techniques-large", "plain", "random"},
+		{"MADV_HUGEPAGE", "techniques-large", "plain", "hugepage"},
 	}},
 	"deletion": {"tuned compared with plain, with files of 1 GiB", deletionPanels, []pair{
 		{"ext4", "production", "plain", "tuned"},
