@@ -44,7 +44,7 @@ var (
 		"lookup p99", "client lookup p99",
 		"lookup p50", "destroy p50",
 	}
-	// These have the median append in place of dispatch, which the store file lacks.
+	// These panels show the median append instead of dispatch. The store "file" has no dispatch.
 	panelsWithoutDispatch = []string{
 		"append p99.9", "client append p99",
 		"lookup p99", "client lookup p99",
