@@ -1,5 +1,5 @@
-// Write creates a small store, and lists on standard output the messages that it must hold. It uses
-// only what every release has, because pack.sh compiles it with the store of a release.
+// Write creates a small store, and lists on standard output the messages that it must hold. pack.sh
+// compiles it with the store of the newest release.
 //
 //	write DIR closed|killed
 package main
@@ -74,7 +74,7 @@ func (w *writer) open(dir string, recordCRC bool) {
 		MaxMappedQueues:       2, // the other queues are buffered
 		DelayLevels:           "1s 5s",
 		FileReserved:          300_000 * time.Hour,
-		AppendCRC:             recordCRC,
+		DisableAppendCRC:      !recordCRC,
 	})
 	check(err)
 }
