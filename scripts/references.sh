@@ -36,8 +36,8 @@ prepare() {
   fi
   cd "$checkout"
   [ -z "$(git status --porcelain)" ] || { echo "$checkout has been modified; see git status there" >&2; exit 2; }
-  # The results record the commit, even if GOFLAGS says otherwise.
-  go build -buildvcs=true -o results/bin/ ./cmd/loadgen ./cmd/report ./bench/check
+  # The results record the commit, even if GOFLAGS says otherwise, and no directory of the build.
+  go build -buildvcs=true -trimpath -o results/bin/ ./cmd/loadgen ./cmd/report ./bench/check
   PATH=$checkout/results/bin:$PATH
 }
 
@@ -143,8 +143,9 @@ measure_tails() {
 
 measure_profiles() {
   local config load=(--workload quick --rate 20k --duration 30s --dir "$mounted")
+  cp results/bin/loadgen "$mounted" # a CPU profile records the path of its program
   for config in plain tuned; do
-    loadgen run --config $config "${load[@]}" --profile cpu,wall --out results/profiles/$config
+    "$mounted/loadgen" run --config $config "${load[@]}" --profile cpu,wall --out results/profiles/$config
   done
   loadgen explain --config plain,tuned "${load[@]}" --out results/profiles/stalls
 }
