@@ -108,7 +108,7 @@ func TestReadme_ShowsTheReferences(t *testing.T) {
 		t.Skip("too slow for -short")
 	}
 	firstAnswer := render(t, Terminal{Columns: lineWidth}.Text, analyzeReference(t, "quick", ""))
-	wantPart(t, "../../README.md", "quick", "```\n"+firstAnswer+"```\n")
+	wantPart(t, "../README.md", "quick", "```\n"+firstAnswer+"```\n")
 	wantPart(t, "../../results/README.md", "losses", lossTable(t, losses))
 	for name, c := range charts {
 		wantFile(t, "../../results/charts/"+name+".svg", c.svg(t))
