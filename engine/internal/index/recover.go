@@ -1,7 +1,7 @@
 package index
 
 import (
-	"errors"
+	"encoding/binary"
 	"fmt"
 	"math"
 	"slices"
@@ -242,99 +242,93 @@ func (h *Header) matchesLastItem(n int, item Item) bool {
 // checkWholeRange makes segment.File.Erase look for stale data up to the end of the file.
 const checkWholeRange = true
 
-// repair shortens an index file to keepItems items, and rebuilds its hash chains. The file is
-// synced if it has changed or is full. repair must not run concurrently with other methods.
+// repair shortens an index file to keepItems items, and rebuilds its hash chains. It must not run
+// concurrently with other methods.
 func (s *Set) repair(f *File, keepItems int) error {
-	if err := f.freeSlotTable(); err != nil {
-		return err
-	}
 	itemsBefore := f.Len()
-	nextItem := keepItems + 1 // items are numbered from 1
-	h, changed, err := f.rebuild(nextItem)
+	changed, err := s.rebuild(f, keepItems)
 	if err != nil {
 		return fmt.Errorf("index: repair %s: %w", f.Path(), f.seg.ExplainFault(err))
 	}
-	itemsEnd := int64(f.layout.itemPosition(int(h.Count)))
-	if err := f.seg.Erase(itemsEnd, checkWholeRange); err != nil {
-		return fmt.Errorf("index: repair %s: %w", f.Path(), err)
-	}
-	droppedItems := max(itemsBefore-h.items(), 0)
-	changed = changed || droppedItems > 0
-	full := h.items() == f.layout.capacity()
-	// An unchanged, partly filled file needs no sync, as in normal operation.
-	if changed || full {
-		if err := f.seg.SyncAll(); err != nil {
-			return fmt.Errorf("index: repair %s: %w", f.Path(), err)
-		}
-	}
-	f.cacheHeader(h)
-	f.timesOrdered.Store(h.Count == emptyCount) // the order of the kept items' times is unknown
 	if changed {
-		s.logger.Info("repaired an index file", "file", f.Path(), "items", f.Len(), "dropped", droppedItems)
+		s.logger.Info("repaired an index file", "file", f.Path(), "items", f.Len(), "dropped", max(itemsBefore-f.Len(), 0))
 	}
 	return nil
 }
 
-// prefetchDistance is how many items ahead relink prefetches hash slots.
-const prefetchDistance = 16
-
-// rebuild recomputes the hash slots, the item links and the header of an index file, keeping the
-// items 1 to nextItem-1. It returns the new header and reports whether anything changed.
+// rebuild recomputes the hash slots, the item links and the header of an index file, keeping
+// keepItems items. It reports whether a link or the header has changed.
 //
-// The slots and the header are written with system calls, which need less free space than a write
-// fault does.
-func (f *File) rebuild(nextItem int) (h Header, changed bool, err error) {
+// After a kill, usually only the slots are missing. They then stay in memory, and nothing is written
+// or synced, as in normal operation. Otherwise the slots and the header are written with system
+// calls, which need less free space than a write fault does.
+func (s *Set) rebuild(f *File, keepItems int) (changed bool, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	oldHeader := DecodeHeader(f.mapped)
-
-	// Fix the items before the slots, so that a slot never points at an item with a stale link.
+	if err := f.freeSlotTable(); err != nil {
+		return false, err
+	}
 	table, err := newSlotTable(f.layout)
 	if err != nil {
-		return h, false, err
+		return false, err
 	}
-	defer func() { err = errors.Join(err, table.release()) }()
-	usedSlots, itemsChanged := f.relink(table, nextItem)
-	slotsChanged, err := table.storeDifferences(f)
-	if err != nil {
-		return h, false, err
+	f.slotTable.Store(table)
+	if err := table.markStalePages(f); err != nil {
+		return false, err
 	}
-	h = f.shortenedHeader(oldHeader, nextItem)
-	h.UsedSlots = usedSlots
-	if h == oldHeader {
-		return h, itemsChanged || slotsChanged, nil
+	// Fix the items before the slots, so that a slot never points at an item with a stale link.
+	nextItem := keepItems + 1 // items are numbered from 1
+	oldHeader := DecodeHeader(f.mapped)
+	h := f.shortenedHeader(oldHeader, nextItem)
+	h.UsedSlots, changed = f.relink(table, nextItem)
+	changed = changed || h != oldHeader
+	itemsEnd := int64(f.layout.itemPosition(nextItem))
+	mustWrite := changed || !s.slotsMayStayInMemory(f, itemsEnd)
+	if mustWrite {
+		if err := f.writeSlotsAndHeader(h); err != nil {
+			return false, err
+		}
+	}
+	if err := f.seg.Erase(itemsEnd, checkWholeRange); err != nil {
+		return false, err
+	}
+	if mustWrite {
+		if err := f.seg.SyncAll(); err != nil {
+			return false, err
+		}
+	}
+	f.cacheHeader(h)
+	return changed, nil
+}
+
+// slotsMayStayInMemory reports whether put would keep the slots of f in memory, and the disk has
+// blocks for them. itemsEnd is the position after the file's last item.
+func (s *Set) slotsMayStayInMemory(f *File, itemsEnd int64) bool {
+	files := s.Files()
+	if i := slices.Index(files, f); f.full.Load() || i > 0 && f.endMs.Load() <= files[i-1].endMs.Load() {
+		return false
+	}
+	return f.seg.Allocate(itemsEnd, itemsEnd+ItemBytes) == nil && !f.seg.ZeroFills()
+}
+
+func (f *File) writeSlotsAndHeader(h Header) error {
+	if err := f.moveSlotsToFile(); err != nil {
+		return err
 	}
 	encoded := make([]byte, HeaderBytes)
 	encodeHeader(encoded, h)
-	return h, true, f.seg.Write(encoded, 0)
+	return f.seg.Write(encoded, 0)
 }
 
 // relink adds the items numbered [1, to) to their hash chains. Each item becomes the head of its
 // slot in table, and is linked to the previous head. It returns how many empty slots it has filled,
 // and whether it had to change a link in the file.
 func (f *File) relink(table *slotTable, to int) (usedSlots int32, changed bool) {
-	// Slots are accessed in random order. To avoid CPU cache misses, each item's slot is computed
-	// and prefetched prefetchDistance items early.
-	var upcomingSlots [prefetchDistance]int // ring buffer of the slots of the next items
-	prefetch := func(n int) {
-		if n < to {
-			slot := f.layout.SlotOf(f.layout.Item(f.mapped, n).Hash)
-			upcomingSlots[n%prefetchDistance] = slot
-			table.prefetch(slot)
-		}
-	}
-	for i := range prefetchDistance {
-		prefetch(1 + i)
-	}
-	for n := 1; n < to; n++ {
-		slot := upcomingSlots[n%prefetchDistance]
-		prefetch(n + prefetchDistance)
-
-		encoded := f.mapped[f.layout.itemPosition(n):]
-		item := DecodeItem(encoded)
-		previous := table.exchange(slot, int32(n))
-		if item.Previous != previous {
-			item.Previous = previous
-			encodeItem(encoded, item)
+	layout := f.layout
+	items := f.mapped[layout.itemPosition(1):layout.itemPosition(to)]
+	for n := int32(1); len(items) >= ItemBytes; n, items = n+1, items[ItemBytes:] {
+		previous := table.exchange(layout.SlotOf(int32(binary.BigEndian.Uint32(items[hashAt:]))), n)
+		if int32(binary.BigEndian.Uint32(items[previousAt:])) != previous {
+			binary.BigEndian.PutUint32(items[previousAt:], uint32(previous))
 			changed = true
 		}
 		if previous == noItem {

@@ -1,7 +1,6 @@
 package index
 
 import (
-	"bytes"
 	"encoding/binary"
 	"fmt"
 
@@ -75,40 +74,16 @@ func (t *slotTable) reserveBlocks(f *File, slot int) error {
 	return f.seg.Write(t.encoded[from:to], HeaderBytes+int64(from))
 }
 
-// storeDifferences updates the hash slots of f to match the table, and reports whether any slot
-// changed. It compares them page by page and writes only those that differ, so the file stays
-// sparse. No search may be running.
-func (t *slotTable) storeDifferences(f *File) (changed bool, err error) {
-	fileExtents, err := f.seg.DataExtents(HeaderBytes, HeaderBytes+int64(len(t.encoded)))
-	if err != nil {
-		return false, err
-	}
-	filePage := make([]byte, tablePageBytes)
-	for page, used := range t.pageUsed {
-		tableFrom := page * tablePageBytes
-		tableTo := min(tableFrom+tablePageBytes, len(t.encoded))
-		fileFrom, fileTo := HeaderBytes+int64(tableFrom), HeaderBytes+int64(tableTo)
-		// Skip the extents (ranges of the file that hold data) that end before this page.
-		for len(fileExtents) > 0 && fileExtents[0].To <= fileFrom {
-			fileExtents = fileExtents[1:]
-		}
-		isHole := len(fileExtents) == 0 || fileExtents[0].From >= fileTo
-		if isHole && !used {
-			continue // the page is zero in both the file and the table
-		}
-		// Use a system call. On tmpfs, reading a hole through the mapping would need a free block.
-		if _, err := f.seg.ReadAt(filePage[:tableTo-tableFrom], fileFrom); err != nil {
-			return changed, err
-		}
-		if bytes.Equal(filePage[:tableTo-tableFrom], t.encoded[tableFrom:tableTo]) {
-			continue
-		}
-		changed = true
-		if err := f.seg.Write(t.encoded[tableFrom:tableTo], fileFrom); err != nil {
-			return changed, err
+// markStalePages marks the pages as used in which f may have slots, so that writeUsedPages replaces
+// all of them. The holes of a sparse file stay holes.
+func (t *slotTable) markStalePages(f *File) error {
+	extents, err := f.seg.DataExtents(HeaderBytes, HeaderBytes+int64(len(t.encoded)))
+	for _, e := range extents {
+		for page := (e.From - HeaderBytes) / tablePageBytes; page*tablePageBytes < e.To-HeaderBytes; page++ {
+			t.pageUsed[page] = true
 		}
 	}
-	return changed, nil
+	return err
 }
 
 // readFrom copies the slots of f into an empty table, and drops them from the page cache.

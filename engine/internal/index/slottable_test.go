@@ -1,6 +1,7 @@
 package index
 
 import (
+	"bytes"
 	"fmt"
 	"testing"
 
@@ -29,6 +30,9 @@ func TestRepair_ClearsSlotsWithoutItems(t *testing.T) {
 				if got := search(t, s, slot, 0, forever); len(got) != 1 || got[0] != int64(i) {
 					t.Errorf("slots %v, stale %d: slot %d leads to %v", used, stale, slot, got)
 				}
+			}
+			if err := s.Sync(); err != nil {
+				t.Fatal(err)
 			}
 			if got := l.Slot(s.Files()[0].mapped, stale); got != 0 {
 				t.Errorf("slots %v: slot %d still leads to item %d", used, stale, got)
@@ -63,6 +67,24 @@ func TestRepair_DoesNotTouchUnusedSlots(t *testing.T) {
 	}
 	f.close()
 	if found := find(t, again, "key7", 0, forever); len(found) != 1 || found[0] != 7 {
+		t.Errorf("the key leads to %v", found)
+	}
+}
+
+func TestRepair_WritesNothingIfOnlyTheSlotsAreLost(t *testing.T) {
+	b := newRealBed(t)
+	l := Layout{Slots: 10_000, Items: 100}
+	s := b.open(l)
+	add(t, s, 7, 1000, "key")
+	killed := s.Files()[0]
+	defer killed.close()
+	before := bytes.Clone(killed.mapped)
+	abandon(s)
+	s = b.openUnclean(l, 0)
+	if !bytes.Equal(s.Files()[0].mapped, before) {
+		t.Error("the file has changed")
+	}
+	if found := find(t, s, "key", 0, forever); len(found) != 1 || found[0] != 7 {
 		t.Errorf("the key leads to %v", found)
 	}
 }
