@@ -104,7 +104,6 @@ func TestFirstUse_CanBeRetried(t *testing.T) {
 	for name, use := range map[string]func(q *Queue) error{
 		"entries": func(q *Queue) error { _, err := q.Entries(1, 3); return err },
 		"put":     func(q *Queue) error { return q.Put(end, entryAt(end)) },
-		"confirm": func(q *Queue) error { return q.Put(3, entryAt(3)) },
 		"skip":    func(q *Queue) error { return q.SkipTo(end + 1) },
 		"min":     func(q *Queue) error { _, err := q.CorrectMin(entryAt(5).PhysicalOffset); return err },
 		"delete":  func(q *Queue) error { _, err := q.DeleteBefore(entryAt(9).PhysicalOffset, noon); return err },

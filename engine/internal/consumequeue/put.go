@@ -153,42 +153,17 @@ func (q *Queue) isExtAddressOf(offset, tagsCode int64, want *ExtEntry) bool {
 	return have.TagsCode == want.TagsCode && have.StoreTimestamp == want.StoreTimestamp
 }
 
-// readAheadEntries is the number of entries that a buffered queue reads at once in Put. It is
-// less than a page, because all queues hold that many at the same time during recovery.
-const readAheadEntries = 64
-
-// readSequential returns the entry at a queue offset, for a caller that reads offsets in order. A
-// buffered queue has no mapping, so each read costs a system call. It therefore reads a batch of
-// entries, and keeps them in q.readAheadBatch for the next calls. The caller must hold putMu.
+// readSequential returns the entry at a queue offset, for a caller that reads offsets in order. The
+// caller must hold putMu.
 func (q *Queue) readSequential(offset int64) (Entry, error) {
-	alreadyRead := q.readAheadBatch != nil && offset == q.readAheadBatch.from
-	if !alreadyRead {
-		q.readAheadBatch = nil
-		end := min(q.max.Load(), offset+readAheadEntries)
-		if !q.buffered.Load() || end == offset+1 { // reading ahead would gain nothing
-			return q.readEntry(offset)
-		}
-		copied, err := q.readRangeAs(offset, end, asCopy)
-		if err != nil || copied.Len() == 0 {
-			return q.readEntry(offset) // reading ahead is optional; a lasting error is reported here
-		}
-		q.readAheadBatch = &readAhead{from: offset, entries: copied.view.Bytes()} // a copy needs no release
+	if q.readAheadBatch == nil {
+		q.readAheadBatch = new(Sequence)
 	}
-	// Take the first entry out of the batch.
-	batch := q.readAheadBatch
-	e := DecodeEntry(batch.entries)
-	batch.from++
-	batch.entries = batch.entries[EntryBytes:]
-	if len(batch.entries) == 0 {
+	e, err := q.readAheadBatch.Read(q, offset)
+	if offset+1 == q.max.Load() { // no entry is left to read
 		q.readAheadBatch = nil
 	}
-	return e, nil
-}
-
-// A readAhead is a copy of the entries that start at a queue offset.
-type readAhead struct {
-	from    int64
-	entries []byte
+	return e, err
 }
 
 // isTornAddress reports whether a power failure has left the entry at a queue offset with a

@@ -79,7 +79,7 @@ type Queue struct {
 	rewriteCount int64 // counts changes other than appends, which a concurrent syncfs may have missed
 
 	buffer         buffer
-	readAheadBatch *readAhead // guarded by putMu; nil if empty; see readSequential
+	readAheadBatch *Sequence // guarded by putMu; nil if empty; see readSequential
 
 	// These fields are the bounds of the queue. They are written with putMu held, except that
 	// CorrectMin raises q.min without the lock.
