@@ -277,7 +277,7 @@ type Options struct {
 
 	// heldLoops names the background loops that Open does not start. Only tests set it.
 	heldLoops []string
-	// recoveryWorkers is the number of commit log files that Open verifies in parallel. It is
+	// recoveryWorkers is the number of CPUs on which Open verifies the commit log. It is
 	// GOMAXPROCS except in tests.
 	recoveryWorkers int
 

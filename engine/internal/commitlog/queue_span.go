@@ -54,12 +54,15 @@ func (r *Run) Add(rec *message.Record) {
 	if !queued { // prepared and rolled-back messages belong to no queue
 		return
 	}
-	recordSpan := Span{
+	span := r.Queues.GetOrAddBytes(rec.Topic, rec.QueueID)
+	if span.To > 0 && rec.QueueOffset > 0 { // the usual case of MergeLater, which is much faster like this
+		span.To, span.NextQueueOffset = max(span.To, r.To), max(span.NextQueueOffset, rec.QueueOffset+1)
+		return
+	}
+	*span = span.MergeLater(Span{
 		From:            rec.PhysicalOffset,
 		To:              r.To,
 		NextQueueOffset: rec.QueueOffset + 1,
 		StartsAtZero:    rec.QueueOffset == 0,
-	}
-	queueSpan := r.Queues.GetOrAddBytes(rec.Topic, rec.QueueID)
-	*queueSpan = queueSpan.MergeLater(recordSpan)
+	})
 }

@@ -84,7 +84,9 @@ type RecordInfo struct {
 // ScanOptions configure a call to Scan.
 type ScanOptions struct {
 	FirstFileIndex int // index of the first file to scan
-	Workers        int // number of files to scan concurrently
+	Workers        int // number of CPUs to use
+	// ExpectedEnd is a guess at the end of the log. It only helps to divide the work.
+	ExpectedEnd int64
 	// VerifyFrom is a log offset before which nothing needs to be verified. The scan starts at a
 	// record near it if that saves much work, and otherwise at the beginning of the file. After a
 	// crash, VerifyFrom should be the start or end of a record.
@@ -93,12 +95,32 @@ type ScanOptions struct {
 	// it is verified.
 	DropFrom int64
 	History  History
-	// Visit, if not nil, is called for every valid record, concurrently and in no particular order.
-	// It must not retain the record.
-	Visit func(rec *message.Record)
+	// NewVisitor, if not nil, returns the Visitor for one part of the log. It is called concurrently.
+	NewVisitor func() Visitor
 	// OnProgress, if not nil, is called with the number of bytes read since its previous call,
 	// possibly concurrently.
 	OnProgress func(bytes int64)
+}
+
+// A Visitor examines the records in one part of the log. Different Visitors run concurrently.
+type Visitor interface {
+	// Visit is called for each valid record, in log order. It must not retain the record.
+	Visit(rec *message.Record)
+	// Keep is called after the last record. Without that call, the Visitor's findings do not count,
+	// because its records were not reached from the start of the scan.
+	Keep()
+}
+
+type noVisitor struct{}
+
+func (noVisitor) Visit(*message.Record) {}
+func (noVisitor) Keep()                 {}
+
+func (o *ScanOptions) newVisitor() Visitor {
+	if o.NewVisitor == nil {
+		return noVisitor{}
+	}
+	return o.NewVisitor()
 }
 
 // Scan validates the lengths, checksum and physical offset of every record, starting at the file
@@ -108,6 +130,7 @@ func (l *Log) Scan(o ScanOptions) ([]FileScan, error) {
 	files := l.files.Files()[o.FirstFileIndex:]
 	scans := make([]FileScan, len(files))
 	errs := make([]error, len(files))
+	workerCount := max(o.Workers, 1)
 	var startedFiles atomic.Int64
 	scanFiles := func() {
 		for {
@@ -115,8 +138,9 @@ func (l *Log) Scan(o ScanOptions) ([]FileScan, error) {
 			if i >= len(files) {
 				return
 			}
-			s := scanner{log: l, opt: &o, file: files[i]}
-			scans[i], errs[i] = s.scanFile()
+			s := scanner{log: l, opt: &o, file: files[i], visitor: o.newVisitor()}
+			// Aim at two readers for each CPU, because some wait for the disk or have little to read.
+			scans[i], errs[i] = s.scanFile((2*workerCount + len(files) - 1) / len(files))
 			if errs[i] != nil {
 				errs[i] = fmt.Errorf("recover %s: %w", files[i].Path(), errs[i])
 				startedFiles.Store(int64(len(files))) // stop all workers
@@ -124,7 +148,6 @@ func (l *Log) Scan(o ScanOptions) ([]FileScan, error) {
 		}
 	}
 	var workers sync.WaitGroup
-	workerCount := max(o.Workers, 1)
 	for range min(workerCount, len(files)) {
 		workers.Go(scanFiles)
 	}
@@ -143,13 +166,15 @@ type scanner struct {
 	file *segment.File
 	data []byte
 
+	visitor     Visitor
 	readAhead   segment.ReadAhead
 	reportedPos int64          // position up to which progress has been reported
 	rec         message.Record // the current record
 }
 
 // scanFile scans the file. After invalid data, it continues at the next valid record.
-func (s *scanner) scanFile() (scan FileScan, err error) {
+// maxParts is as in readRunInParts.
+func (s *scanner) scanFile(maxParts int) (scan FileScan, err error) {
 	scan = FileScan{Path: s.file.Path(), Base: s.file.Base(), End: s.file.End()}
 	if s.file.Missing() {
 		scan.ValidRuns = []Run{{From: scan.Base, To: scan.Base, StopReason: errMissing}}
@@ -163,9 +188,8 @@ func (s *scanner) scanFile() (scan FileScan, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults()) // an unreadable page becomes an error
 	s.data = view.Bytes()
 	scan.OmittedBytes = s.firstToVerify(s.opt.VerifyFrom - scan.Base)
-	pos := scan.OmittedBytes
+	run := s.readRunInParts(scan.OmittedBytes, maxParts)
 	for {
-		run := s.readValidRun(pos)
 		scan.ValidRuns = append(scan.ValidRuns, run)
 		if run.ReachesFileEnd {
 			break
@@ -177,8 +201,9 @@ func (s *scanner) scanFile() (scan FileScan, err error) {
 		if !found {
 			break
 		}
-		pos = next
+		run = s.readValidRun(next, s.file.Size())
 	}
+	s.visitor.Keep()
 	s.reportProgress(s.file.Size())
 	return scan, nil
 }
@@ -253,19 +278,18 @@ func (s *scanner) reportProgress(pos int64) {
 }
 
 // readValidRun reads consecutive valid records, starting at byte pos of the file, and returns a
-// summary of them. It stops at a blank record, invalid data, a torn record or the end of the file.
-// It also reports progress, and passes each record to ScanOptions.Visit.
-func (s *scanner) readValidRun(pos int64) Run {
+// summary of them. It stops at a blank record, invalid data, a torn record, the end of the file, or
+// a record that starts at or after byte limit. It also reports progress, and visits each record.
+func (s *scanner) readValidRun(pos, limit int64) Run {
 	base := s.file.Base()
-	run := Run{From: base + pos}
-	for {
+	run := Run{From: base + pos, To: base + pos}
+	for pos < limit {
 		if pos >= s.reportedPos+progressBytes {
 			s.reportProgress(pos)
 		}
 		s.loadRecord(pos)
 		rec := &s.rec
 		kind, reason := message.CheckRecord(rec, s.data[pos:], s.checkOptions(pos))
-		run.To = base + pos
 		if kind != message.KindRecord {
 			run.ReachesFileEnd = kind == message.KindBlank
 			run.StopReason = reason
@@ -277,15 +301,11 @@ func (s *scanner) readValidRun(pos int64) Run {
 			break
 		}
 		run.Add(rec)
-		if s.opt.Visit != nil {
-			s.opt.Visit(rec)
-		}
+		s.visitor.Visit(rec)
 		pos = recordEnd
-		if pos == int64(len(s.data)) {
-			run.To = base + pos
-			run.ReachesFileEnd = true
-			break
-		}
+	}
+	if pos == int64(len(s.data)) {
+		run.ReachesFileEnd = true
 	}
 	return run
 }

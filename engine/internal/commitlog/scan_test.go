@@ -3,11 +3,21 @@ package commitlog
 import (
 	"fmt"
 	"maps"
+	"reflect"
 	"sync/atomic"
 	"testing"
 
 	"commitlab/engine/message"
 )
+
+// A counter is a Visitor that counts records.
+type counter struct {
+	visited int64
+	kept    *atomic.Int64
+}
+
+func (c *counter) Visit(*message.Record) { c.visited++ }
+func (c *counter) Keep()                 { c.kept.Add(c.visited) }
 
 // This is related to apache/rocketmq#472. A scan once allocated whenever consecutive records
 // belonged to different queues. Its allocations must depend only on the number of queues and files.
@@ -32,9 +42,9 @@ func TestScan_DoesNotAllocatePerRecord(t *testing.T) {
 	var visited atomic.Int64
 	scan := func() []FileScan {
 		scans, err := l.Scan(ScanOptions{
-			Workers: 2,
-			History: History{DurableOffset: -1},
-			Visit:   func(*message.Record) { visited.Add(1) },
+			Workers:    2,
+			History:    History{DurableOffset: -1},
+			NewVisitor: func() Visitor { return &counter{kept: &visited} },
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -60,5 +70,63 @@ func TestScan_DoesNotAllocatePerRecord(t *testing.T) {
 	allocations := testing.AllocsPerRun(5, func() { scan() })
 	if most := float64(len(scans) * 8 * queues); allocations > most || most > records*2/3 {
 		t.Errorf("%v allocations in %d files for %d records, want at most %v", allocations, len(scans), records, most)
+	}
+}
+
+// The reader of a part searches for its first record. Here it finds one inside a message body.
+func TestScan_InPartsFindsWhatOneReaderFinds(t *testing.T) {
+	const records, bodyBytes, expectedEnd = 9, minPartBytes / 2, 4 * minPartBytes
+	for _, corrupt := range []int{-1, 0, 3, 4, 8} { // the number of a record, or -1
+		l, _ := newLog(t, func(o *Options) { o.Files.FileBytes, o.TransientBuffers = 8*minPartBytes, 0 })
+		for i := range records {
+			m := newMessage(bodyBytes)
+			if i == 1 { // the second part begins near the end of this body
+				decoy := newMessage(1)
+				plan, err := message.Prepare(decoy, message.Limits{})
+				if err != nil {
+					t.Fatal(err)
+				}
+				const bodyAt = 88
+				plan.Encode(m.Body[minPartBytes-l.Appended()-bodyAt:], decoy, 99, minPartBytes, 1)
+			}
+			plan, err := message.Prepare(m, message.Limits{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if _, err := l.Append(m, &plan, nil); err != nil {
+				t.Fatal(err)
+			}
+		}
+		file := l.files.Files()[0]
+		file.Seal()
+		if corrupt >= 0 {
+			if err := file.Write([]byte("corrupt"), int64(corrupt)*bodyBytes+4096); err != nil {
+				t.Fatal(err)
+			}
+		}
+		scan := func(expectedEnd int64) (runs []Run, spans []map[QueueKey]Span, visited int64) {
+			var kept atomic.Int64
+			scans, err := l.Scan(ScanOptions{
+				Workers: 4, ExpectedEnd: expectedEnd, History: History{DurableOffset: l.Appended()},
+				NewVisitor: func() Visitor { return &counter{kept: &kept} },
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, run := range scans[0].ValidRuns {
+				if run.Queues != nil {
+					spans = append(spans, maps.Collect(run.Queues.All()))
+				}
+				run.Queues = nil
+				runs = append(runs, run)
+			}
+			return runs, spans, kept.Load()
+		}
+		wantRuns, wantSpans, wantVisited := scan(0)
+		runs, spans, visited := scan(expectedEnd)
+		if !reflect.DeepEqual(runs, wantRuns) || !reflect.DeepEqual(spans, wantSpans) || visited != wantVisited || visited < records-1 {
+			t.Errorf("record %d is corrupt: visited %d records in %+v with %v, want %d in %+v with %v",
+				corrupt, visited, runs, spans, wantVisited, wantRuns, wantSpans)
+		}
 	}
 }

@@ -223,11 +223,7 @@ func (r *batchReader) prepare(job *job) {
 	job.needsQueueEntry = message.TransactionOf(rec.SysFlag).Queued() && !alreadyInQueue
 	if job.needsQueueEntry {
 		job.queue = r.queueOf(rec)
-		job.entry = consumequeue.Entry{
-			PhysicalOffset: rec.PhysicalOffset,
-			Size:           int32(rec.Size),
-			TagsCode:       rec.TagsCodeOf(properties.Tags, r.delays),
-		}
+		job.entry = r.entryOf(rec, properties.Tags)
 	}
 	if r.index == nil {
 		return
@@ -245,6 +241,15 @@ func (r *batchReader) prepare(job *job) {
 	keys.ClearHashes() // the job is reused
 	if rec.PhysicalOffset >= r.indexedBelow {
 		r.index.HashKeys(keys)
+	}
+}
+
+// entryOf returns the queue entry of a record that has the given tags.
+func (r *batchReader) entryOf(rec *message.Record, tags []byte) consumequeue.Entry {
+	return consumequeue.Entry{
+		PhysicalOffset: rec.PhysicalOffset,
+		Size:           int32(rec.Size),
+		TagsCode:       rec.TagsCodeOf(tags, r.delays),
 	}
 }
 

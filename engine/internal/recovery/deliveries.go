@@ -3,16 +3,14 @@ package recovery
 import (
 	"slices"
 	"strconv"
-	"sync"
 
 	"commitlab/engine/message"
 )
 
 // Deliveries determines from the commit log which delayed messages have already been delivered. The
-// zero value is ready to use. It is safe for concurrent use.
+// zero value is ready to use.
 type Deliveries struct {
-	mu   sync.Mutex
-	done []delivery // unordered; guarded by mu
+	done []delivery // unordered
 }
 
 // A delivery describes one completed delivery of a delayed message.
@@ -28,8 +26,6 @@ func (d *Deliveries) Visit(rec *message.Record) {
 	if !ok {
 		return
 	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
 	// A delivered copy carries the log offset of its original in PreparedOffset.
 	d.done = append(d.done, delivery{level: level, originalOffset: rec.PreparedOffset, copyOffset: rec.PhysicalOffset})
 }
@@ -38,8 +34,6 @@ func (d *Deliveries) Visit(rec *message.Record) {
 // ascending order for each delay level. A delivery does not count if its record is past the end of
 // the recovered log or in a skipped corrupt range.
 func (d *Deliveries) OriginalOffsets(end End) map[int][]int64 {
-	d.mu.Lock()
-	defer d.mu.Unlock()
 	originals := make(map[int][]int64)
 	for _, done := range d.done {
 		gap, ok := end.Skipped.AtOrAfter(done.copyOffset) // may return a range that starts later

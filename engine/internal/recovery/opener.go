@@ -3,6 +3,7 @@ package recovery
 import (
 	"errors"
 	"log/slog"
+	"sync"
 
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/checkpoint"
@@ -34,7 +35,7 @@ type Config struct {
 	StartRule      string // see FindStart
 	OnCorruption   string // see FindEnd
 	OnMissingQueue string // see handover.MissingQueues.Resolve
-	Workers        int    // number of log files that are verified in parallel
+	Workers        int    // number of CPUs that verify the log
 
 	// UndoInferred takes back the deletions that were inferred from RocketMQ's files. The caller must
 	// then rebuild the queues and the index from the whole log.
@@ -66,8 +67,9 @@ type Opener struct {
 	loadedQueues     []consumequeue.NamedQueue // including those of deleted topics
 	loadedSum        uint64                    // their digest
 	start            Start
-	deliveries       Deliveries
-	queuedEnd        int64 // see dispatch.Plan
+	found            findings
+	foundMu          sync.Mutex // guards found during the scan
+	queuedEnd        int64      // see dispatch.Plan
 
 	deletedFile    storedir.DeletedTopicsFile // as it was loaded
 	deleted        storedir.DeletedTopics     // including those that Inspect has detected
@@ -198,4 +200,4 @@ func (o *Opener) Recover() (Result, error) {
 
 // Delivered returns the delayed messages that Inspect found to be delivered already. It maps each
 // delay level to the log offsets of its messages, in ascending order.
-func (o *Opener) Delivered() map[int][]int64 { return o.deliveries.OriginalOffsets(o.End) }
+func (o *Opener) Delivered() map[int][]int64 { return o.found.deliveries.OriginalOffsets(o.End) }

@@ -28,10 +28,8 @@ func (o *Opener) rebuild() (err error) {
 	if err != nil {
 		return err
 	}
-	cfg := o.cfg.Dispatch
-	cfg.Log, cfg.Queues, cfg.Index, cfg.Deleted = o.Log, o.Queues, o.Index, r.Deleted
 	plan := o.dispatchPlan()
-	r.Dispatch, r.UnrestoredEnds, err = dispatch.Recover(cfg, plan)
+	r.Dispatch, r.UnrestoredEnds, err = dispatch.Recover(o.dispatchConfig(), plan)
 	if err != nil {
 		return err
 	}
@@ -49,6 +47,13 @@ func (o *Opener) rebuild() (err error) {
 	}
 	o.warnOfLostQueues()
 	return nil
+}
+
+// dispatchConfig adds the parts that exist so far to the dispatcher's configuration.
+func (o *Opener) dispatchConfig() dispatch.Config {
+	cfg := o.cfg.Dispatch
+	cfg.Log, cfg.Queues, cfg.Index, cfg.Deleted = o.Log, o.Queues, o.Index, o.result.Deleted
+	return cfg
 }
 
 // findLostEnds adds to o.QueueEnds the expired queues whose files are lost, which the log cannot

@@ -1,14 +1,13 @@
 package recovery
 
 import (
+	"math"
 	"path/filepath"
-	"sync"
 
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/handover"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/service"
-	"commitlab/engine/message"
 )
 
 // findEnd verifies the commit log from the chosen start, sets o.End, and reports any corruption.
@@ -26,6 +25,9 @@ func (o *Opener) findEnd() error {
 	o.End, err = FindEnd(scans, o.history(), o.cfg.OnCorruption)
 	if err != nil {
 		return err
+	}
+	if o.found.dispatchedBelow < o.End.Offset {
+		o.start.DispatchFrom = max(o.start.DispatchFrom, o.found.dispatchedBelow)
 	}
 	for _, c := range o.End.Corruptions {
 		o.cfg.Logger.Warn("the commit log is corrupt", "file", c.File, "position", c.Position, "offset", c.Offset,
@@ -52,29 +54,18 @@ func (o *Opener) history() commitlog.History {
 	return h
 }
 
-// scan verifies the log from o.start on, and passes each record to o.deliveries.
-// It fails if a record uses an unsupported feature.
+// scan verifies the log from o.start on, and sets o.found. It fails if a record uses an unsupported
+// feature.
 func (o *Opener) scan() ([]commitlog.FileScan, error) {
-	var mu sync.Mutex
-	var unsupported *handover.UnsupportedError // for the oldest such file; guarded by mu
+	o.found.dispatchedBelow = math.MaxInt64
 	options := o.scanOptions()
-	options.Visit = func(rec *message.Record) {
-		if feature, found := handover.UnsupportedIn(rec); found {
-			path := o.logFileAt(rec.PhysicalOffset)
-			mu.Lock()
-			if unsupported == nil || path < unsupported.Path {
-				unsupported = &handover.UnsupportedError{Feature: feature, Path: path}
-			}
-			mu.Unlock()
-		}
-		o.deliveries.Visit(rec)
-	}
+	options.NewVisitor = o.newVisitor
 	scans, err := o.Log.Scan(options)
 	if err != nil {
 		return nil, err
 	}
-	if unsupported != nil {
-		return nil, unsupported
+	if o.found.unsupported != "" {
+		return nil, &handover.UnsupportedError{Feature: o.found.unsupported, Path: o.logFileAt(o.found.unsupportedAt)}
 	}
 	return scans, nil
 }
@@ -87,6 +78,7 @@ func (o *Opener) scanOptions() commitlog.ScanOptions {
 		FirstFileIndex: o.start.FileIndex,
 		VerifyFrom:     o.start.VerifyFrom,
 		Workers:        o.cfg.Workers,
+		ExpectedEnd:    max(o.queuedEnd, o.loadedCheckpoint.Positions.LogDurable),
 		History:        o.history(),
 		OnProgress:     service.Progress(o.cfg.Logger, "verifying the commit log", scanBytes),
 	}
@@ -94,7 +86,7 @@ func (o *Opener) scanOptions() commitlog.ScanOptions {
 		options.History.Skipped = nil // see CheckSkipped
 	}
 	if !o.onDisk.CleanShutdown {
-		// After a crash, the dispatcher reads the log again from o.start.DispatchFrom. Keep the
+		// After a crash, the dispatcher may read the log again from o.start.DispatchFrom. Keep the
 		// start of that part in the page cache, and drop later data once it is verified.
 		options.DropFrom = o.start.DispatchFrom + o.cfg.Log.ColdAfterBytes/2
 	}
