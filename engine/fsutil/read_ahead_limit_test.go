@@ -7,7 +7,7 @@ import (
 	"testing/fstest"
 )
 
-func TestReadAheadLimit_IsTheLargerSettingOfTheDisk(t *testing.T) {
+func TestReadAheadOf_FindsTheSettingsOfTheDisk(t *testing.T) {
 	dir := t.TempDir()
 	err := os.CopyFS(dir, fstest.MapFS{
 		"sda/queue/read_ahead_kb":  {Data: []byte("16\n")},
@@ -19,9 +19,10 @@ func TestReadAheadLimit_IsTheLargerSettingOfTheDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for device, want := range map[string]int64{"8:0": 64 << 10, "8:1": 64 << 10, "0:40": 0} {
-		if got, known := readAheadLimitOf(filepath.Join(dir, device)); got != want || known != (want > 0) {
-			t.Errorf("device %s: got %d, %v, want %d", device, got, known, want)
+	sda := ReadAheadSettings{WindowBytes: 16 << 10, WillNeedBytes: 64 << 10}
+	for device, want := range map[string]ReadAheadSettings{"8:0": sda, "8:1": sda, "0:40": {}} {
+		if got := readAheadOfDevice(filepath.Join(dir, device)); got != want {
+			t.Errorf("device %s: got %+v, want %+v", device, got, want)
 		}
 	}
 }

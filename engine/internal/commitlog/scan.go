@@ -85,7 +85,7 @@ type RecordInfo struct {
 type ScanOptions struct {
 	FirstFileIndex int // index of the first file to scan
 	Workers        int // number of CPUs to use
-	// ExpectedEnd is a guess at the end of the log. It only helps to divide the work.
+	// ExpectedEnd is a guess at the end of the log. It affects only the speed.
 	ExpectedEnd int64
 	// VerifyFrom is a log offset before which nothing needs to be verified. The scan starts at a
 	// record near it if that saves much work, and otherwise at the beginning of the file. After a
@@ -187,6 +187,7 @@ func (s *scanner) scanFile(maxParts int) (scan FileScan, err error) {
 	defer view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults()) // an unreadable page becomes an error
 	s.data = view.Bytes()
+	s.readAhead.PreferKernel(s.file, s.opt.ExpectedEnd-scan.Base)
 	scan.OmittedBytes = s.firstToVerify(s.opt.VerifyFrom - scan.Base)
 	run := s.readRunInParts(scan.OmittedBytes, maxParts)
 	for {

@@ -3,6 +3,7 @@ package commitlog
 import (
 	"sync"
 
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap"
 )
 
@@ -28,7 +29,8 @@ func (s *scanner) readRunInParts(pos int64, maxParts int) Run {
 	var readers sync.WaitGroup
 	defer readers.Wait() // even after a fault, because they use the caller's view of the file
 	for _, p := range parts[1:] {
-		readers.Go(func() { p.read(s) })
+		readAhead := s.readAhead
+		readers.Go(func() { p.read(s, readAhead) })
 	}
 	run := s.readValidRun(pos, parts[0].to)
 	readers.Wait()
@@ -65,8 +67,8 @@ func (s *scanner) divide(pos int64, maxParts int) []*part {
 
 // read reads the consecutive valid records from the first one in the part on. It ignores errors,
 // because the file's own scanner then reads the part again and reports them.
-func (p *part) read(s *scanner) {
-	p.scanner = &scanner{log: s.log, opt: s.opt, file: s.file, data: s.data, visitor: s.opt.newVisitor()}
+func (p *part) read(s *scanner, readAhead segment.ReadAhead) {
+	p.scanner = &scanner{log: s.log, opt: s.opt, file: s.file, data: s.data, readAhead: readAhead, visitor: s.opt.newVisitor()}
 	_ = mmap.Guard(func() error {
 		pos, found, err := p.scanner.findRecordSkippingHoles(p.from, min(p.to, p.from+searchPartBytes))
 		if found {

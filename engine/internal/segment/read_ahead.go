@@ -1,6 +1,8 @@
 package segment
 
 import (
+	"cmp"
+
 	"commitlab/engine/fsutil"
 	"commitlab/engine/mmap"
 )
@@ -24,6 +26,18 @@ const (
 type ReadAhead struct {
 	loadedFrom, loadedTo int64 // log offsets of the range that was loaded last
 	requestedTo          int64 // log offset up to which the data after that range has been requested
+	kernelTo             int64 // log offset up to which the kernel's read-ahead requests the data
+}
+
+// PreferKernel leaves the requests for f to the kernel's read-ahead, if that is on and large enough. It
+// uses large folios, and so takes a fifth of the CPU time. The read-ahead stops short of the position
+// dataEndPos, because large folios would make the flushes of later appends larger.
+func (a *ReadAhead) PreferKernel(f *File, dataEndPos int64) {
+	isOn := isDefault(f.opt.Advise) && !f.hasWriteAdvice.Load() && !f.noReadAhead.Load()
+	// The kernel requests up to two windows ahead of the reader.
+	if aheadBytes := 2 * readAheadOf(f.Path()).WindowBytes; isOn && aheadBytes >= readAheadBytes {
+		a.kernelTo = f.base + dataEndPos - aheadBytes
+	}
 }
 
 // Load reads ahead for a reader that needs [pos, pos+n) of f now and will continue up to
@@ -50,9 +64,13 @@ func (a *ReadAhead) Load(f *File, pos, n, scanEndPos int64) (nextLoadPos int64) 
 	if withinLastRequest { // request only the part that is new
 		requestPos = min(a.requestedTo-f.base, requestEndPos)
 	}
-	f.StartLoading(requestPos, requestEndPos)
+	if f.base+requestEndPos <= a.kernelTo {
+		requestEndPos = loadEndPos
+	} else {
+		f.StartLoading(requestPos, requestEndPos)
+	}
 	_ = f.LoadPages(pos, loadEndPos-pos) // blocks
-	*a = ReadAhead{loadedFrom: logOffset, loadedTo: f.base + loadEndPos, requestedTo: f.base + requestEndPos}
+	a.loadedFrom, a.loadedTo, a.requestedTo = logOffset, f.base+loadEndPos, f.base+requestEndPos
 	return loadEndPos
 }
 
@@ -81,16 +99,13 @@ func (f *File) Request(pos, end int64) {
 	})
 }
 
-// readAheadLimit is a variable so that tests can simulate other disks.
-var readAheadLimit = fsutil.ReadAheadLimit
+// readAheadOf is a variable so that tests can simulate other disks.
+var readAheadOf = fsutil.ReadAheadOf
 
 // willNeedBytes returns how much one MADV_WILLNEED is certain to read. It asks once for each file.
 func (f *File) willNeedBytes() int64 {
 	if f.willNeedLimit.Load() == 0 {
-		limit, known := readAheadLimit(f.Path())
-		if !known {
-			limit = usualWillNeedBytes
-		}
+		limit := cmp.Or(readAheadOf(f.Path()).WillNeedBytes, usualWillNeedBytes)
 		f.willNeedLimit.Store(int32(min(max(limit, pageBytes), usualWillNeedBytes)))
 	}
 	return int64(f.willNeedLimit.Load())
