@@ -17,6 +17,8 @@ type usage struct {
 	// syncfsFailed is set when a sync of the file system fails, until each queue has been synced.
 	syncfsFailed atomic.Bool
 	failure      atomic.Pointer[error] // the first permanent failure of a queue's sync
+
+	loadedTailSum atomic.Uint64 // see Table.LoadedTailSum
 }
 
 // limitsMappings reports whether the number of mapped queues is limited.

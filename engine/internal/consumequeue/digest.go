@@ -21,6 +21,9 @@ const recentEntries = 32
 // The result is 0 if the queue has no such entry, or if a required file is truncated or cannot be
 // opened. Retention keeps the last expired entry, so the result is exact unless logEnd has expired.
 func (q *Queue) LengthAtLogEnd(logEnd int64) int64 {
+	if logEnd == 0 { // as before the first sync of all queues
+		return 0
+	}
 	files := q.files.Files()
 	lastOffset, lastEntry, ok := q.lastMessageBefore(q.max.Load())
 	if !ok || len(files) == 0 {

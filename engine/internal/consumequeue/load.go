@@ -38,7 +38,7 @@ func LoadTable(root string, o Options) (*Table, error) {
 	for i, q := range queues {
 		queues[i].Queue = t.newQueue(q.Topic, q.ID)
 	}
-	err = eachParallel(queues, func(q *NamedQueue) (err error) {
+	err = eachWithWorkers(max(loadWorkers, parallelWorkers()), queues, func(q *NamedQueue) (err error) {
 		if err = q.load(); err != nil {
 			q.Queue = nil // load has already closed the queue
 		}
@@ -188,15 +188,20 @@ func ParseID(name string) (id int32, ok bool) {
 // minWorkers is the number of goroutines that eachParallel asks for on a small machine.
 const minWorkers = 8
 
+// loadWorkers is that number for loading, where a queue needs a dozen small reads, one after the other.
+const loadWorkers = 32
+
 // descriptorsPerWorker is the number of descriptors that the process must be allowed for each
 // goroutine of eachWithWorkers. One may hold two, so together they take at most an eighth.
 const descriptorsPerWorker = 16
 
 // eachParallel calls f concurrently for all items and returns the joined errors.
 func eachParallel[T any](items []T, f func(*T) error) error {
-	// Use more workers than CPUs, because on a cold start they mostly wait for the disk.
-	return eachWithWorkers(max(minWorkers, 4*runtime.GOMAXPROCS(0)), items, f)
+	return eachWithWorkers(parallelWorkers(), items, f)
 }
+
+// parallelWorkers is more than the number of CPUs, because the workers mostly wait for the disk.
+func parallelWorkers() int { return max(minWorkers, 4*runtime.GOMAXPROCS(0)) }
 
 // eachWithWorkers calls f for all items on at most the given number of goroutines, and returns the
 // joined errors. Each call gets at least one worker. Workers may open files, so the process's file

@@ -25,6 +25,7 @@ func (q *Queue) recover() error {
 	if err != nil {
 		return err
 	}
+	q.opt.usage.loadedTailSum.Add(result.tailSum)
 	q.buffer.first, q.buffer.last = result.first, result.last
 	q.needsErase = !q.opt.CleanShutdown && !result.restIsZero // a crash may leave stale entries after the end
 	endQueueOffset := result.endByte / EntryBytes
@@ -70,7 +71,7 @@ func (q *Queue) scanForEnd(files []*segment.File) (result scanState, skippedFile
 	if q.opt.BinarySearchEnd && q.opt.limitsMappings() {
 		skipBelow = durableLogEnd
 	}
-	result, err = scan(files, startFile, skipBelow, q.opt.Logger)
+	result, err = q.scan(files, startFile, skipBelow)
 	if err != nil {
 		return result, false, err
 	}

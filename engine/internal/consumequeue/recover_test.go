@@ -373,8 +373,8 @@ func TestQueue_SurvivesPowerFailures(t *testing.T) {
 			next = first
 			for round := range 4 {
 				q := openQueue(t, dir, o)
-				// A clone's directory entries are already durable.
-				if err := heap.SyncDir(dir); err != nil {
+				// A clone's directory entries are already durable. The heap knows only mapped files.
+				if err := errors.Join(q.files.EnsureOpen(), heap.SyncDir(dir)); err != nil {
 					t.Fatal(err)
 				}
 				if q.Max() < synced {

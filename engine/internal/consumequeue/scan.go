@@ -3,7 +3,6 @@ package consumequeue
 import (
 	"bytes"
 	"fmt"
-	"log/slog"
 	"math"
 	"slices"
 	"sync"
@@ -13,12 +12,14 @@ import (
 
 // A scanState holds the result of scanning a queue's files during recovery, without mapping them.
 type scanState struct {
+	queue   *Queue
 	endByte int64 // byte offset in the queue after the last valid entry
 	logEnd  int64 // log offset after the last entry's record
 	// These are the first and the last message that the scan found.
 	first, last message
 	// restIsZero reports that the file is known to contain only zeros after the last valid entry.
 	restIsZero bool
+	tailSum    uint64 // see Table.LoadedTailSum
 }
 
 // A message is a queue entry together with its queue offset. The zero value means no message.
@@ -59,7 +60,8 @@ func lastTrustedFile(files []*segment.File, durableLogEnd int64) (int, error) {
 //
 // skipBelow is a log offset. The entries of the records below it must be durable, and most of them
 // are not read.
-func scan(files []*segment.File, startFile int, skipBelow int64, logger *slog.Logger) (s scanState, err error) {
+func (q *Queue) scan(files []*segment.File, startFile int, skipBelow int64) (s scanState, err error) {
+	s.queue = q
 	for i, f := range files[startFile:] {
 		if err := s.scanFile(f, skipBelow); err != nil {
 			return s, err
@@ -69,7 +71,7 @@ func scan(files []*segment.File, startFile int, skipBelow int64, logger *slog.Lo
 		}
 		laterFiles := files[startFile+i+1:]
 		if slices.ContainsFunc(laterFiles, isInUse) {
-			logger.Warn("a consume queue is corrupt; the entries after this position will be rebuilt from the commit log",
+			q.opt.Logger.Warn("a consume queue is corrupt; the entries after this position will be rebuilt from the commit log",
 				"file", f.Path(), "position", s.endByte-f.Base(), "lastFile", files[len(files)-1].Path())
 		}
 		break
@@ -185,6 +187,9 @@ func (s *scanState) acceptEntries(piece []byte) (rest []byte) {
 			s.last = message{offset: s.endByte / EntryBytes, entry: e}
 			if !s.first.isMessage() {
 				s.first = s.last
+			}
+			if s.logEnd > s.queue.opt.DurableLogEnd {
+				s.tailSum += s.queue.EntryHash(s.last.offset, e)
 			}
 		}
 		s.endByte += EntryBytes

@@ -59,6 +59,8 @@ type batchReader struct {
 	delays    message.DelayLevels
 	// queuedBelow is the log offset below which records are already in their queues.
 	queuedBelow int64
+	// entriesCorrect is Plan.EntriesCorrect during recovery, and false afterward.
+	entriesCorrect bool
 	// indexedBelow is the log offset below which records are already in the index. The reader saves
 	// time by not hashing the keys of those records. If the hashes are needed after all,
 	// index.Set.Add computes them.
@@ -224,6 +226,9 @@ func (r *batchReader) prepare(job *job) {
 	if job.needsQueueEntry {
 		job.queue = r.queueOf(rec)
 		job.entry = r.entryOf(rec, properties.Tags)
+		if r.entriesCorrect && job.queue != nil && rec.PhysicalOffset < job.queue.MaxPhysical() && rec.QueueOffset < job.queue.Max() {
+			job.needsQueueEntry = false
+		}
 	}
 	if r.index == nil {
 		return

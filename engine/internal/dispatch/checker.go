@@ -1,24 +1,15 @@
 package dispatch
 
-import (
-	"commitlab/engine/internal/commitlog"
-	"commitlab/engine/internal/consumequeue"
-	"commitlab/engine/message"
-)
+import "commitlab/engine/message"
 
 // A Checker tells whether records are already in their queues and in the index, as most are after a
 // kill. Recovery asks while it verifies the log, and so need not read those records a second time.
-// A Checker changes nothing, and is used by one goroutine.
+// A Checker reads and changes no file, and is used by one goroutine.
 type Checker struct {
-	reader      batchReader // only for the keys
+	reader      batchReader
 	job         job
 	queuedBelow int64
-	queues      commitlog.QueueMap[checkedQueue]
-}
-
-type checkedQueue struct {
-	queue   *consumequeue.Queue
-	entries consumequeue.Sequence
+	entriesSum  uint64
 }
 
 // NewChecker returns a Checker for the queues and the index of c. They are known to be complete below
@@ -30,10 +21,26 @@ func NewChecker(c Config, queuedBelow, indexedBelow int64) *Checker {
 	}}
 }
 
-// IsDispatched reports whether it is certain that dispatching rec again would change nothing. It is
-// fastest if the records come in log order.
+// IsDispatched reports whether rec has all the queue entries and index items that it needs. It assumes
+// that the existing entries are correct, which the caller must confirm with EntriesSum.
 func (c *Checker) IsDispatched(rec *message.Record) bool {
-	return c.isIndexed(rec) && c.isQueued(rec)
+	return c.isQueued(rec) && c.isIndexed(rec)
+}
+
+// EntriesSum returns the sum of the hashes of the entries that IsDispatched has assumed; see
+// consumequeue.Table.LoadedTailSum.
+func (c *Checker) EntriesSum() uint64 { return c.entriesSum }
+
+func (c *Checker) isQueued(rec *message.Record) bool {
+	if rec.PhysicalOffset < c.queuedBelow || !message.TransactionOf(rec.SysFlag).Queued() {
+		return true
+	}
+	queue := c.reader.queueOf(rec)
+	if queue == nil || rec.QueueOffset >= queue.Max() {
+		return false
+	}
+	c.entriesSum += queue.EntryHash(rec.QueueOffset, c.reader.entryOf(rec, rec.Properties.DispatchValues().Tags))
+	return true
 }
 
 func (c *Checker) isIndexed(rec *message.Record) bool {
@@ -43,18 +50,4 @@ func (c *Checker) isIndexed(rec *message.Record) bool {
 	c.job.record = *rec
 	c.reader.prepare(&c.job)
 	return !c.job.keys.HasKeys()
-}
-
-func (c *Checker) isQueued(rec *message.Record) bool {
-	if rec.PhysicalOffset < c.queuedBelow || !message.TransactionOf(rec.SysFlag).Queued() {
-		return true
-	}
-	q := c.queues.GetOrAddBytes(rec.Topic, rec.QueueID)
-	if q.queue == nil {
-		if q.queue = c.reader.queues.Get(string(rec.Topic), rec.QueueID); q.queue == nil {
-			return false
-		}
-	}
-	entry, err := q.entries.Read(q.queue, rec.QueueOffset)
-	return err == nil && entry == c.reader.entryOf(rec, rec.Properties.DispatchValues().Tags)
 }

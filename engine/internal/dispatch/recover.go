@@ -13,6 +13,8 @@ import (
 type Plan struct {
 	From       int64 // first record to dispatch
 	QueuesFrom int64 // earlier records are already in their queues and go only to the index
+	// EntriesCorrect means that the existing queue entries need not be compared with the log.
+	EntriesCorrect bool
 	// StoreMs is the store time of the record just before the offset From, or 0 if unknown.
 	StoreMs int64
 	// If Replicated is true, only the records that end at or before the log offset Confirmed are
@@ -74,7 +76,9 @@ func (d *Dispatcher) redispatch(p Plan) error {
 		d.indexedBelow = d.index.EndPhysical()
 	}
 	r := rebuild{dispatcher: d, end: min(end, d.confirmedOffset.Load()), progress: p.Progress}
+	d.entriesCorrect = p.EntriesCorrect
 	err := r.run()
+	d.entriesCorrect = false
 	if p.Replicated && errors.Is(err, errNoRecord) { // the confirmed offset is inside a record
 		err = nil
 	}

@@ -69,6 +69,7 @@ type Opener struct {
 	start            Start
 	found            findings
 	foundMu          sync.Mutex // guards found during the scan
+	entriesCorrect   bool       // see dispatch.Plan
 	queuedEnd        int64      // see dispatch.Plan
 
 	deletedFile    storedir.DeletedTopicsFile // as it was loaded

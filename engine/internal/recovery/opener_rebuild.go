@@ -104,6 +104,8 @@ func (o *Opener) dispatchPlan() dispatch.Plan {
 		Replicated: o.cfg.Replicated,
 		Confirmed:  Clamp(logStart, o.loadedCheckpoint.ConfirmOffset, logEnd),
 		QueuedEnd:  o.queuedEnd,
+
+		EntriesCorrect: o.entriesCorrect,
 	}
 	if plan.From == o.loadedCheckpoint.Positions.QueuesDurable {
 		// At this offset, the checkpoint has the store time of the preceding record.

@@ -26,9 +26,7 @@ func (o *Opener) findEnd() error {
 	if err != nil {
 		return err
 	}
-	if o.found.dispatchedBelow < o.End.Offset {
-		o.start.DispatchFrom = max(o.start.DispatchFrom, o.found.dispatchedBelow)
-	}
+	o.skipDispatched()
 	for _, c := range o.End.Corruptions {
 		o.cfg.Logger.Warn("the commit log is corrupt", "file", c.File, "position", c.Position, "offset", c.Offset,
 			"reason", c.Reason, "nextRecord", c.NextValid, "onCorruption", o.cfg.OnCorruption, "logEnd", o.End.Offset)

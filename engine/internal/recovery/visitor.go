@@ -17,21 +17,25 @@ type findings struct {
 	// dispatchedBelow is the log offset of the first record that must be dispatched again, or
 	// math.MaxInt64 if there is none.
 	dispatchedBelow int64
+	entriesSum      uint64 // see dispatch.Checker.EntriesSum
 }
 
 // A visitor collects the findings for one part of the log. It implements commitlog.Visitor.
 type visitor struct {
 	findings
 	opener  *Opener
-	checker *dispatch.Checker
+	checker *dispatch.Checker // nil if all records are dispatched again
+}
+
+// onlyAdds reports whether dispatch has nothing to do for a record that is in its queue and in the index.
+func (o *Opener) onlyAdds() bool {
+	checkpointApplies := o.cfg.StartRule == FromDurable && o.loadedCheckpoint.Positions.Known && o.onDisk.QueuesComplete
+	return checkpointApplies && !o.cfg.Replicated && !o.cfg.Dispatch.Extended
 }
 
 func (o *Opener) newVisitor() commitlog.Visitor {
 	v := &visitor{opener: o}
-	// In the other cases, dispatch has more to do than to add what is missing.
-	onlyAdds := o.cfg.StartRule == FromDurable && o.loadedCheckpoint.Positions.Known && o.onDisk.QueuesComplete &&
-		!o.cfg.Replicated && !o.cfg.Dispatch.Extended
-	if onlyAdds {
+	if o.onlyAdds() {
 		v.dispatchedBelow = math.MaxInt64
 		v.checker = dispatch.NewChecker(o.dispatchConfig(), o.start.QueuesFrom, o.onDisk.indexedBefore())
 	}
@@ -43,11 +47,12 @@ func (v *visitor) Visit(rec *message.Record) {
 		v.unsupported, v.unsupportedAt = feature, rec.PhysicalOffset
 	}
 	v.deliveries.Visit(rec)
-	if offset := rec.PhysicalOffset; offset < v.dispatchedBelow && offset >= v.opener.start.DispatchFrom {
-		// The last record in the queues is always dispatched, which tells the dispatcher its store time.
-		if offset+int64(rec.Size) >= v.opener.queuedEnd || !v.checker.IsDispatched(rec) {
-			v.dispatchedBelow = offset
-		}
+	if v.checker == nil || rec.PhysicalOffset < v.opener.start.DispatchFrom {
+		return
+	}
+	// The last record in the queues is always dispatched, which tells the dispatcher its store time.
+	if !v.checker.IsDispatched(rec) || rec.PhysicalOffset+int64(rec.Size) >= v.opener.queuedEnd {
+		v.dispatchedBelow = min(v.dispatchedBelow, rec.PhysicalOffset)
 	}
 }
 
@@ -58,7 +63,19 @@ func (v *visitor) Keep() {
 	all := &v.opener.found
 	all.deliveries.done = append(all.deliveries.done, v.deliveries.done...)
 	all.dispatchedBelow = min(all.dispatchedBelow, v.dispatchedBelow)
+	if v.checker != nil {
+		all.entriesSum += v.checker.EntriesSum()
+	}
 	if v.unsupported != "" && (all.unsupported == "" || v.unsupportedAt < all.unsupportedAt) {
 		all.unsupported, all.unsupportedAt = v.unsupported, v.unsupportedAt
+	}
+}
+
+// skipDispatched moves the start of dispatch to the first record that is missing from the queues or the
+// index. It does so only if the existing queue entries have proved to be correct.
+func (o *Opener) skipDispatched() {
+	o.entriesCorrect = o.onlyAdds() && o.found.entriesSum == o.Queues.LoadedTailSum()
+	if o.entriesCorrect && o.found.dispatchedBelow < o.End.Offset {
+		o.start.DispatchFrom = max(o.start.DispatchFrom, o.found.dispatchedBelow)
 	}
 }

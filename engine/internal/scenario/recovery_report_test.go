@@ -35,7 +35,7 @@ func TestOpen_DispatchesAgainOnlyFromTheFirstIncompleteRecord(t *testing.T) {
 	}{
 		"nothing is lost":   {records - 1, func(storedir.Layout) {}},
 		"the index is lost": {keyed, func(dir storedir.Layout) { noErrors(t, os.RemoveAll(dir.IndexDir())) }},
-		"a tags code is wrong": {5, func(dir storedir.Layout) {
+		"a tags code is wrong": {0, func(dir storedir.Layout) {
 			path := filepath.Join(dir.ConsumeQueueDir(), "t", "0", segment.FileName(0))
 			entries, err := os.ReadFile(path)
 			noErrors(t, err)
