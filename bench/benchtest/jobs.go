@@ -12,7 +12,7 @@ import (
 
 // RunWrite measures sustained writes, until all messages are readable and on disk.
 func RunWrite(b *testing.B, stores ...Store) {
-	for _, load := range append(commonLoads(), newLoad(64<<10, 1, 64), newLoad(100, 1, 2048)) {
+	for _, load := range append(commonLoads(), newLoad(64<<10, 1, UsualQueues), newLoad(100, 1, 2048)) {
 		eachStore(b, stores, Write, load, "", func(j *job) { j.measureOnEmptyLogs(Write) })
 	}
 }
@@ -34,7 +34,7 @@ func RunReplay(b *testing.B, stores ...Store) {
 
 // RunFind measures lookups by key in the page cache.
 func RunFind(b *testing.B, stores ...Store) {
-	load := newLoad(100, 1, 64)
+	load := newLoad(100, 1, UsualQueues)
 	eachStore(b, stores, Find, load, "", func(j *job) { j.measureOnFullLog(Find, Finds) })
 }
 
@@ -44,13 +44,13 @@ func RunRestart(b *testing.B, stores ...Store) {
 	for _, load := range singleLoads() {
 		eachStore(b, stores, Resume, load, "/files=cached", func(j *job) { j.measureRestarts(false) })
 	}
-	eachStore(b, stores, Resume, newLoad(1024, 1, 64), "/files=evicted", func(j *job) { j.measureRestarts(true) })
+	eachStore(b, stores, Resume, newLoad(1024, 1, UsualQueues), "/files=evicted", func(j *job) { j.measureRestarts(true) })
 }
 
-func singleLoads() []Load { return []Load{newLoad(100, 1, 64), newLoad(1024, 1, 64)} }
+func singleLoads() []Load { return []Load{newLoad(100, 1, UsualQueues), newLoad(1024, 1, UsualQueues)} }
 
 func commonLoads() []Load {
-	return append(singleLoads(), newLoad(100, 100, 64), newLoad(1024, 100, 64))
+	return append(singleLoads(), newLoad(100, 100, UsualQueues), newLoad(1024, 100, UsualQueues))
 }
 
 // eachStore runs a benchmark for each store that supports the step. The stores take turns within a

@@ -15,6 +15,9 @@ type Load struct {
 	Messages  int // a multiple of Batch*Queues, so all queues have the same length
 }
 
+// UsualQueues is the number of queues in all loads but one.
+const UsualQueues = 64
+
 // recordOverhead is roughly what this store's log adds to the body of each message of a Load.
 const recordOverhead = 135
 

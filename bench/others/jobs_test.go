@@ -18,7 +18,10 @@ var stores = []benchtest.Store{
 			l, err := openPebbleFor(dir, false, load.LogBytes())
 			return newSequence(l, load), err
 		},
-		Supports: func(step benchtest.Step, _ benchtest.Load) bool { return step != benchtest.Pipeline },
+		// It has no queues, so a load with more of them would repeat another one.
+		Supports: func(step benchtest.Step, load benchtest.Load) bool {
+			return step != benchtest.Pipeline && load.Queues <= benchtest.UsualQueues
+		},
 	},
 	{
 		Name: "raft-wal",

@@ -116,7 +116,9 @@ final class RocketMQLog implements PeerLog {
 
     @Override
     public void close() throws InterruptedException {
-        Stores.shutdown(store);
+        Stores.awaitDispatch(store);
+        Thread.currentThread().interrupt(); // ends the sleep of 3 s with which a shutdown begins
+        store.shutdown();
         store.destroy(); // unmaps the files, which would otherwise keep their memory and disk space
     }
 }
