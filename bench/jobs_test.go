@@ -6,18 +6,21 @@ import (
 	"commitlab/bench/benchtest"
 )
 
-// These benchmarks run the store at full speed with its default options, and report the CPU time of
-// the whole process. Package benchtest defines them, because bench/others runs them on other stores.
+// These benchmarks run the store at full speed, and report the CPU time of the whole process. Package
+// benchtest defines them, because bench/others runs them on other stores.
 
-func BenchmarkWrite(b *testing.B) { benchtest.RunWrite(b, benchtest.Tuned) }
+// jobStores leaves out random and locked, to keep the benchmarks short.
+var jobStores = []benchtest.Store{benchtest.Plain, benchtest.Tuned}
+
+func BenchmarkWrite(b *testing.B) { benchtest.RunWrite(b, jobStores...) }
 
 // BenchmarkReplay reads with Consume. Creating a consumer costs one sync, and so does SetPosition.
 // Both happen before the measurement, here and in BenchmarkPipeline. The regular saving of the
 // positions is measured.
-func BenchmarkReplay(b *testing.B) { benchtest.RunReplay(b, benchtest.Tuned) }
+func BenchmarkReplay(b *testing.B) { benchtest.RunReplay(b, jobStores...) }
 
-func BenchmarkPipeline(b *testing.B) { benchtest.RunPipeline(b, benchtest.Tuned) }
+func BenchmarkPipeline(b *testing.B) { benchtest.RunPipeline(b, jobStores...) }
 
-func BenchmarkFind(b *testing.B) { benchtest.RunFind(b, benchtest.Tuned) }
+func BenchmarkFind(b *testing.B) { benchtest.RunFind(b, jobStores...) }
 
-func BenchmarkRestart(b *testing.B) { benchtest.RunRestart(b, benchtest.Tuned) }
+func BenchmarkRestart(b *testing.B) { benchtest.RunRestart(b, jobStores...) }

@@ -27,7 +27,7 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	if benchtest.Setup(benchtest.Tuned) {
+	if benchtest.Setup(jobStores...) {
 		buildMessages()
 		checkMemoryLock()
 	}

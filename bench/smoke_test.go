@@ -27,8 +27,10 @@ func TestBenchmarks_ReportTimesWriteLogsAndCleanUp(t *testing.T) {
 		t.Errorf("the benchmarks left %v behind; error %v", left, err)
 	}
 	for _, job := range []string{"Write", "Replay", "Pipeline", "Find", "Restart"} {
-		if !regexp.MustCompile(`(?m)^Benchmark` + job + `/config=tuned/.* [1-9][0-9.]* cpu-ns/`).Match(out) {
-			t.Errorf("%s reports no CPU time\n%s", job, out)
+		for _, config := range []string{"plain", "tuned"} {
+			if !regexp.MustCompile(`(?m)^Benchmark` + job + `/config=` + config + `/.* [1-9][0-9.]* cpu-ns/`).Match(out) {
+				t.Errorf("%s reports no CPU time for %s\n%s", job, config, out)
+			}
 		}
 	}
 	for _, config := range configs.All {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"sync"
 
@@ -13,8 +14,17 @@ import (
 	"commitlab/engine/message"
 )
 
-// Tuned is this project's store with its default options.
-var Tuned = Store{Name: "tuned", Open: openEngine}
+// These are this project's store with its default options, and with none of its tuning.
+var (
+	Tuned = engineStore("tuned")
+	Plain = engineStore("plain")
+)
+
+// engineStore returns this project's store in one of [configs.All].
+func engineStore(name string) Store {
+	config := configs.All[slices.IndexFunc(configs.All, func(c configs.Config) bool { return c.Name == name })]
+	return Store{Name: name, Open: func(dir string, load Load) (Log, error) { return openEngine(dir, load, config.Options) }}
+}
 
 // An engineLog does the steps of the jobs on an engine.Store.
 type engineLog struct {
@@ -24,7 +34,7 @@ type engineLog struct {
 	batch     []message.Message // reused by put
 }
 
-func openEngine(dir string, load Load) (Log, error) {
+func openEngine(dir string, load Load, options engine.Options) (Log, error) {
 	l := &engineLog{load: load, batch: make([]message.Message, load.Batch)}
 	for q := range load.Queues {
 		l.consumers = append(l.consumers, engine.Consumer{Name: "bench", Topic: fmt.Sprint("t", q/4), QueueID: int32(q % 4)})
@@ -34,7 +44,7 @@ func openEngine(dir string, load Load) (Log, error) {
 		l.batch[i].Body = body
 	}
 	var err error
-	l.Store, err = engine.Open(dir, configs.IgnoreDiskUsage(engine.Options{}))
+	l.Store, err = engine.Open(dir, configs.IgnoreDiskUsage(options))
 	return l, err
 }
 
