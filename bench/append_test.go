@@ -12,18 +12,12 @@ import (
 // BenchmarkAppend measures a put that does not wait for the disk. The store flushes, dispatches and
 // indexes in the background meanwhile.
 func BenchmarkAppend(b *testing.B) {
-	eachConfig(b, func(b *testing.B, options engine.Options) {
-		benchtest.WarmMemory(b, benchtest.MaxMessages*benchtest.BodyBytes)
-		benchmarkPut(b, options)
-	})
+	eachConfig(b, benchmarkPut)
 }
 
 // BenchmarkAppendParallel is like BenchmarkAppend, but eight writers compete for the log.
 func BenchmarkAppendParallel(b *testing.B) {
-	eachConfig(b, func(b *testing.B, options engine.Options) {
-		benchtest.WarmMemory(b, benchtest.MaxMessages*benchtest.BodyBytes)
-		benchmarkWriters(b, options, 8)
-	})
+	eachConfig(b, func(b *testing.B, options engine.Options) { benchmarkWriters(b, options, 8) })
 }
 
 // BenchmarkAppendSync measures a put that waits for the disk. Concurrent writers share their

@@ -85,7 +85,6 @@ func (j *job) measureOnEmptyLogs(step Step) {
 		if step == Pipeline {
 			Check(j.b, log.Do(Rewind))
 		}
-		WarmMemory(j.b, 2*j.load.LogBytes()) // with room for the queues and the index
 		j.measure(func() { Check(j.b, log.Do(step)) })
 		Check(j.b, log.Close())
 		Check(j.b, os.RemoveAll(dir))

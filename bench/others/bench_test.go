@@ -77,9 +77,6 @@ func BenchmarkLookup(b *testing.B) {
 }
 
 func benchmarkAppend(b *testing.B, open opener, sync bool) {
-	if !sync {
-		benchtest.WarmMemory(b, benchtest.MaxMessages*benchtest.BodyBytes)
-	}
 	dir, body := benchtest.Dir(b), benchtest.Body(benchtest.BodyBytes)
 	l, err := open(dir, sync)
 	benchtest.Check(b, err)
