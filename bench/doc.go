@@ -9,7 +9,7 @@
 //
 //	go test ./bench -run '^$' -bench . -rounds 6 | go tool benchstat -col /config -
 //
-// Write, Replay, Pipeline, Find and Restart run tuned at full speed, and report the CPU time.
+// Write, Replay, Pipeline, Find and Restart run plain and tuned at full speed, and report the CPU time.
 // Idle and NewStore measure the resources that tuned uses when it has little to do. To write
 // another benchmark, copy one from append_test.go. REFERENCE.md explains the flags.
 //

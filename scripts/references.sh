@@ -18,7 +18,7 @@
 set -euo pipefail
 
 all_parts="quick equal stores-ext4 stores-xfs stores-gp3 ablation-ext4 ablation-xfs techniques techniques-large"
-all_parts+=" production discard own-disk writer queues stale-cache benchmarks tails profiles soak"
+all_parts+=" production discard own-disk writer queues stale-cache benchmarks peers tails profiles soak"
 all_parts+=" rocketmq-ext4 rocketmq-gp3 rocketmq-disks rocketmq-4mib broker-read-ahead broker-threads"
 all_parts+=" sparse-ext4 sparse-gp3 sparse-disks sparse-4mib"
 ext4=real,fs=ext4
@@ -88,7 +88,7 @@ measure() {
     broker-*) measure_broker "${1#broker-}" "${out[@]}" ;;
     equal) loadgen --config plain,plain,plain,plain,plain,plain,plain,plain --blocks 6 "${out[@]}" ;;
     quick) on_ext4 defaults as_nobody quick ;;
-    benchmarks | tails | profiles | soak) on_ext4 defaults "measure_$1" ;;
+    benchmarks | peers | tails | profiles | soak) on_ext4 defaults "measure_$1" ;;
   esac | tee "results/$1.txt"
 }
 
@@ -132,6 +132,12 @@ measure_benchmarks() {
   go -C bench/others test -vet=off "${flags[@]}" -bench 'Append|Get|Lookup'
 }
 
+measure_peers() {
+  bench/target/rocketmq/run.sh peers build > /dev/null # or else the benchmarks would run without Java
+  go -C bench/others test -vet=off -run '^$' -bench 'Write|Replay|Pipeline|Find|Restart' \
+    -job-mib 128 -rounds 6 -timeout 0 -dir "$mounted"
+}
+
 # measure_tails repeats three benchmarks with enough operations for a p99.9.
 measure_tails() {
   local bench=(go test ./bench -run '^$' -dir "$mounted") configs='config=(plain|tuned)$'
@@ -159,11 +165,11 @@ save() {
   rm -rf "$new"
   mkdir "$new"
   case $1 in
-    quick | benchmarks | tails | profiles | soak) "save_$1" "$new" ;;
+    quick | benchmarks | peers | tails | profiles | soak) "save_$1" "$new" ;;
     *) save_summaries "$1" "$new" ;;
   esac
   case $1 in
-    benchmarks | tails | soak) to=$root/results/reference-benchmarks ;;
+    benchmarks | peers | tails | soak) to=$root/results/reference-benchmarks ;;
     profiles) to=$root/profiles ;;
     *) rm -rf "$to" ;; # the part has this directory to itself
   esac
@@ -194,6 +200,11 @@ save_quick() {
 save_benchmarks() {
   { echo "commit: $commit"; cat results/benchmarks.txt; } > "$1/benchmarks.txt"
   (cd "$1"; go tool benchstat -col /config -table filesystem benchmarks.txt > benchstat.txt)
+}
+
+save_peers() {
+  { echo "commit: $commit"; cat results/peers.txt; } > "$1/peers.txt"
+  (cd "$1"; go tool benchstat -col /config peers.txt > peers-benchstat.txt)
 }
 
 save_tails() { { echo "commit: $commit"; cat results/tails.txt; } > "$1/tails.txt"; }

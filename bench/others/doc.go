@@ -7,7 +7,7 @@
 // In the root of the repository, this command compares this store (tuned) with RocketMQ's store,
 // Kafka's log, Pebble, raft-wal, the limit of the disk and the least work that a replay needs (floor):
 //
-//	go -C bench/others test -run '^$' -bench 'Write|Replay|Pipeline|Find|Restart' -rounds 6 -timeout 0 |
+//	go -C bench/others test -run '^$' -bench 'Write|Replay|Pipeline|Find|Restart' -job-mib 128 -rounds 6 -timeout 0 |
 //		go tool benchstat -col /config -
 //
 // The stores take turns. The lines above the tables say what work each one leaves out. To select
