@@ -1,0 +1,250 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/perf/benchfmt"
+	"golang.org/x/perf/benchmath"
+
+	"commitlab/bench/report/chart"
+)
+
+// This file makes the tables of the READMEs from the output of the Go benchmarks.
+
+// A benchOutput holds the runs in the output of go test -bench. A case is the name of a benchmark
+// without its configuration, such as Write/body=100/batch=1/queues=64.
+type benchOutput struct {
+	cases, configs []string // in the order of their first runs
+	runs           map[benchKey][]float64
+}
+
+type benchKey struct{ benchCase, config, unit string }
+
+func parseBenchOutput(t *testing.T, text string) *benchOutput {
+	t.Helper()
+	o := &benchOutput{runs: make(map[benchKey][]float64)}
+	reader := benchfmt.NewReader(strings.NewReader(text), "benchmarks")
+	for reader.Scan() {
+		switch record := reader.Result().(type) {
+		case *benchfmt.SyntaxError:
+			t.Fatal(record)
+		case *benchfmt.Result:
+			o.add(record)
+		}
+	}
+	must(t, reader.Err())
+	return o
+}
+
+func (o *benchOutput) add(r *benchfmt.Result) {
+	base, parts := r.Name.Parts()
+	benchCase, config := string(base), ""
+	for _, part := range parts {
+		if name, ok := strings.CutPrefix(string(part), "/config="); ok {
+			config = name
+		} else if part[0] == '/' { // and not the number of CPUs
+			benchCase += string(part)
+		}
+	}
+	if !slices.Contains(o.cases, benchCase) {
+		o.cases = append(o.cases, benchCase)
+	}
+	if !slices.Contains(o.configs, config) {
+		o.configs = append(o.configs, config)
+	}
+	for _, v := range r.Values { // only times have an original unit, which is nanoseconds
+		key := benchKey{benchCase, config, v.OrigUnit}
+		o.runs[key] = append(o.runs[key], v.OrigValue)
+	}
+}
+
+// sample returns nil if there are no such runs.
+func (o *benchOutput) sample(benchCase, config, unit string) *benchmath.Sample {
+	runs := o.runs[benchKey{benchCase, config, unit}]
+	if len(runs) == 0 {
+		return nil
+	}
+	return benchmath.NewSample(runs, &benchmath.DefaultThresholds)
+}
+
+func medianOfRuns(s *benchmath.Sample) float64 {
+	return benchmath.AssumeNothing.Summary(s, 0.95).Center
+}
+
+// minBenchFactor is the smallest difference that the tables name.
+const minBenchFactor = 1.1
+
+// tunedRatio returns the median of tuned divided by that of another configuration. It returns 1 if one
+// of them did not run, if the difference is small, or if benchstat would not show it.
+func (o *benchOutput) tunedRatio(benchCase, other, unit string) float64 {
+	ours, theirs := o.sample(benchCase, "tuned", unit), o.sample(benchCase, other, unit)
+	if ours == nil || theirs == nil {
+		return 1
+	}
+	ratio, test := medianOfRuns(ours)/medianOfRuns(theirs), benchmath.AssumeNothing.Compare(ours, theirs)
+	if test.P > test.Alpha || max(ratio, 1/ratio) <= minBenchFactor {
+		return 1
+	}
+	return ratio
+}
+
+// jobUnits returns the units of a job's elapsed time and CPU time.
+func jobUnits(benchCase string) (elapsed, cpu string) {
+	if strings.HasPrefix(benchCase, "Restart") {
+		return "ns/restart", "cpu-ns/restart"
+	}
+	return "ns/message", "cpu-ns/message"
+}
+
+// notRun is the cell of a store that cannot do a job.
+const notRun = "–"
+
+// jobCell gives the median rate of a job, or the time of a restart, and then the median CPU time.
+func (o *benchOutput) jobCell(benchCase, config string) string {
+	elapsedUnit, cpuUnit := jobUnits(benchCase)
+	elapsed := o.sample(benchCase, config, elapsedUnit)
+	if elapsed == nil {
+		return notRun
+	}
+	speed := chart.Duration(medianOfRuns(elapsed))
+	if elapsedUnit == "ns/message" {
+		speed = chart.ShortNumber(1e9/medianOfRuns(elapsed)) + "/s"
+	}
+	return fmt.Sprintf("%s (%s)", speed, chart.Duration(medianOfRuns(o.sample(benchCase, config, cpuUnit))))
+}
+
+// jobVerdict compares tuned with a peer. It names a loss of CPU time that the speed does not show.
+func (o *benchOutput) jobVerdict(benchCase, peer string) string {
+	elapsedUnit, cpuUnit := jobUnits(benchCase)
+	elapsed, cpu := o.tunedRatio(benchCase, peer, elapsedUnit), o.tunedRatio(benchCase, peer, cpuUnit)
+	verdict := "no clear difference in speed"
+	switch {
+	case elapsed > 1:
+		return fmt.Sprintf("ours is **%.1f× slower**", elapsed)
+	case elapsed < 1:
+		verdict = fmt.Sprintf("ours is **%.1f× faster**", 1/elapsed)
+	}
+	if cpu > 1 {
+		verdict += fmt.Sprintf(", but ours takes **%.1f× the CPU time**", cpu)
+	}
+	return verdict
+}
+
+// A mainJob is a row of the table on the README's first screen.
+type mainJob struct{ label, benchCase string }
+
+// mainJobTable compares some jobs with RocketMQ's store and Kafka's log.
+func (o *benchOutput) mainJobTable(t *testing.T, jobs []mainJob) string {
+	table := tableHead("speed (CPU time for each)", "this store", "RocketMQ's store", "Kafka's log")
+	for _, job := range jobs {
+		if !slices.Contains(o.cases, job.benchCase) {
+			t.Fatalf("there are no runs of %s", job.benchCase)
+		}
+		cells := []string{job.label, o.jobCell(job.benchCase, "tuned")}
+		for _, peer := range []string{"rocketmq", "kafka"} {
+			text := o.jobCell(job.benchCase, peer)
+			if text != notRun {
+				text += "<br>" + o.jobVerdict(job.benchCase, peer)
+			}
+			cells = append(cells, text)
+		}
+		table += tableLine(cells...)
+	}
+	return table
+}
+
+// jobTable has a row for each case and a column for each store.
+func (o *benchOutput) jobTable() string {
+	head := []string{"speed (CPU time for each)"}
+	for _, config := range o.configs {
+		head = append(head, "`"+config+"`")
+	}
+	table := tableHead(head...)
+	for _, benchCase := range o.cases {
+		cells := []string{caseLabel(benchCase)}
+		for _, config := range o.configs {
+			cells = append(cells, o.jobCell(benchCase, config))
+		}
+		table += tableLine(cells...)
+	}
+	return table
+}
+
+// benchTimes lists the units in which a loss counts.
+var benchTimes = []struct{ unit, label string }{
+	{"ns/op", "mean"}, {"p50-ns/op", "p50"}, {"p99-ns/op", "p99"}, {"p99.9-ns/op", "p99.9"},
+	{"ns/message", "time"}, {"cpu-ns/message", "CPU time"}, {"ns/restart", "time"}, {"cpu-ns/restart", "CPU time"},
+}
+
+// benchLossTable has a row for each case in which tuned is clearly slower than one of the rivals. It
+// compares only runs of the same output.
+func benchLossTable(rivals []string, outputs ...*benchOutput) string {
+	table := tableHead("than", "benchmark", "what is slower in `tuned`")
+	for _, rival := range rivals {
+		for _, o := range outputs {
+			for _, benchCase := range o.cases {
+				if slower := o.lossesTo(rival, benchCase); slower != "" {
+					table += tableLine("`"+rival+"`", caseLabel(benchCase), slower)
+				}
+			}
+		}
+	}
+	return table
+}
+
+func (o *benchOutput) lossesTo(rival, benchCase string) string {
+	var slower []string
+	for _, time := range benchTimes {
+		if ratio := o.tunedRatio(benchCase, rival, time.unit); ratio > 1 {
+			slower = append(slower, fmt.Sprintf("%s %.1f×", time.label, ratio))
+		}
+	}
+	return strings.Join(slower, ", ")
+}
+
+// caseWords has the words for the parts of a case.
+var caseWords = map[string]string{
+	"body=100": "100 B", "body=1024": "1 KiB", "body=65536": "64 KiB",
+	"batch=100": "batches of 100", "queues=2048": "2,048 queues",
+	"files=evicted": "not cached",
+}
+
+// caseLabel describes a case, and leaves out the usual values.
+func caseLabel(benchCase string) string {
+	parts := strings.Split(benchCase, "/")
+	label := "`" + parts[0] + "`"
+	for _, part := range parts[1:] {
+		if !slices.Contains([]string{"batch=1", "queues=64", "files=cached"}, part) {
+			label += ", " + cmp.Or(caseWords[part], part)
+		}
+	}
+	return label
+}
+
+func tableLine(cells ...string) string { return "| " + strings.Join(cells, " | ") + " |\n" }
+
+func tableHead(cells ...string) string {
+	return tableLine(cells...) + strings.Repeat("|---", len(cells)) + "|\n"
+}
+
+func TestBenchTables_GoldenNamesOnlyClearDifferences(t *testing.T) {
+	var text strings.Builder
+	for i := range 6 {
+		run := func(name, config string, elapsed, cpu int) {
+			fmt.Fprintf(&text, "Benchmark%s/config=%s/body=100/batch=1-2 1 %d cpu-ns/message %d ns/message\n", name, config, cpu+i, elapsed+i)
+		}
+		run("Write", "tuned", 1000, 3000)
+		run("Write", "rocketmq", 4000, 2000)
+		run("Write", "kafka", 500, 2900)
+		run("Find", "tuned", 1000, 1000)
+		run("Find", "rocketmq", 100+i%2*1000, 1000) // lower at the median, but the runs overlap
+	}
+	o := parseBenchOutput(t, text.String())
+	got := o.mainJobTable(t, []mainJob{{"write", "Write/body=100/batch=1"}, {"find", "Find/body=100/batch=1"}}) +
+		"\n" + o.jobTable() + "\n" + benchLossTable([]string{"rocketmq", "kafka"}, o)
+	wantFile(t, "testdata/benchtables.md", got)
+}
