@@ -54,6 +54,7 @@ type batchKiller struct {
 	usesBuffers bool   // the store appends to transient buffers
 	kill        func() // does not return
 	killDue     atomic.Bool
+	reporter    *reporter
 
 	mu    sync.Mutex
 	files map[int64]*cuttableFile // the mapped commit log files by log offset; guarded by mu
@@ -135,18 +136,28 @@ type cuttableFile struct {
 	killPoint atomic.Int64 // position in the file, or 0 for none
 }
 
+// These conditions appear in the summary.
+const (
+	bulkLoadReached  = "bulk load with pwrite"
+	killedInBulkLoad = "kill within a pwrite of a bulk load"
+)
+
 // WriteAt writes to the file, unless the store has reached f.killPoint, a position in the middle of
 // a batch. It then kills the process, which leaves that batch partly written.
 func (f *cuttableFile) WriteAt(p []byte, off int64) (int, error) {
 	killPoint := f.killPoint.Load() // 0 if none is set
+	onlyZeros := bytes.Count(p, []byte{0}) == len(p)
+	isBulkLoad := !onlyZeros && !f.killer.usesBuffers && len(p) >= minBulkBodyBytes
+	f.killer.reporter.reportCoveredIf(bulkLoadReached, isBulkLoad)
 	switch {
 	case killPoint == 0:
-	case bytes.Count(p, []byte{0}) == len(p) && !f.killer.usesBuffers:
+	case onlyZeros && !f.killer.usesBuffers:
 		// The mapping is write-protected from the kill point on. These zeros mean that an append has
 		// faulted there, and the store is cleaning up.
 		f.killer.kill()
 	case off <= killPoint && killPoint < off+int64(len(p)): // this write crosses the kill point
 		_, _ = f.Region.WriteAt(p[:killPoint-off], off) // a failed or short write is fine too
+		f.killer.reporter.reportCoveredIf(killedInBulkLoad, isBulkLoad)
 		f.killer.kill()
 	}
 	return f.Region.WriteAt(p, off)

@@ -156,6 +156,7 @@ func (c *child) setUpDisk() error {
 		Mapper:      mapper,
 		usesBuffers: c.options.SyncPath == engine.SyncPwrite,
 		kill:        c.killInBatch,
+		reporter:    c.reporter,
 		files:       make(map[int64]*cuttableFile),
 	}
 	c.options = enginetest.WithSystem(c.options, c.batchKiller, disk)

@@ -104,7 +104,11 @@ func (c *content) baseMessage(id messageID) *message.Message {
 	}
 	sizeRange := sizes[random.IntN(len(sizes))]
 	minBytes, maxBytes := sizeRange[0], sizeRange[1]
-	body := make([]byte, minBytes+random.IntN(maxBytes-minBytes+1))
+	size := minBytes + random.IntN(maxBytes-minBytes+1)
+	if round, _ := sessionOf(id.Worker); c.large && isBulkRound(round) {
+		size = max(size, minBulkBodyBytes/largeScale)
+	}
+	body := make([]byte, size)
 	binary.BigEndian.PutUint32(head[lengthAt:], uint32(len(body)*c.bodyScale()))
 	copy(body, head[:bodyHeadBytes])
 	_, _ = source.Read(body[bodyHeadBytes:]) // never fails

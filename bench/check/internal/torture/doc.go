@@ -98,6 +98,7 @@
 // messages to a new store with 72 MiB log files and the default flush intervals. These rounds also
 // check that no record is put where the file has no disk blocks, because on a full disk that would be
 // a memory fault. They corrupt no data, are independent of each other, and use DIR/large as DIR.
+// Every fourth one is a bulk load, which the store writes with pwrite. Its kill cuts such a write short.
 //
 // # Repairs
 //

@@ -27,9 +27,22 @@ const (
 	longPause = 1500 * time.Millisecond
 )
 
+// The rounds with this option set are bulk loads: all appends are large and follow without a pause.
+// The store then writes them with pwrite, and not through the mapping.
+const (
+	bulkSet          = "async-bulk"
+	minBulkBodyBytes = 16 << 10
+)
+
+// isBulkRound reports whether the large round with the given number is a bulk load.
+func isBulkRound(number int) bool { return largeSets[number%len(largeSets)].name == bulkSet }
+
 // largeSets are the option sets of large rounds. Their number is coprime with that of the endings.
 var largeSets = []optionSet{
 	{"async-large", engine.Options{
+		CommitLogFileBytes: largeFileBytes, Flush: engine.FlushAsync,
+	}},
+	{bulkSet, engine.Options{
 		CommitLogFileBytes: largeFileBytes, Flush: engine.FlushAsync,
 	}},
 	{"async-large-cold", engine.Options{
@@ -55,9 +68,18 @@ func planLargeRound(seed uint64, number int) Round {
 		r.Sessions[i].Overrides.MaxBodyBytes = r.CheckOverrides.MaxBodyBytes
 	}
 
+	first := &r.Sessions[0]
+	if isBulkRound(number) {
+		// The store uses up its prefaulted pages before it changes to pwrite, so the crash comes late.
+		first.AcksBeforeCrash = maxLargeRoundAcks - first.AcksBeforeCrash/4
+		first.PauseUs, first.Shortage = 0, Shortage{}
+		first.CrashInOpen, first.CrashInClose = false, false
+		first.Seed |= 1 // see killsInBatch
+		return r
+	}
+
 	// With asynchronous flush, the writers sometimes take a long pause a few puts before
 	// the crash. The store then crashes at a low write rate, within pages that it has prefaulted.
-	first := &r.Sessions[0]
 	mayPause := !first.CrashInOpen && strings.HasPrefix(r.OptionSet, "async")
 	if mayPause && first.Seed%3 == 0 { // one such session in three
 		const acksAfterPause = 2 * maxWriters

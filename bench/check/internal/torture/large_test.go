@@ -21,3 +21,17 @@ func TestPlanLargeRound_CoversAllCombinations(t *testing.T) {
 			len(pairs), len(parts), longPauses, want)
 	}
 }
+
+func TestPlanLargeRound_AimsItsKillAtABulkLoad(t *testing.T) {
+	const number = 5
+	r := planLargeRound(1, number)
+	if s := r.Sessions[0]; r.OptionSet != bulkSet || !s.killsInBatch() || s.PauseUs > 0 {
+		t.Fatalf("got the round %+v, want a bulk load without pauses that is killed in a batch", r)
+	}
+	c := &content{seed: 1, large: true}
+	for sequence := range uint64(100) {
+		if m := c.message(messageID{workerOf(number, 0, 0), sequence}); len(m.Body) < minBulkBodyBytes {
+			t.Fatalf("message %d has %d bytes, too few for a bulk load", sequence, len(m.Body))
+		}
+	}
+}
