@@ -25,14 +25,15 @@ type queueValue[V any] struct {
 }
 
 // QueueHashes is the number of different results of QueueHash. It is a power of two.
-const QueueHashes = 256
+const QueueHashes = 1024
 
 // QueueHash returns a small hash of a queue. For speed it hashes only the queue ID and the last two
 // bytes of the topic, which is enough to distinguish numbered topics.
 func QueueHash[T ~string | ~[]byte](topic T, id int32) uint32 {
 	hash := uint32(id)
 	if n := len(topic); n > 1 {
-		hash += 29*uint32(topic[n-1]) + 11*uint32(topic[n-2]) // small primes spread the topics
+		const queuesPerTopic = 16 // the most that brokers commonly have
+		hash += queuesPerTopic * (10*uint32(topic[n-2]) + uint32(topic[n-1]))
 	}
 	return hash % QueueHashes
 }

@@ -95,8 +95,9 @@ type Dispatcher struct {
 	// mu is held while records are dispatched and while a topic's queues are detached, so that no
 	// record is written to a deleted queue. Other goroutines never hold it during I/O.
 	mu            sync.Mutex
-	deletionFence *fence // guarded by mu; nil unless a deletion is being saved
-	batch         *batch // guarded by mu; reused by each Step
+	deletionFence *fence                                // guarded by mu; nil unless a deletion is being saved
+	batch         *batch                                // guarded by mu; reused by each Step
+	runEntries    [prefetchGroupSize]consumequeue.Entry // guarded by mu; reused by appendRun
 
 	// These count the records that were dispatched while the store was opening, and those that were
 	// left undispatched. Neither changes afterward.
@@ -261,9 +262,14 @@ func (d *Dispatcher) prefetchSlots(jobs []job) {
 // their number.
 func (d *Dispatcher) dispatchGroup(jobs []job) (dispatched int, err error) {
 	offset := d.nextOffset.Load()
-	for dispatched < len(jobs) && err == nil {
-		var n int
-		n, err = d.dispatchRun(jobs[dispatched:])
+	// The index comes first, so that a message that is visible in its queue can also be found by key.
+	indexed, err := d.indexGroup(jobs)
+	for dispatched < indexed {
+		n, queueErr := d.enqueueRun(jobs[dispatched:indexed])
+		if queueErr != nil {
+			err = queueErr
+			break
+		}
 		for end := dispatched + n; dispatched < end; dispatched++ {
 			offset += int64(jobs[dispatched].record.Size)
 		}

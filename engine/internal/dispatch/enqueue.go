@@ -4,29 +4,31 @@ import (
 	"errors"
 
 	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/index"
 )
 
-// dispatchRun writes the first job's record to the index and to its queue, and wakes the readers. It
-// does the same for the following records of that queue, as far as they need no special care. It
-// returns the number of records that it has dispatched.
-func (d *Dispatcher) dispatchRun(jobs []job) (int, error) {
-	jobs = jobs[:d.runLength(jobs)]
-	// Update the index first, so that a message that is visible in its queue can also be found by
-	// key.
-	for i := 0; d.index != nil && i < len(jobs); i++ {
-		if err := d.index.Add(&jobs[i].keys); err != nil {
-			if i == 0 {
-				return 0, err
-			}
-			jobs = jobs[:i] // the next run reports the error
-		}
+// indexGroup adds the jobs' records to the index, and returns how many are in it.
+func (d *Dispatcher) indexGroup(jobs []job) (indexed int, err error) {
+	if d.index == nil {
+		return len(jobs), nil
 	}
+	var records [prefetchGroupSize]*index.Record
+	for i := range jobs {
+		records[i] = &jobs[i].keys
+	}
+	return d.index.Add(records[:len(jobs)]...)
+}
+
+// enqueueRun writes the first job's record to its queue, and wakes the readers. It does the same for
+// the following records of that queue, as far as they need no special care. It returns the number of
+// records that it has handled.
+func (d *Dispatcher) enqueueRun(jobs []job) (int, error) {
 	first := &jobs[0]
 	rec := &first.record
 	if !first.needsQueueEntry || d.deleted.Covers(rec) {
 		return 1, nil
 	}
-	queued := appendRun(jobs)
+	queued := d.appendRun(jobs)
 	if queued == 0 {
 		err := d.enqueue(first)
 		if errors.Is(err, consumequeue.ErrName) { // no retry, Open or repair could get past this record
@@ -46,33 +48,22 @@ func (d *Dispatcher) dispatchRun(jobs []job) (int, error) {
 	return queued, nil
 }
 
-// runLength returns how many of the first jobs continue one queue, as the messages of a batch do. It
-// is at least 1.
-func (d *Dispatcher) runLength(jobs []job) int {
+// appendRun appends the entries of the first jobs that continue one queue, as the messages of a batch
+// do. It returns their number, which is 0 if the first job needs special care.
+func (d *Dispatcher) appendRun(jobs []job) int {
 	first := &jobs[0]
-	if len(jobs) == 1 || jobs[1].queue != first.queue || first.queue == nil || !first.needsQueueEntry ||
-		first.extended || d.deletionFence != nil || first.queue.Max() != first.record.QueueOffset {
-		return 1
-	}
-	n := 1
-	for n < len(jobs) && jobs[n].needsQueueEntry && jobs[n].queue == first.queue &&
-		jobs[n].record.QueueOffset == first.record.QueueOffset+int64(n) {
-		n++
-	}
-	return n
-}
-
-// appendRun appends the entries of a run of several jobs to their queue, and returns how many it has.
-func appendRun(jobs []job) int {
-	if len(jobs) == 1 {
+	if first.queue == nil || first.extended || d.deletionFence != nil {
 		return 0
 	}
-	var buffer [prefetchGroupSize]consumequeue.Entry
-	entries := buffer[:0]
+	entries := d.runEntries[:0]
 	for i := range jobs {
-		entries = append(entries, jobs[i].entry)
+		job := &jobs[i]
+		if job.queue != first.queue || !job.needsQueueEntry || job.record.QueueOffset != first.record.QueueOffset+int64(i) {
+			break
+		}
+		entries = append(entries, job.entry)
 	}
-	return jobs[0].queue.TryAppend(jobs[0].record.QueueOffset, entries)
+	return first.queue.TryAppend(first.record.QueueOffset, entries)
 }
 
 // enqueue writes the queue entry of a record, and creates the queue if necessary.

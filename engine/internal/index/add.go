@@ -86,46 +86,58 @@ func (s *Set) Prefetch(r *Record) {
 	}
 }
 
-// Add indexes a record's unique key, its other keys and its tags, in that order. Records must be
-// added in log order.
+// Add indexes the unique key, the other keys and the tags of each record, in that order. Records must
+// be added in log order. It returns the number of records that are completely indexed.
 //
 // Keys that are already indexed are skipped, so Add is safe to repeat after an error or a crash.
-// After an error the caller must add the record again, or some of its keys will not be found.
-func (s *Set) Add(r *Record) error {
-	if r.Physical < s.lastIndexedOffset { // the record is completely indexed
-		return nil
-	}
-	if !r.hashed {
-		s.HashKeys(r)
-	}
-	if r.Physical == s.lastIndexedOffset {
-		return s.addMissingKeys(r)
-	}
-	for _, hash := range r.hashes {
-		if err := s.Put(hash, r.Physical, r.StoreMs); err != nil {
-			return err
+// After an error the caller must add the other records again, or some of their keys will not be found.
+// Add fails with errUnavailable if the last file is full and a new one cannot be created. It also
+// fails if the disk cannot allocate a page.
+func (s *Set) Add(records ...*Record) (added int, err error) {
+	items := s.newItems[:0]
+	for i, r := range records {
+		if r.Physical < s.lastIndexedOffset { // the record is completely indexed
+			continue
+		}
+		if !r.hashed {
+			s.HashKeys(r)
+		}
+		hashes := r.hashes
+		if r.Physical == s.lastIndexedOffset {
+			if hashes, err = s.missingHashes(r); err != nil {
+				return i, err
+			}
+		}
+		for _, hash := range hashes {
+			items = append(items, newItem{hash, r.Physical, r.StoreMs})
 		}
 	}
-	return nil
+	s.newItems = items
+	for len(items) > 0 {
+		n, err := s.put(items)
+		if err != nil {
+			return slices.IndexFunc(records, func(r *Record) bool { return r.Physical == items[0].physical }), err
+		}
+		items = items[n:]
+	}
+	return len(records), nil
 }
 
-// addMissingKeys adds the missing keys of the most recently indexed record. A key that occurs twice
-// in the record needs two items, so each existing item is matched only once.
-func (s *Set) addMissingKeys(r *Record) error {
+// missingHashes returns the hashes that are missing for the most recently indexed record. A key that
+// occurs twice in the record needs two items, so each existing item is matched only once.
+func (s *Set) missingHashes(r *Record) (missing []int32, err error) {
 	indexedHashes, err := s.hashesAt(r.Physical)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for _, hash := range r.hashes {
 		if i := slices.Index(indexedHashes, hash); i >= 0 {
 			indexedHashes = slices.Delete(indexedHashes, i, i+1)
-			continue
-		}
-		if err := s.Put(hash, r.Physical, r.StoreMs); err != nil {
-			return err
+		} else {
+			missing = append(missing, hash)
 		}
 	}
-	return nil
+	return missing, nil
 }
 
 // hashesAt returns the key hashes that are already indexed for the record at the given log offset.
@@ -144,28 +156,26 @@ func (s *Set) hashesAt(physical int64) (hashes []int32, err error) {
 	return hashes, nil
 }
 
-// Put adds one item for a key hash; see message.KeyHash. Log offsets must not decrease from one
-// call to the next. Put fails with errUnavailable if the last file is full and a new one cannot be
-// created. It also fails if the disk cannot allocate a page.
-func (s *Set) Put(hash int32, physical, storeMs int64) error {
-	if hash < 0 || physical < 0 || physical < s.lastIndexedOffset {
-		return fmt.Errorf("index: cannot add key hash %d for the record at log offset %d: both must be non-negative, and the offset must not precede the last indexed offset, %d",
-			hash, physical, s.lastIndexedOffset)
+// put adds at least the first of the items, and returns how many it has added.
+func (s *Set) put(items []newItem) (added int, err error) {
+	if first := items[0]; first.hash < 0 || first.physical < max(s.lastIndexedOffset, 0) {
+		return 0, fmt.Errorf("index: cannot add key hash %d for the record at log offset %d: both must be non-negative, and the offset must not precede the last indexed offset, %d",
+			first.hash, first.physical, s.lastIndexedOffset)
 	}
 	f, err := s.fileForAppend()
 	if err != nil {
-		return err
+		return 0, err
 	}
 	var previousFileEndMs int64 // 0 if f is the only file
 	if files := s.Files(); len(files) > 1 {
 		previousFileEndMs = files[len(files)-2].endMs.Load()
 	}
-	if err := f.put(hash, physical, storeMs, previousFileEndMs); err != nil {
-		return fmt.Errorf("index: add an item to %s: %w", f.Path(), err)
+	if added, err = f.put(items, previousFileEndMs); err != nil {
+		return 0, fmt.Errorf("index: add an item to %s: %w", f.Path(), err)
 	}
-	s.lastIndexedOffset = physical
+	s.lastIndexedOffset = items[added-1].physical
 	if f.full.Load() && s.opt.Wake != nil {
 		s.opt.Wake() // the background service syncs the full file
 	}
-	return nil
+	return added, nil
 }

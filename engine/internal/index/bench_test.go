@@ -96,7 +96,7 @@ func TestAddAndSearch_DoNotAllocate(t *testing.T) {
 	r.UniqueKey = []byte("id")
 	if n := testing.AllocsPerRun(1000, func() {
 		r.Physical += 100
-		if err := s.Add(r); err != nil {
+		if _, err := s.Add(r); err != nil {
 			t.Fatal(err)
 		}
 	}); n != 0 {

@@ -158,7 +158,7 @@ func TestRecover_RepairsAnyLostSector(t *testing.T) {
 			records := func(from int64) {
 				for i := range int64(20) {
 					if r := record(i*100, 1_000_000+i*700, fmt.Sprint("a", i), fmt.Sprint("b", i)); r.Physical >= from {
-						if err := s.Add(r); err != nil {
+						if _, err := s.Add(r); err != nil {
 							t.Fatal(err)
 						}
 					}

@@ -25,7 +25,7 @@
 //
 // # Adding and searching
 //
-// Put appends an item to the newest file and creates a new file when that one is full. Step syncs
+// Add appends items to the newest file and creates a new file when that one is full. Step syncs
 // full files in the background and advances DurableMs. The slots of the newest file are kept in
 // memory until it is full or Sync is called. Search follows the key's chain in each file, from the
 // newest file to the oldest.
@@ -62,7 +62,7 @@
 //
 // # Concurrency
 //
-// Only one goroutine at a time, the writer, may call Add and Put. Any goroutine may call HashKeys
+// Only one goroutine at a time, the writer, may call Add. Any goroutine may call HashKeys
 // on a Record that it owns. Search, Snapshot, BeginPhysical, EndPhysical, EndMs and DurableMs are
 // safe for concurrent use. One goroutine may call DeleteBefore and one may call Step, concurrently
 // with all of these. Truncate, Sync and Close require that the writer and Step have stopped.

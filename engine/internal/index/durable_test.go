@@ -372,10 +372,10 @@ func TestSet_ReturnsPageFaultsAsErrors(t *testing.T) {
 		t.Errorf("search: %v, want a fault", c.Err())
 	}
 	c.Release()
-	if err := s.Add(record(1, 1000, "k")); !errors.As(err, &fault) {
+	if _, err := s.Add(record(1, 1000, "k")); !errors.As(err, &fault) {
 		t.Errorf("add: %v, want a fault", err)
 	}
-	if err := s.Add(record(0, 1000, "k", "other")); !errors.As(err, &fault) {
+	if _, err := s.Add(record(0, 1000, "k", "other")); !errors.As(err, &fault) {
 		t.Errorf("add again: %v, want a fault", err)
 	}
 	abandon(s)

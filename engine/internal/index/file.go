@@ -1,7 +1,6 @@
 package index
 
 import (
-	"encoding/binary"
 	"fmt"
 	"math"
 	"sync"
@@ -35,8 +34,8 @@ type File struct {
 	full atomic.Bool
 
 	usedSlots int32 // number of non-empty slots; used only by the writer and recovery
-	// writeErr is the fault that interrupted the last item, or nil. The header in the file may then
-	// count that item. Only the writer and Sync use it.
+	// writeErr is the fault that interrupted the last items, or nil. The header in the file may then
+	// count those items. Only the writer and Sync use it.
 	writeErr error
 
 	// coldBefore is the position in the file before which items are probably not in the page cache.
@@ -94,111 +93,6 @@ func (f *File) Path() string { return f.seg.Path() }
 
 // Len returns the number of items in the file.
 func (f *File) Len() int { return int(f.nextItem.Load()) - 1 }
-
-// put adds an item for one key of the record at the log offset physical. The file must not be full.
-// previousFileEndMs is the last store time in the previous index file, or 0 if there is none.
-//
-// After an error no item has been added, and the call may be retried.
-func (f *File) put(hash int32, physical, storeMs, previousFileEndMs int64) (err error) {
-	n := int(f.nextItem.Load())
-	position := f.layout.itemPosition(n)
-	if err := f.seg.Allocate(int64(position), int64(position+ItemBytes)); err != nil {
-		return err
-	}
-	// The hash slots are normally updated in a copy in memory. They must be in the file if:
-	//   - This item fills the file.
-	//   - The item's time is not past the previous file's end time. After a crash, RocketMQ could
-	//     conclude from that time that this file is durable too, and use its slots as they are.
-	fillsFile := n == f.layout.capacity()
-	if storeMs <= previousFileEndMs || fillsFile {
-		err = f.moveSlotsToFile()
-	} else {
-		err = f.loadSlotsFor(hash)
-	}
-	if err != nil {
-		return err
-	}
-	f.writeErr = f.writeItem(f.mapped[position:], Item{Hash: hash, Physical: physical}, storeMs)
-	if f.writeErr != nil {
-		f.nextItem.Store(int32(n)) // no slot leads to the item, so the next one can replace it
-		f.writeErr = f.seg.ExplainFault(f.writeErr)
-	}
-	return f.writeErr
-}
-
-// loadSlotsFor prepares the in-memory copy of the hash slots for adding a key with the given hash.
-func (f *File) loadSlotsFor(hash int32) error {
-	if err := f.moveSlotsToMemory(); err != nil {
-		return err
-	}
-	if !f.seg.ZeroFills() {
-		return nil
-	}
-	// This file reserves its disk blocks by writing to them. Reserve the block of the key's slot
-	// now, so that the slot can be written back later even if the disk is full.
-	return f.slotTable.Load().reserveBlocks(f, f.layout.SlotOf(hash))
-}
-
-// writeItem encodes a new item into dst, updates the header and links the item into its hash chain.
-// Any write to the mapping may fault, so the slot is written last.
-func (f *File) writeItem(dst []byte, item Item, storeMs int64) (err error) {
-	defer mmap.Recover(&err, mmap.GuardFaults())
-	n := f.nextItem.Load()
-	slot := f.layout.SlotOf(item.Hash)
-	table := f.slotTable.Load() // nil if the slots are in the file
-	if table != nil {
-		item.Previous = table.get(slot)
-	} else {
-		item.Previous = int32(mmap.LoadUint32BE(f.mapped, f.layout.slotPosition(slot)))
-	}
-	if item.Previous < 0 || item.Previous >= n { // the slot is corrupt
-		item.Previous = noItem
-	}
-	if n == 1 {
-		// The first item sets the begin fields of the header, so its Seconds stays 0.
-		f.beginMs.Store(storeMs)
-		f.beginPhysical.Store(item.Physical)
-		binary.BigEndian.PutUint64(f.mapped[beginTimeAt:], uint64(storeMs))
-		binary.BigEndian.PutUint64(f.mapped[beginPhysicalAt:], uint64(item.Physical))
-	} else {
-		item.Seconds = secondsBetween(f.beginMs.Load(), storeMs)
-		if storeMs < f.endMs.Load() && f.timesOrdered.Load() {
-			f.timesOrdered.Store(false) // the clock was set back
-		}
-	}
-	usedSlots := f.usedSlots
-	if item.Previous == noItem { // the slot was empty
-		usedSlots++
-	}
-	encodeItem(dst, item)
-	binary.BigEndian.PutUint32(f.mapped[countAt:], uint32(n+1))
-	binary.BigEndian.PutUint32(f.mapped[usedSlotsAt:], uint32(usedSlots))
-	binary.BigEndian.PutUint64(f.mapped[endPhysicalAt:], uint64(item.Physical))
-	binary.BigEndian.PutUint64(f.mapped[endTimeAt:], uint64(storeMs))
-	f.nextItem.Store(n + 1) // a search must not find a slot that leads past the last item
-	if table != nil {
-		table.set(slot, n)
-	} else {
-		mmap.StoreUint32BE(f.mapped, f.layout.slotPosition(slot), uint32(n))
-	}
-	f.usedSlots = usedSlots
-	f.cacheEnd(n, item.Physical, storeMs)
-	return nil
-}
-
-// cacheEnd caches the end offset and the end time of the header for item n, which has just been
-// linked. It marks the file as full if no further item fits.
-func (f *File) cacheEnd(n int32, physical, storeMs int64) {
-	if f.endPhysical.Load() != physical { // an atomic load is cheaper than a store
-		f.endPhysical.Store(physical)
-	}
-	if f.endMs.Load() != storeMs {
-		f.endMs.Store(storeMs)
-	}
-	if int(n) == f.layout.capacity() {
-		f.full.Store(true)
-	}
-}
 
 // outsideTimeRange reports whether the file is known to have no item with a store time in [beginMs,
 // endMs].

@@ -138,7 +138,7 @@ func addDecoded(t testing.TB, s *Set, b []byte) {
 		Physical:  r.PhysicalOffset,
 		StoreMs:   r.StoreTimestamp,
 	}
-	if err := s.Add(&keyed); err != nil {
+	if _, err := s.Add(&keyed); err != nil {
 		t.Fatal(err)
 	}
 }

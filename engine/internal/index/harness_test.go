@@ -149,10 +149,16 @@ func audit(t testing.TB, s *Set) {
 	}
 }
 
+// Put adds one item with the given hash.
+func (s *Set) Put(hash int32, physical, storeMs int64) error {
+	_, err := s.put([]newItem{{hash, physical, storeMs}})
+	return err
+}
+
 // add adds a record of topic T with the given keys.
 func add(t testing.TB, s *Set, physical, storeMs int64, keys ...string) {
 	t.Helper()
-	if err := s.Add(record(physical, storeMs, keys...)); err != nil {
+	if _, err := s.Add(record(physical, storeMs, keys...)); err != nil {
 		t.Fatal(err)
 	}
 }

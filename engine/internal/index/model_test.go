@@ -77,7 +77,7 @@ func (m *model) add(t *rapid.T) {
 		r := record(m.next, m.clock, rapid.SliceOfN(rapid.SampledFrom(modelKeys), 0, 4).Draw(t, "keys")...)
 		m.next += rapid.Int64Range(1, 1000).Draw(t, "bytes")
 		m.records = append(m.records, r)
-		if err := m.set.Add(r); err != nil {
+		if _, err := m.set.Add(r); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -146,7 +146,7 @@ func (m *model) shorten(t *rapid.T) {
 	}
 	for _, r := range m.records {
 		if r.Physical >= from {
-			if err := m.set.Add(r); err != nil {
+			if _, err := m.set.Add(r); err != nil {
 				t.Fatal(err)
 			}
 		}

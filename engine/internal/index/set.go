@@ -80,8 +80,9 @@ type Set struct {
 	recoveryPlans []recoveryPlan // cached result of planRecovery
 
 	// Only the writer uses the following fields.
-	lastName          string // greatest file name so far
-	lastIndexedOffset int64  // log offset in the last item; -1 if there is none
+	lastName          string    // greatest file name so far
+	lastIndexedOffset int64     // log offset in the last item; -1 if there is none
+	newItems          []newItem // reused by Add
 }
 
 // Load opens the index files in dir without changing them. The directory need not exist. The caller

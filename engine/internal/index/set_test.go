@@ -42,7 +42,7 @@ func TestAdd_IndexesUniqueKeyFirstAndSkipsEmptyKeys(t *testing.T) {
 		Physical:  7,
 		StoreMs:   1000,
 	}
-	if err := s.Add(&keyed); err != nil {
+	if _, err := s.Add(&keyed); err != nil {
 		t.Fatal(err)
 	}
 	var got []int32
@@ -70,7 +70,7 @@ func TestAdd_SkipsRolledBackRecords(t *testing.T) {
 	for i, state := range states {
 		r := record(int64(i), 1000, "k")
 		r.SysFlag = int32(state)
-		if err := s.Add(r); err != nil {
+		if _, err := s.Add(r); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -128,7 +128,7 @@ func TestSearch_ReturnsAllHashCollisions(t *testing.T) {
 	}
 	for i, r := range colliding {
 		r.Physical, r.StoreMs = int64(i+1)*100, 1000
-		if err := s.Add(&r); err != nil {
+		if _, err := s.Add(&r); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -146,7 +146,7 @@ func TestSearch_ReturnsEachRecordOnce(t *testing.T) {
 	add(t, s, 100, 1000, "k", "x", "k", "y", "k", "k")
 	r := record(200, 1000, "id", "k")
 	r.UniqueKey = []byte("id")
-	if err := s.Add(r); err != nil {
+	if _, err := s.Add(r); err != nil {
 		t.Fatal(err)
 	}
 	if got, want := find(t, s, "k", 0, forever), []int64{200, 100}; !slices.Equal(got, want) {
@@ -166,7 +166,7 @@ func TestAdd_HandlesTheSmallestHash(t *testing.T) {
 	keys := []string{"hiuckti", "早い", "grün", "😀", "a😀b"}
 	for i, key := range keys {
 		keyed := Record{Topic: []byte("TopicA"), Keys: []byte(key), Physical: int64(i), StoreMs: 1000}
-		if err := s.Add(&keyed); err != nil {
+		if _, err := s.Add(&keyed); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -331,7 +331,7 @@ func TestRoll_CleansUpAfterFailure(t *testing.T) {
 	}
 	before := maps()
 	for range 3 {
-		err := s.Add(record(1, 1000, "c", "d", "e"))
+		_, err := s.Add(record(1, 1000, "c", "d", "e"))
 		if !errors.Is(err, errUnavailable) || !errors.Is(err, broken) {
 			t.Fatalf("error %v, want ErrUnavailable with its cause", err)
 		}

@@ -22,7 +22,7 @@ func TestAdd_ResumesAfterAFaultInAnyWrite(t *testing.T) {
 	build := func(t *testing.T, faultAt func(*Record) int) []byte {
 		s := newRealBed(t).open(layout)
 		add := func(r *Record) {
-			if err := s.Add(r); err != nil {
+			if _, err := s.Add(r); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -43,7 +43,7 @@ func TestAdd_ResumesAfterAFaultInAnyWrite(t *testing.T) {
 			}
 			protect(unix.PROT_READ)
 			for range 2 {
-				if err := s.Add(last); !fsutil.IsDiskFull(err) || f.Len() != 3 {
+				if _, err := s.Add(last); !fsutil.IsDiskFull(err) || f.Len() != 3 {
 					t.Errorf("got %v and %d items, want a full disk and 3", err, f.Len())
 				}
 			}
