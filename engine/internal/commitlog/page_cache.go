@@ -67,23 +67,9 @@ func (c *PageCache) Step(time.Time) (int, error) {
 func (c *PageCache) startWriteback(f *segment.File, pos, n int64) error {
 	writesToMapping := c.log.buffers == nil && !c.log.bulk.covers(f.Base()+pos)
 	if writesToMapping && !c.log.opt.hugePages() {
-		_ = writeProtect(f, pos, n) // a failure only costs time
+		_ = f.WriteProtect(pos, n) // a failure only costs time
 	}
 	return f.StartWriteback(pos, n)
-}
-
-// writeProtect makes the next write to each page of [pos, pos+n) take a page fault. Writeback
-// otherwise does that itself, but interrupts the other CPUs once per page to flush their TLBs. Here,
-// one flush covers the range. It fails for locked pages. Before Linux 5.14, it also fails to map the
-// pages again, so that the next read faults too.
-func writeProtect(f *segment.File, pos, n int64) error {
-	return f.WithRegion(func(r mmap.Region) error {
-		// This only clears the page table entries. The pages stay cached and dirty.
-		if err := r.Advise(pos, n, mmap.DontNeed); err != nil {
-			return err
-		}
-		return r.Populate(pos, n, mmap.PopulateRead)
-	})
 }
 
 // markCold tells the kernel that the pages of [pos, pos+n) are no longer in active use.

@@ -82,6 +82,7 @@ func (q *Queue) appendMapped(offset int64, entries []Entry) int {
 		return 0
 	}
 	bytes := min(int64(len(entries))*EntryBytes, f.Size()-f.WritePosition())
+	q.prefault(f, bytes)
 	b, err := f.Reserve(bytes)
 	if err != nil || encodeRepeatedly(b, entries...) != nil {
 		return 0

@@ -41,3 +41,17 @@ func (f *File) DropPages(pos, n int64) error {
 		return f.withDescriptor(func(file *os.File) error { return fsutil.Evict(file, pos, n) })
 	})
 }
+
+// WriteProtect makes the next write to each page of [pos, pos+n) take a page fault. Writeback
+// otherwise does that itself, but interrupts the other CPUs once per page to flush their TLBs. Here,
+// one flush covers the range. It fails for locked pages. Before Linux 5.14, it also fails to map the
+// pages again, so that the next read faults too.
+func (f *File) WriteProtect(pos, n int64) error {
+	return f.WithRegion(func(r mmap.Region) error {
+		// This only clears the page table entries. The pages stay cached and dirty.
+		if err := r.Advise(pos, n, mmap.DontNeed); err != nil {
+			return err
+		}
+		return r.Populate(pos, n, mmap.PopulateRead)
+	})
+}
