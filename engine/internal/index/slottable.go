@@ -77,13 +77,29 @@ func (t *slotTable) reserveBlocks(f *File, slot int) error {
 // markStalePages marks the pages as used in which f may have slots, so that writeUsedPages replaces
 // all of them. The holes of a sparse file stay holes.
 func (t *slotTable) markStalePages(f *File) error {
-	extents, err := f.seg.DataExtents(HeaderBytes, HeaderBytes+int64(len(t.encoded)))
+	tableEnd := HeaderBytes + int64(len(t.encoded))
+	extents, err := f.seg.DataExtents(HeaderBytes, tableEnd)
+	if err != nil {
+		return err
+	}
+	buffer := make([]byte, tablePageBytes)
 	for _, e := range extents {
 		for page := (e.From - HeaderBytes) / tablePageBytes; page*tablePageBytes < e.To-HeaderBytes; page++ {
+			from := HeaderBytes + page*tablePageBytes
+			to := min(from+tablePageBytes, tableEnd)
+			// The header shifts the table's pages against the file's, so one may reach into a hole.
+			if from < e.From || to > e.To {
+				if _, err := f.seg.ReadAt(buffer[:to-from], from); err != nil {
+					return err
+				}
+				if allZero(buffer[:to-from]) {
+					continue
+				}
+			}
 			t.pageUsed[page] = true
 		}
 	}
-	return err
+	return nil
 }
 
 // readFrom copies the slots of f into an empty table, and drops them from the page cache.
