@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap"
@@ -17,6 +18,10 @@ const (
 	// minBulkRate is the write rate, in bytes per second, above which CPU time matters more than the
 	// microseconds that prefaulting saves each append.
 	minBulkRate = 64 << 20
+	// A writer has paused if it takes longer than this, for each byte of an append, to begin that append.
+	maxBulkGapPerByte = 2 * time.Nanosecond
+	// bulkWriter.hurry rises by 1 for an append without a pause, and falls by pausePenalty for the others.
+	pausePenalty, minHurry, maxHurry = 4, 16, 64
 )
 
 // suitsBulkLoad reports whether an append of the given size is better written with pwrite.
@@ -26,14 +31,36 @@ func suitsBulkLoad(size int64) bool { return minBulkAppendBytes <= size && size 
 const noBulkLoad = math.MaxInt64
 
 // A bulkWriter writes large appends with pwrite during a bulk load. That is a high write rate that
-// consists of large appends. The window detects it, and then prepares no pages. The kernel is spared
-// writing each byte as a zero, mapping it for writing, and write-protecting it again.
+// consists of large appends, which follow each other without pauses. The window detects it, and then
+// prepares no pages. The kernel is spared writing each byte as a zero, mapping it for writing, and
+// write-protecting it again. But each append takes longer, which a writer that pauses would notice.
 type bulkWriter struct {
 	from       atomic.Int64 // log offset at which the bulk load begins; written by the window
 	largeBytes atomic.Int64 // total size of the appends that suit a bulk load, even outside one
+	hurry      atomic.Int32 // how reliably those appends follow each other without a pause
 
-	records []byte // guarded by the append lock; empty unless the current append uses pwrite
+	// The append lock guards these fields.
+	lastLargeEnd time.Time // when the last such append finished
+	records      []byte    // empty unless the current append uses pwrite
 }
+
+// beginLarge notes the start of an append that suits a bulk load.
+func (w *bulkWriter) beginLarge(size int64) {
+	change := int32(1)
+	if paused := time.Since(w.lastLargeEnd) > time.Duration(size)*maxBulkGapPerByte; paused {
+		change = -pausePenalty
+	}
+	w.hurry.Store(min(max(w.hurry.Load()+change, 0), maxHurry))
+}
+
+// finishLarge notes that such an append has succeeded.
+func (w *bulkWriter) finishLarge(size int64) {
+	w.largeBytes.Add(size)
+	w.lastLargeEnd = time.Now()
+}
+
+// hurried reports whether more than four in five of the recent large appends came without a pause.
+func (w *bulkWriter) hurried() bool { return w.hurry.Load() >= minHurry }
 
 // active reports whether there is a bulk load.
 func (w *bulkWriter) active() bool { return w.from.Load() != noBulkLoad }

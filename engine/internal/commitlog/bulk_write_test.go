@@ -5,6 +5,7 @@ import (
 	"slices"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"commitlab/engine/internal/segment"
@@ -34,25 +35,31 @@ func appendLargeBatch(t *testing.T, l *Log) error {
 	return err
 }
 
-func TestBulkLoad_NeedsAHighRateOfLargeAppends(t *testing.T) {
+func TestBulkLoad_NeedsAHighRateOfLargeAppendsWithoutPauses(t *testing.T) {
 	for name, c := range map[string]struct {
-		bodies []int
-		rate   int64
-		want   bool
+		bodies     []int
+		rate       int64
+		pauseEvery int // appends; 0 for never
+		want       bool
 	}{
-		"fast and large":       {[]int{64 << 10}, 4 * minBulkRate, true},
-		"with a few small":     {[]int{64 << 10, 10}, 4 * minBulkRate, true},
-		"with many small":      {[]int{64 << 10, 8 << 10}, 4 * minBulkRate, false},
-		"fast and small":       {[]int{8 << 10}, 4 * minBulkRate, false},
-		"large at a low speed": {[]int{64 << 10}, minBulkRate / 2, false},
+		"fast and large":       {[]int{64 << 10}, 4 * minBulkRate, 0, true},
+		"with a few small":     {[]int{64 << 10, 10}, 4 * minBulkRate, 0, true},
+		"with many small":      {[]int{64 << 10, 8 << 10}, 4 * minBulkRate, 0, false},
+		"fast and small":       {[]int{8 << 10}, 4 * minBulkRate, 0, false},
+		"large at a low speed": {[]int{64 << 10}, minBulkRate / 2, 0, false},
+		"with rare pauses":     {[]int{64 << 10}, 4 * minBulkRate, 20, true},
+		"with many pauses":     {[]int{64 << 10}, 4 * minBulkRate, 3, false},
 	} {
-		t.Run(name, func(t *testing.T) {
+		test := func(t *testing.T) {
 			w, f, heap := newWindow(t, func(o *Options) { withFolios(o); o.Files.FileBytes = 14 * StrideBytes })
-			l, now := w.log, start
+			l, now, appends := w.log, start, 0
 			appendStride := func() {
 				for end := f.WritePosition() + StrideBytes; f.WritePosition() < end; {
 					for _, bodyBytes := range c.bodies {
 						mustAppend(t, l, bodyBytes)
+						if appends++; c.pauseEvery > 0 && appends%c.pauseEvery == 0 {
+							time.Sleep(time.Millisecond)
+						}
 					}
 				}
 				now = now.Add(time.Second * StrideBytes / time.Duration(c.rate))
@@ -69,7 +76,8 @@ func TestBulkLoad_NeedsAHighRateOfLargeAppends(t *testing.T) {
 			if w.drain(t, now.Add(time.Second)); l.bulk.active() {
 				t.Error("the bulk load is still active a second after the last append")
 			}
-		})
+		}
+		t.Run(name, func(t *testing.T) { synctest.Test(t, test) })
 	}
 }
 

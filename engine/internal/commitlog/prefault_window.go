@@ -99,7 +99,7 @@ func (w *window) detectBulkLoad(now time.Time) bool {
 	bulk := &w.log.bulk
 	smallOffset := w.writer.offset - bulk.largeBytes.Load() // too low if there has just been an append
 	w.smallAppends.observe(max(smallOffset, w.smallAppends.offset), now)
-	isBulkLoad := w.log.folios != nil && w.writer.bytesPerSecond >= minBulkRate && w.smallAppends.slow()
+	isBulkLoad := w.log.folios != nil && w.writer.bytesPerSecond >= minBulkRate && w.smallAppends.slow() && bulk.hurried()
 	if !isBulkLoad {
 		bulk.from.Store(noBulkLoad)
 	} else if !bulk.active() {

@@ -33,6 +33,9 @@ func (l *Log) appendPosition(f *segment.File) int64 {
 // reserve returns the memory into which to encode the next size bytes of tail. It first waits until
 // those bytes have disk blocks, and until the window has stopped writing zeros.
 func (l *Log) reserve(tail *segment.File, size int64, d *putwait.Deadline) ([]byte, error) {
+	if suitsBulkLoad(size) {
+		l.bulk.beginLarge(size)
+	}
 	pos := l.appendPosition(tail)
 	for !tail.HasBlocksTo(pos + size) { // allocate may have just waited for an earlier allocation
 		if err := l.allocate(tail, pos, pos+size, d); err != nil {
@@ -80,7 +83,7 @@ func (l *Log) publish(tail *segment.File, size int64) error {
 	}
 	l.unfinishedBytes = 0
 	if suitsBulkLoad(size) {
-		l.bulk.largeBytes.Add(size)
+		l.bulk.finishLarge(size)
 	}
 	return nil
 }
