@@ -102,6 +102,20 @@ var losses = slices.Concat(
 	charts["rocketmq"].pairs,
 )
 
+// mainJobs are the rows of the README's first table. Batches of small messages suit Kafka best.
+var mainJobs = []mainJob{
+	{"write 1 KiB singly", "Write/body=1024/batch=1/queues=64"},
+	{"write 100 B in batches", "Write/body=100/batch=100/queues=64"},
+	{"read 1 KiB, written singly", "Replay/body=1024/batch=1/queues=64"},
+	{"read 100 B, written in batches", "Replay/body=100/batch=100/queues=64"},
+	{"look up a key", "Find/body=100/batch=1/queues=64"},
+	{"restart after a kill", "Restart/body=1024/batch=1/queues=64/files=cached"},
+}
+
+// rivals lists the stores whose every win in a Go benchmark is on the results page. The columns disk
+// and floor are limits, and no stores.
+var rivals = []string{"plain", "rocketmq", "kafka", "pebble", "raft-wal", "bare-file"}
+
 // To write these files, run go test ./bench/report -run Readme -update.
 func TestReadme_ShowsTheReferences(t *testing.T) {
 	if testing.Short() {
@@ -110,6 +124,11 @@ func TestReadme_ShowsTheReferences(t *testing.T) {
 	firstAnswer := render(t, Terminal{Columns: lineWidth}.Text, analyzeReference(t, "quick", ""))
 	wantPart(t, "../README.md", "quick", "```\n"+firstAnswer+"```\n")
 	wantPart(t, "../../results/README.md", "losses", lossTable(t, losses))
+	peers := parseBenchOutput(t, readFile(t, references+"benchmarks/peers.txt"))
+	benchmarks := parseBenchOutput(t, readFile(t, references+"benchmarks/benchmarks.txt"))
+	wantPart(t, "../../README.md", "main-jobs", peers.mainJobTable(t, mainJobs))
+	wantPart(t, "../../results/README.md", "jobs", peers.jobTable())
+	wantPart(t, "../../results/README.md", "benchmark-losses", benchLossTable(rivals, benchmarks, peers))
 	for name, c := range charts {
 		wantFile(t, "../../results/charts/"+name+".svg", c.svg(t))
 	}
