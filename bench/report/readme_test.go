@@ -126,7 +126,8 @@ func TestReadme_ShowsTheReferences(t *testing.T) {
 	wantPart(t, "../../results/README.md", "losses", lossTable(t, losses))
 	peers := parseBenchOutput(t, readFile(t, references+"benchmarks/peers.txt"))
 	benchmarks := parseBenchOutput(t, readFile(t, references+"benchmarks/benchmarks.txt"))
-	wantPart(t, "../../README.md", "main-jobs", peers.mainJobTable(t, mainJobs))
+	wantPart(t, "../../README.md", "main-jobs", peers.mainJobTable(t, mainJobs)+pressureRow(t))
+	wantFile(t, "../../results/charts/clients.svg", clientCurves(t))
 	wantPart(t, "../../results/README.md", "jobs", peers.jobTable())
 	wantPart(t, "../../results/README.md", "benchmark-losses", benchLossTable(rivals, benchmarks, peers))
 	for name, c := range charts {
@@ -166,6 +167,32 @@ func analyzeReference(t *testing.T, name, baseline string) []*compare.Table {
 	tables, err := compare.Analyze(referenceCache[name], baseline)
 	must(t, err)
 	return tables
+}
+
+// pressureRow continues the README's first table with a latency from a study. Kafka's log is in no study.
+func pressureRow(t *testing.T) string {
+	c := analyzeReference(t, "stores-ext4", "rocketmq")[0].Comparison
+	statistic := compare.Statistic{Metric: result.Append, Percentile: 99}
+	row := c.Rows[slices.IndexFunc(c.Rows, func(r compare.LatencyRow) bool { return r.Statistic == statistic })]
+	cellOf := func(name string) compare.Cell {
+		return row.Cells[slices.IndexFunc(c.Sides, func(s compare.Side) bool { return s.Name == name })]
+	}
+	ours, theirs := cellOf("tuned"), cellOf("rocketmq")
+	verdict := "no clear difference"
+	if ours.Verdict.Clear() {
+		verdict = "ours is **" + factorOf("", latencyScale, ours).Text + "**"
+	}
+	return tableLine("[append under memory pressure](results/README.md#what-does-tuned-gain), p99",
+		formatLatency(statistic, ours), formatLatency(statistic, theirs)+"<br>"+verdict, notRun)
+}
+
+// clientCurves returns the README's picture, which has two plots of a study's report.
+func clientCurves(t *testing.T) string {
+	tables := analyzeReference(t, "stores-ext4", "")
+	figures := latencyFigures(tables[0].Comparison, sideColors(tables), "")
+	clients := figures[len(figures)-1]
+	clients.Title = ""
+	return chart.Sheet("Latency as a client sees it, with less memory than log", "", clients)
 }
 
 // A difference is a statistic of a pair's configuration, with its ratio to the baseline.
