@@ -103,17 +103,26 @@ func jobUnits(benchCase string) (elapsed, cpu string) {
 // notRun is the cell of a store that cannot do a job.
 const notRun = "–"
 
-// jobCell gives the median rate of a job, or the time of a restart, and then the median CPU time.
+// jobSpeed gives the median rate of a job, or the time of a restart.
+func (o *benchOutput) jobSpeed(benchCase, config string) string {
+	unit, _ := jobUnits(benchCase)
+	switch elapsed := o.sample(benchCase, config, unit); {
+	case elapsed == nil:
+		return notRun
+	case unit == "ns/message":
+		return chart.ShortNumber(1e9/medianOfRuns(elapsed)) + "/s"
+	default:
+		return chart.Duration(medianOfRuns(elapsed))
+	}
+}
+
+// jobCell gives the speed of a job, and then its median CPU time.
 func (o *benchOutput) jobCell(benchCase, config string) string {
-	elapsedUnit, cpuUnit := jobUnits(benchCase)
-	elapsed := o.sample(benchCase, config, elapsedUnit)
-	if elapsed == nil {
+	speed := o.jobSpeed(benchCase, config)
+	if speed == notRun {
 		return notRun
 	}
-	speed := chart.Duration(medianOfRuns(elapsed))
-	if elapsedUnit == "ns/message" {
-		speed = chart.ShortNumber(1e9/medianOfRuns(elapsed)) + "/s"
-	}
+	_, cpuUnit := jobUnits(benchCase)
 	return fmt.Sprintf("%s (%s)", speed, chart.Duration(medianOfRuns(o.sample(benchCase, config, cpuUnit))))
 }
 
@@ -121,15 +130,15 @@ func (o *benchOutput) jobCell(benchCase, config string) string {
 func (o *benchOutput) jobVerdict(benchCase, peer string) string {
 	elapsedUnit, cpuUnit := jobUnits(benchCase)
 	elapsed, cpu := o.tunedRatio(benchCase, peer, elapsedUnit), o.tunedRatio(benchCase, peer, cpuUnit)
-	verdict := "no clear difference in speed"
+	verdict := "no clear difference"
 	switch {
 	case elapsed > 1:
-		return fmt.Sprintf("ours is **%.1f× slower**", elapsed)
+		return fmt.Sprintf("**%.1f× slower**", elapsed)
 	case elapsed < 1:
-		verdict = fmt.Sprintf("ours is **%.1f× faster**", 1/elapsed)
+		verdict = fmt.Sprintf("**%.1f× faster**", 1/elapsed)
 	}
 	if cpu > 1 {
-		verdict += fmt.Sprintf(", but ours takes **%.1f× the CPU time**", cpu)
+		verdict += fmt.Sprintf(", **%.1f× the CPU time**", cpu)
 	}
 	return verdict
 }
@@ -139,16 +148,16 @@ type mainJob struct{ label, benchCase string }
 
 // mainJobTable compares some jobs with RocketMQ's store and Kafka's log.
 func (o *benchOutput) mainJobTable(t *testing.T, jobs []mainJob) string {
-	table := tableHead("speed (CPU time for each)", "this store", "RocketMQ's store", "Kafka's log")
+	table := tableHead("", "Go store", "against RocketMQ's store", "against Kafka's log")
 	for _, job := range jobs {
 		if !slices.Contains(o.cases, job.benchCase) {
 			t.Fatalf("there are no runs of %s", job.benchCase)
 		}
-		cells := []string{job.label, o.jobCell(job.benchCase, "tuned")}
+		cells := []string{job.label, o.jobSpeed(job.benchCase, "tuned")}
 		for _, peer := range []string{"rocketmq", "kafka"} {
-			text := o.jobCell(job.benchCase, peer)
-			if text != notRun {
-				text += "<br>" + o.jobVerdict(job.benchCase, peer)
+			text := notRun
+			if o.jobSpeed(job.benchCase, peer) != notRun {
+				text = o.jobVerdict(job.benchCase, peer)
 			}
 			cells = append(cells, text)
 		}

@@ -106,10 +106,10 @@ var losses = slices.Concat(
 var mainJobs = []mainJob{
 	{"write 1 KiB singly", "Write/body=1024/batch=1/queues=64"},
 	{"write 100 B in batches", "Write/body=100/batch=100/queues=64"},
-	{"read 1 KiB, written singly", "Replay/body=1024/batch=1/queues=64"},
-	{"read 100 B, written in batches", "Replay/body=100/batch=100/queues=64"},
+	{"read 1 KiB, cached", "Replay/body=1024/batch=1/queues=64"},
+	{"read 100 B in batches, cached", "Replay/body=100/batch=100/queues=64"},
 	{"look up a key", "Find/body=100/batch=1/queues=64"},
-	{"restart after a kill", "Restart/body=1024/batch=1/queues=64/files=cached"},
+	{"restart after a kill, cached", "Restart/body=1024/batch=1/queues=64/files=cached"},
 }
 
 // rivals lists the stores whose every win in a Go benchmark is on the results page. The columns disk
@@ -174,16 +174,12 @@ func pressureRow(t *testing.T) string {
 	c := analyzeReference(t, "stores-ext4", "rocketmq")[0].Comparison
 	statistic := compare.Statistic{Metric: result.Append, Percentile: 99}
 	row := c.Rows[slices.IndexFunc(c.Rows, func(r compare.LatencyRow) bool { return r.Statistic == statistic })]
-	cellOf := func(name string) compare.Cell {
-		return row.Cells[slices.IndexFunc(c.Sides, func(s compare.Side) bool { return s.Name == name })]
-	}
-	ours, theirs := cellOf("tuned"), cellOf("rocketmq")
+	ours := row.Cells[slices.IndexFunc(c.Sides, func(s compare.Side) bool { return s.Name == "tuned" })]
 	verdict := "no clear difference"
 	if ours.Verdict.Clear() {
-		verdict = "ours is **" + factorOf("", latencyScale, ours).Text + "**"
+		verdict = "**" + factorOf("", latencyScale, ours).Text + "**"
 	}
-	return tableLine("[append under memory pressure](results/README.md#what-does-tuned-gain), p99",
-		formatLatency(statistic, ours), formatLatency(statistic, theirs)+"<br>"+verdict, notRun)
+	return tableLine("[append p99, short of memory](results/README.md#the-studies)", formatLatency(statistic, ours), verdict, notRun)
 }
 
 // clientCurves returns the README's picture, which has two plots of a study's report.
