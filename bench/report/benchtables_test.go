@@ -135,10 +135,10 @@ func (o *benchOutput) jobVerdict(benchCase, peer string) string {
 	case elapsed > 1:
 		return fmt.Sprintf("**%.1f× slower**", elapsed)
 	case elapsed < 1:
-		verdict = fmt.Sprintf("**%.1f× faster**", 1/elapsed)
+		verdict = fmt.Sprintf("%.1f× faster", 1/elapsed)
 	}
 	if cpu > 1 {
-		verdict += fmt.Sprintf(", **%.1f× the CPU time**", cpu)
+		verdict += fmt.Sprintf(", but **%.1f× the CPU time**", cpu)
 	}
 	return verdict
 }

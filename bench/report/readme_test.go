@@ -177,7 +177,10 @@ func pressureRow(t *testing.T) string {
 	ours := row.Cells[slices.IndexFunc(c.Sides, func(s compare.Side) bool { return s.Name == "tuned" })]
 	verdict := "no clear difference"
 	if ours.Verdict.Clear() {
-		verdict = "**" + factorOf("", latencyScale, ours).Text + "**"
+		verdict = factorOf("", latencyScale, ours).Text
+	}
+	if ours.Verdict == compare.Worse {
+		verdict = "**" + verdict + "**"
 	}
 	return tableLine("[append p99, short of memory](results/README.md#the-studies)", formatLatency(statistic, ours), verdict, notRun)
 }
@@ -188,7 +191,7 @@ func clientCurves(t *testing.T) string {
 	figures := latencyFigures(tables[0].Comparison, sideColors(tables), "")
 	clients := figures[len(figures)-1]
 	clients.Title = ""
-	return chart.Sheet("Latency as a client sees it, with less memory than log", "", clients)
+	return chart.Sheet("Latency as a client sees it, while the log does not fit in memory", "", clients)
 }
 
 // A difference is a statistic of a pair's configuration, with its ratio to the baseline.
