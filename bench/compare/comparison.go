@@ -82,6 +82,7 @@ func (c *Comparison) evaluate(sides []Side, statistics []Statistic) {
 	}
 	c.compareWrites()
 	c.weighWork()
+	c.weighReads()
 }
 
 // applies reports whether c has a row for a statistic. It has none for an operation that its workload

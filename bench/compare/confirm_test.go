@@ -139,6 +139,7 @@ func TestVerdicts_AreRarelyFalseAndFindATwofoldSlowdown(t *testing.T) {
 	check("heavy tails in separate studies", heavyTails, 2, false)
 	checkAll("equal", storedNoise(t, "../../results/reference-equal", true))
 	checkAll("quick", storedNoise(t, "../../results/reference-quick", false))
+	answers = 1000 // this noise comes close to the limit, and 200 answers cannot tell 4 % from 6 %
 	checkAll("techniques", storedNoise(t, "../../results/reference-techniques", false))
 }
 
