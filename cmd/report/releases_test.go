@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// Each directory in testdata/releases is a result that a release has written, shortened to one block
-// and two metrics. A release that changes the shape of a result adds one.
+// Each directory in testdata/releases is a result that a release has written, with one block. Most are
+// shortened to two metrics. A release that changes the shape of a result adds one.
 func TestShow_OpensTheResultsOfEveryRelease(t *testing.T) {
 	type table struct{ title, configs, appendP99 string }
 	for release, tables := range map[string][]table{
@@ -24,6 +24,7 @@ func TestShow_OpensTheResultsOfEveryRelease(t *testing.T) {
 		},
 		"0.5": {{"appends/s on real,fs=ext4", "plain +tuned", "812 µs +675 µs"}},
 		"0.6": {{"5,000 appends/s", "plain +tuned", "454 µs +282 µs"}},
+		"0.8": {{"5,000 appends/s", "plain +tuned", "908 µs +592 µs"}},
 	} {
 		dir := filepath.Join("testdata/releases", release)
 		text := output(t, dir, "--html", filepath.Join(t.TempDir(), "report.html"))

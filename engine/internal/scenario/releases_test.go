@@ -20,6 +20,7 @@ type releasedMessage struct {
 	Queue            int32
 	Offset           int64
 	Key, Body        string
+	NextFor          string
 	Delayed, Deleted bool
 }
 
@@ -56,7 +57,7 @@ func TestOpen_ReadsTheStoresOfEveryRelease(t *testing.T) {
 }
 
 // wantReleasedMessages checks that s has exactly the messages that were sent and not deleted, in
-// their queues and under their keys.
+// their queues and under their keys, and that its consumers have kept their positions.
 func wantReleasedMessages(t *testing.T, s *Store, sent []releasedMessage) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -72,6 +73,12 @@ func wantReleasedMessages(t *testing.T, s *Store, sent []releasedMessage) {
 			continue
 		}
 		bodies[q] = append(bodies[q], m.Body)
+		if m.NextFor != "" {
+			next, known := s.Position(Consumer{Name: m.NextFor, Topic: m.Topic, QueueID: m.Queue})
+			if !known || next != m.Offset {
+				t.Errorf("consumer %s: got the position %d (known: %t), want %d", m.NextFor, next, known, m.Offset)
+			}
+		}
 
 		var found QueryResult
 		noErrors(t, s.Query(&found, Query{Topic: m.Topic, Key: m.Key, Limit: 10}))

@@ -27,6 +27,8 @@ type sent struct {
 	Body    string
 	Delayed bool `json:",omitempty"`
 	Deleted bool `json:",omitempty"` // DeleteTopic was called after the put
+	// NextFor is the name of a consumer whose position is this message.
+	NextFor string `json:",omitempty"`
 }
 
 type writer struct {
@@ -40,6 +42,7 @@ func main() {
 
 	w.open(dir, true)
 	w.putRounds(4)
+	w.stopAt("billing", 21)
 	check(w.store.Close())
 
 	w.open(dir, false)
@@ -49,6 +52,7 @@ func main() {
 	w.put("gone", 0, "2")
 	w.deleteTopic("gone")
 	w.deleteTopic("again")
+	w.stopAt("shipping", 13)
 	w.put("later", 0, "2") // still waits when the store ends
 	for i := range 60 {
 		w.put("orders", int32(i%6), "")
@@ -114,6 +118,13 @@ func (w *writer) deleteTopic(topic string) {
 			w.all[i].Deleted = true
 		}
 	}
+}
+
+// stopAt moves a consumer to the message w.all[i].
+func (w *writer) stopAt(consumer string, i int) {
+	m := &w.all[i]
+	m.NextFor = consumer
+	check(w.store.SetPosition(engine.Consumer{Name: consumer, Topic: m.Topic, QueueID: m.Queue}, m.Offset))
 }
 
 func check(err error) {
