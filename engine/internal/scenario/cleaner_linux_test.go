@@ -2,7 +2,6 @@ package scenario
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -62,7 +61,6 @@ func TestRetention_AppliesThresholdsOnARealDisk(t *testing.T) {
 				CleanInterval:            5 * time.Millisecond,
 				DeleteFileInterval:       2 * time.Millisecond,
 				FileReserved:             never,
-				DeleteWhen:               fmt.Sprint((time.Now().Hour() + 12) % 24),
 				DiskMaxUsedPercent:       75,
 				DiskCleanForciblyPercent: 85,
 				DiskWarningPercent:       90,
@@ -138,7 +136,6 @@ func TestRetention_ReclaimsExpiredFilesOnARealDisk(t *testing.T) {
 		CleanInterval:      5 * time.Millisecond,
 		DeleteFileInterval: 2 * time.Millisecond,
 		FileReserved:       time.Millisecond,
-		DeleteWhen:         fmt.Sprint((time.Now().Hour() + 12) % 24),
 		DiskMaxUsedPercent: 75,
 		Destroy:            DestroyBlocking,
 	}))
@@ -169,7 +166,7 @@ func TestOpen_DeletesExpiredFilesOnAFullDisk(t *testing.T) {
 	for _, killed := range []bool{false, true} {
 		dir := mountMemory(t, "16m")
 		const size = 1 << 20
-		o := small(Options{CommitLogFileBytes: size, DeleteWhen: fmt.Sprint((time.Now().Hour() + 12) % 24)})
+		o := small(Options{CommitLogFileBytes: size})
 		s := openStore(t, filepath.Join(dir, "store"), o)
 		for i := 0; logOf(s).LastFileEnd() < 6*size; i++ {
 			put(t, s, newMessage("t", int32(i%4), text(body(i), 10_000)))

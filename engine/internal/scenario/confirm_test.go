@@ -116,7 +116,6 @@ func TestDispatch_HoldsNoFileWhileItWaitsForARecord(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
 	o := small(Options{Replicated: true, CommitLogFileBytes: fileBytes, FileReserved: time.Millisecond})
-	o.DeleteWhen = fmt.Sprint((time.Now().Hour() + 12) % 24)
 	s := openUnaudited(t, scratch(t), o, "the audit does not confirm messages")
 	last := put(t, s, newMessage("t", 0, "partly confirmed"))
 	s.Confirm(last.End() - 1)

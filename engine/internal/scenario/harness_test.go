@@ -43,6 +43,12 @@ func TestMain(m *testing.M) {
 	}
 	// The tests open thousands of small stores, and would collect garbage after every few.
 	debug.SetGCPercent(400)
+	// By default, a store deletes expired files by itself from 04:00 to 05:00. That would race with the
+	// tests that delete them by hand, so they run in a time zone in which that hour is far away.
+	if now := time.Now(); now.Hour() >= 3 && now.Hour() <= 5 {
+		_, offset := now.Zone()
+		time.Local = time.FixedZone("shifted", offset+12*60*60)
+	}
 	goleak.VerifyTestMain(m)
 }
 

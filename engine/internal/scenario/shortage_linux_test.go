@@ -2,7 +2,6 @@ package scenario
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -329,7 +328,7 @@ func TestFullDisk_KeepsTheOffsetsOfNewQueues(t *testing.T) {
 	o := small(Options{
 		Flush: FlushSync, CommitLogFileBytes: 64 << 10, FlushIntervalConsumeQueue: never, Logger: log.logger(),
 		CleanInterval: 5 * time.Millisecond, DeleteFileInterval: time.Millisecond,
-		FileReserved: time.Millisecond, DeleteWhen: fmt.Sprint((time.Now().Hour() + 12) % 24),
+		FileReserved:       time.Millisecond,
 		DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90,
 	})
 	s := openUnaudited(t, dir, o, "it is closed on a full disk")
