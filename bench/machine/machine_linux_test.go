@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/prometheus/procfs"
+	"golang.org/x/sys/unix"
 
 	"commitlab/bench/host"
 	"commitlab/bench/result"
@@ -275,16 +276,19 @@ func TestMeter_CountsTheStoreAndTheDevice(t *testing.T) {
 	store := exec.Command("dd", "if=/dev/urandom", "of="+filepath.Join(dir, "file"), "bs=1M", "count=4", "conv=fsync")
 	before := meter.Read(0)
 	must(t, store.Start())
-	statFile := fmt.Sprint("/proc/", store.Process.Pid, "/stat")
-	eventually(t, "the store has exited", func() bool { return host.ReadWords(statFile)[2] == "Z" })
+	// A process still runs for a moment after it has exited, so ask the kernel before and after the meter.
+	var atExit unix.Rusage
+	must(t, unix.Waitid(unix.P_PID, store.Process.Pid, new(unix.Siginfo), unix.WEXITED|unix.WNOWAIT, &atExit))
 	after := meter.Read(store.Process.Pid)
 	must(t, store.Wait())
-	u, want := after.Since(before), store.ProcessState.UserTime()+store.ProcessState.SystemTime()
-	wrongProcesses := u.StoreCPU <= 0 || (u.StoreCPU-want).Abs() > time.Millisecond || u.GeneratorCPU <= 0
+	u := after.Since(before)
+	least := time.Duration(atExit.Utime.Nano()+atExit.Stime.Nano()) - time.Millisecond
+	most := store.ProcessState.UserTime() + store.ProcessState.SystemTime() + time.Millisecond
+	wrongProcesses := u.StoreCPU <= 0 || u.StoreCPU < least || u.StoreCPU > most || u.GeneratorCPU <= 0
 	wrongTotal := !u.Unknown.CPU && u.TotalCPU <= 0
 	wrongDisk := !u.Unknown.Disk && u.WrittenBytes < 4<<20
 	if wrongProcesses || wrongTotal || wrongDisk {
-		t.Errorf("got %+v, want %v of the store's CPU time and 4 MiB written to %q", u, want, meter.device)
+		t.Errorf("got %+v, want %v to %v of the store's CPU time and 4 MiB written to %q", u, least, most, meter.device)
 	}
 	if u := meter.Read(store.Process.Pid).Since(after); u.StoreCPU != 0 {
 		t.Errorf("a dead store used %v", u.StoreCPU)
