@@ -9,7 +9,7 @@
 set -euo pipefail
 source "$(dirname "$0")/../.ci/steps.sh"
 
-last_release=9f06f13e # 0.7
+last_release=9adcdc04 # 0.8
 
 # Every test must pass in at least one step, except these.
 may_skip=(
