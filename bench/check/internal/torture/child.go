@@ -164,14 +164,15 @@ func (c *child) setUpDisk() error {
 }
 
 // setFaultRule installs the fault injection rule for the store's disk calls. If the test is
-// checking its own ability to detect data loss (faultSkipSyncs), syncs on a simulated disk are also
-// made to do nothing.
+// checking its own ability to detect data loss (faultSkipSyncs), syncs of the log on a simulated disk
+// are also made to do nothing. Those of the queues still work, because the simulation shows mapped
+// writes to a reader of the file only after a sync, and a queue is read in both ways.
 func (c *child) setFaultRule(r mmaptest.Rule) {
 	c.faults.SetRule(func(op mmaptest.Op, path string) error {
 		if err := r(op, path); err != nil {
 			return err
 		}
-		if c.Fault == faultSkipSyncs && c.simulatedDisk != nil && isSync(op) {
+		if c.Fault == faultSkipSyncs && c.simulatedDisk != nil && isLogSync(op, path) {
 			return mmaptest.ErrSkip
 		}
 		return nil

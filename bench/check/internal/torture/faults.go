@@ -45,15 +45,17 @@ func diskFullRule(callsToFail int, sparse bool, failures *atomic.Int64) mmaptest
 	}
 }
 
-// isSync reports whether op syncs a mapped file.
-func isSync(op mmaptest.Op) bool { return op == mmaptest.OpSync || op == mmaptest.OpSyncData }
+// isLogSync reports whether op syncs a mapped file of the commit log.
+func isLogSync(op mmaptest.Op, path string) bool {
+	return (op == mmaptest.OpSync || op == mmaptest.OpSyncData) && strings.Contains(path, "commitlog")
+}
 
 // syncFailureRule returns a fault rule that makes syncs of commit log files fail with EIO. The
 // argument is the number of the first sync to fail, counting from 1.
 func syncFailureRule(firstFailingSync int) mmaptest.Rule {
 	var count atomic.Int64
 	return func(op mmaptest.Op, path string) error {
-		if isSync(op) && strings.Contains(path, "commitlog") && count.Add(1) >= int64(firstFailingSync) {
+		if isLogSync(op, path) && count.Add(1) >= int64(firstFailingSync) {
 			return syscall.EIO
 		}
 		return nil

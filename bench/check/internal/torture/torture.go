@@ -55,7 +55,7 @@ type Options struct {
 type Fault string
 
 const (
-	faultSkipSyncs     Fault = "lie"     // syncs before a power failure report success but do nothing
+	faultSkipSyncs     Fault = "lie"     // log syncs before a power failure report success but do nothing
 	faultDropMessage   Fault = "drop"    // the last message that must survive is erased from the commit log
 	faultForceDeletion Fault = "force"   // the store deletes files by force, although Options.Force is not set
 	faultHoldPositions Fault = "unsaved" // the store does not save the positions of consumers in the background
