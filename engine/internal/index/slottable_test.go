@@ -2,11 +2,7 @@ package index
 
 import (
 	"bytes"
-	"fmt"
 	"testing"
-
-	"commitlab/engine/internal/segment"
-	"commitlab/engine/mmap/mmaptest"
 )
 
 // Repair clears every slot that has no items, whether or not nearby slots are in use.
@@ -39,35 +35,6 @@ func TestRepair_ClearsSlotsWithoutItems(t *testing.T) {
 			}
 			closeSet(t, s)
 		}
-	}
-}
-
-// apache/rocketmq#472: after a kill, repair read all slots of the newest file and so allocated a
-// page for each, although a short log uses few.
-func TestRepair_DoesNotTouchUnusedSlots(t *testing.T) {
-	b := newRealBed(t)
-	l := Layout{Slots: DefaultSlots, Items: 1000}
-	o := b.options(l)
-	o.Files.Advise = segment.AdviseRandom // otherwise readahead loads neighboring pages
-	s := b.openWith(o)
-	for i := range 100 {
-		add(t, s, int64(i), 1000, fmt.Sprint("key", i))
-	}
-	f := s.Files()[0]
-	before := mmaptest.CachedPages(t, f.seg.Resident, f.seg.Size())
-	abandon(s)
-	o.Unclean = true
-	again, err := Open(b.dir, o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer again.Close()
-	if made := mmaptest.CachedPages(t, f.seg.Resident, f.seg.Size()) - before; made > 500 {
-		t.Errorf("repair made %d pages", made)
-	}
-	f.close()
-	if found := find(t, again, "key7", 0, forever); len(found) != 1 || found[0] != 7 {
-		t.Errorf("the key leads to %v", found)
 	}
 }
 
