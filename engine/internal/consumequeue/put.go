@@ -132,6 +132,9 @@ func (q *Queue) checkExisting(offset int64, e Entry, ext *ExtEntry) error {
 	case have.SameRecord(e) && q.isExtAddressOf(offset, have.TagsCode, ext):
 		return nil // the only difference is an extension address in place of the tags code
 	}
+	if _, _, err := q.locate(offset); errors.Is(err, ErrNotFound) {
+		return nil // the file has been deleted since its entries were read ahead
+	}
 	return &ConflictError{Dir: q.dir, QueueOffset: offset, Have: have, Want: e}
 }
 

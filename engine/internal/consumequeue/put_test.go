@@ -70,6 +70,22 @@ func TestPut_RejectsGapsAndConflicts(t *testing.T) {
 	put(t, q, 7, 8)
 }
 
+// The first Put reads the later entries of the file in advance.
+func TestPut_IgnoresAnOffsetWhoseFileWasDeletedSinceItWasRead(t *testing.T) {
+	o, _ := onHeap(5)
+	q := openQueue(t, dirtest.Scratch(t), o)
+	put(t, q, 0, 12)
+	if err := q.Put(0, entryAt(0)); err != nil {
+		t.Fatal(err)
+	}
+	if deleted, err := q.DeleteBefore(entryAt(7).PhysicalOffset, noon); deleted != 1 || err != nil {
+		t.Fatalf("deleted %d files, error %v", deleted, err)
+	}
+	if err := q.Put(1, entryAt(20)); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestPut_RejectsInvalidEntries(t *testing.T) {
 	o, _ := onHeap(5)
 	q := openQueue(t, dirtest.Scratch(t), o)
