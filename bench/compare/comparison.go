@@ -82,7 +82,6 @@ func (c *Comparison) evaluate(sides []Side, statistics []Statistic) {
 	}
 	c.compareWrites()
 	c.weighWork()
-	c.weighReads()
 }
 
 // applies reports whether c has a row for a statistic. It has none for an operation that its workload
@@ -92,7 +91,7 @@ func (c *Comparison) applies(statistic Statistic) bool {
 	case statistic == lookupTail || statistic == readTail:
 		counts := c.countsPerRun(statistic.Metric)
 		return len(counts) > 0 && slices.Min(counts) >= statistic.MinValues() && c.allRecorded(statistic)
-	case statistic == Statistic{result.ReadResponse, 50}: // stands in for the service time of a whole broker
+	case statistic.Metric == ClientReadTime: // stands in for the service time of a whole broker
 		untimed := func(s Side) bool { return s.unmeasured(result.ReadService) }
 		return slices.ContainsFunc(c.Sides, untimed) && c.allRecorded(statistic)
 	case statistic.Metric == CatchUp: // a rate that all sides reached says nothing about them
@@ -100,7 +99,7 @@ func (c *Comparison) applies(statistic Statistic) bool {
 			return s.RunCount > 0 && s.catchUpRate(c.Load) < result.MinAchievedShare*c.Load.CatchUpOffered
 		}
 		return slices.ContainsFunc(c.Sides, missed) && c.allRecorded(statistic)
-	case statistic.Metric == result.ReadService || statistic.Metric == CPU:
+	case statistic.Metric.Operation() == result.ReadResponse || statistic.Metric == CPU:
 		return c.allRecorded(statistic)
 	}
 	operation := statistic.Metric.Operation()
@@ -165,7 +164,7 @@ func (s Side) newCell(load result.Load, statistic Statistic) Cell {
 	}
 	// A response time includes the generator's delay in sending the request. Report that delay if
 	// it is more than half of the value.
-	if statistic.IsResponseTime() && 2*s.Lateness > cell.Value {
+	if statistic.IsResponseTime() && !statistic.IsCost() && 2*s.Lateness > cell.Value {
 		cell.Lateness = s.Lateness
 	}
 	return cell

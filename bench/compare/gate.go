@@ -223,8 +223,6 @@ func (s Side) highestSustained() (rate float64) {
 // that neither side measured, or that has too few values, is only a caveat.
 func (f *Findings) checkCell(name string, baseline, cell Cell) {
 	switch {
-	case cell.Verdict == LargerReads || cell.Verdict == SmallerReads:
-		f.Caveats = append(f.Caveats, name+": the replies differ in size, so not compared")
 	case cell.Verdict.IsUnequalWork(): // checkWork has recorded any loss
 	case baseline.unavailable() || cell.unavailable() || baseline.Count+cell.Count == 0:
 		f.Caveats = append(f.Caveats, name+": not compared")

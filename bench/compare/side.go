@@ -56,6 +56,9 @@ func (s Side) Supports(m result.Metric) bool {
 
 // unmeasured reports whether a metric cannot be observed from outside the store.
 func (s Side) unmeasured(m result.Metric) bool {
+	if m == ReadTime {
+		m = result.ReadService
+	}
 	for _, run := range s.runs {
 		if slices.Contains(run.Store.Unmeasured, m) || m == CPU && run.Store.Remote {
 			return true

@@ -10,8 +10,8 @@ import (
 	"commitlab/bench/result/hist"
 )
 
-// A Statistic is a percentile of a metric: 50, 99, 99.9, or 100 for the maximum. CPU and CatchUp
-// have one value for each run, and the percentile 0.
+// A Statistic is a percentile of a metric: 50, 99, 99.9, or 100 for the maximum. A cost has one value
+// for each run, and the percentile 0.
 type Statistic struct {
 	Metric     result.Metric
 	Percentile float64
@@ -21,6 +21,10 @@ type Statistic struct {
 const (
 	CPU     result.Metric = "cpu"      // the store's CPU time per appended message
 	CatchUp result.Metric = "catch_up" // the time in which the slowest lagging group reads a megabyte
+	// These divide the service times and the response times of the lagging groups' gets by the messages
+	// that they returned. A median would leave out the few gets that load the data for all others.
+	ReadTime       result.Metric = "read.service_per_message"
+	ClientReadTime result.Metric = "read.per_message"
 )
 
 // Statistics lists the latencies that a comparison of the lab's runs evaluates: first those inside
@@ -33,13 +37,13 @@ var Statistics = []Statistic{
 	{result.LookupService, 50},
 	{result.LookupService, 99},
 	lookupTail,
-	{result.ReadService, 50},
+	{Metric: ReadTime},
 	readTail,
 	{result.Destroy, 50},
 	{result.Append, 99},
 	{result.Lookup, 99},
 	{result.EndToEnd, 99},
-	{result.ReadResponse, 50},
+	{Metric: ClientReadTime},
 }
 
 // costs lists the rows that follow the latencies.
@@ -51,17 +55,26 @@ var (
 	readTail   = Statistic{result.ReadService, 99}
 )
 
-// IsCost reports whether s is CPU or CatchUp, which have no distribution.
-func (s Statistic) IsCost() bool { return s.Metric == CPU || s.Metric == CatchUp }
+// IsCost reports whether s has one value for each run, and no distribution.
+func (s Statistic) IsCost() bool { return s.Metric == CPU || s.Metric == CatchUp || s.IsReadTime() }
+
+// IsReadTime reports whether s is ReadTime or ClientReadTime.
+func (s Statistic) IsReadTime() bool { return s.Metric == ReadTime || s.Metric == ClientReadTime }
 
 // CellOf returns the value of s in one step. Its Count is 0 if the step did not measure it.
 func (s Statistic) CellOf(step *result.Step) Cell {
-	u := step.Usage
+	u, r := step.Usage, step.Reading
 	switch {
 	case s.Metric == CPU && u.StoreCPU > 0 && u.Messages > 0:
 		return Cell{Count: u.Messages, Value: u.StoreCPU / time.Duration(u.Messages)}
 	case s.Metric == CatchUp && step.CatchUpAchieved > 0:
 		return Cell{Count: max(step.Gets, 1), Value: time.Duration(megabyteNs / step.CatchUpAchieved)}
+	case s.Metric == ReadTime && r.Service > 0 && r.Messages > 0:
+		return Cell{Count: r.Messages, Value: r.Service / time.Duration(r.Messages)}
+	case s.Metric == ClientReadTime && r.Messages > 0:
+		return Cell{Count: r.Messages, Value: r.Response / time.Duration(r.Messages)}
+	case s.Metric.Operation() == result.ReadResponse && r.TimedByReply: // not for the same messages
+		return Cell{}
 	}
 	summary := step.Latency[s.Metric]
 	return Cell{Count: summary.Count, Value: summary.Percentile(s.Percentile)}
@@ -78,7 +91,7 @@ func CatchUpRate(ns float64) float64 { return megabyteNs / ns }
 func (s Statistic) IsResponseTime() bool {
 	switch s.Metric {
 	case result.Append, result.AppendDeleting, result.AppendOther, result.EndToEnd,
-		result.Lookup, result.LookupDeleting, result.ReadResponse:
+		result.Lookup, result.LookupDeleting, result.ReadResponse, ClientReadTime:
 		return true
 	}
 	return false
@@ -113,6 +126,8 @@ func (s Statistic) name() string {
 		return "CPU time per message"
 	case s.Metric == CatchUp:
 		return "catch-up rate"
+	case s.IsReadTime():
+		return "read time per message"
 	case s.IsMax():
 		return strings.TrimSpace(string(s.Metric) + " maximum")
 	}

@@ -23,8 +23,6 @@ const (
 	UnequalSpeed Verdict = "unequal speed"  // of the machine in separate studies, so there is none
 	LessWork     Verdict = "less work"      // the side looks faster, but has a Deficit
 	MoreWork     Verdict = "more work"      // the side used more CPU time, but reached a higher rate
-	LargerReads  Verdict = "larger reads"   // the side's reads took longer, but returned more
-	SmallerReads Verdict = "smaller reads"  // the side's reads were shorter, but returned less
 	NotCompared  Verdict = "not compared"   // the values of logs are 0, out of range or too coarse, and give no ratio
 )
 

@@ -109,9 +109,7 @@ func (c *Comparison) weighWork() {
 }
 
 // IsUnequalWork reports whether v replaces a gain or a loss that the amount of work explains.
-func (v Verdict) IsUnequalWork() bool {
-	return v == LessWork || v == MoreWork || v == LargerReads || v == SmallerReads
-}
+func (v Verdict) IsUnequalWork() bool { return v == LessWork || v == MoreWork }
 
 // DidLessWork reports whether s has a deficit that the side it was compared with does not share.
 func (s Side) DidLessWork() bool {

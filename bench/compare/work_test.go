@@ -115,18 +115,6 @@ func TestCosts_HaveVerdictsThatTheGateChecks(t *testing.T) {
 	}
 }
 
-func TestReads_HaveARowOnlyIfAllSidesRecordedThem(t *testing.T) {
-	reading := working(func(s *result.Step) { s.Latency[result.ReadService] = result.Summary{Count: 100, P50: ms} })
-	earlierVersion := working(func(*result.Step) {})
-	if analyze(t, repeated(9, reading, reading), "").Comparison.Row(result.ReadService).Cells == nil {
-		t.Error("the row is missing")
-	}
-	table := analyze(t, repeated(9, earlierVersion, reading), "")
-	if err := (Gate{50}).CheckStudy([]*Table{table}).Err(); err != nil {
-		t.Errorf("against a result without reads, the gate returned %v", err)
-	}
-}
-
 func TestCounters_AreThoseOfTheStoreAndNotOfOtherProcesses(t *testing.T) {
 	steps := working(func(s *result.Step) {
 		s.Usage = result.Usage{Elapsed: time.Second, ReadBytes: 101e6, WrittenBytes: 90e6, StoreWrittenBytes: 6e6}

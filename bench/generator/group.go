@@ -30,6 +30,7 @@ type group struct {
 	getsInFlight       int
 	expectedReplyBytes int // bytes of the replies to a tailing group's gets in flight
 	receivedMessages   int64
+	reads              []read // by queue: the incomplete read of a lagging group
 
 	// These are used only with long polling.
 	catchUpOffsets    []int64 // by queue: the offset that the group must reach
@@ -72,6 +73,7 @@ func newGroup(s *Session, spec workload.Group) *group {
 		nextOffsets:   make([]int64, queues),
 		minLags:       make([]int64, queues),
 		getScheduled:  make([]bool, queues),
+		reads:         make([]read, queues),
 		readyQueues:   ring{items: make([]int, queues)},
 	}
 }
@@ -139,6 +141,7 @@ func (g *group) begin(load result.Load, start time.Duration) {
 	g.jitter = g.jitterOf(firstGroupActor + g.number)
 	g.pacedGets = 0
 	g.receivedBytes = 0
+	clear(g.reads)
 }
 
 // scheduleIfUnread schedules a get for a queue in which a message has arrived, if the group tails
@@ -274,6 +277,7 @@ func (g *group) handleReply(r *request, reply *target.Frame, now time.Duration) 
 		return fmt.Errorf("%w: offset %d of queue %s cannot be read: %s",
 			errWrongResult, r.offset, g.queueName(r.queue), reply.Payload)
 	}
+	receivedBefore := g.receivedMessages
 	if reply.Failed() {
 		g.failedGets++
 		g.lastRefusal = string(reply.Payload)
@@ -282,7 +286,7 @@ func (g *group) handleReply(r *request, reply *target.Frame, now time.Duration) 
 			g.Name, err, r.offset, reply.Count, reply.Offset)
 	}
 	if !reply.Failed() && !g.tailing() && !g.readsAll {
-		g.recordRead(r, reply, now)
+		g.recordGet(r, reply, g.receivedMessages-receivedBefore, now)
 	}
 	advanced := !reply.Failed() && reply.Offset > r.offset
 	if advanced {
@@ -304,15 +308,6 @@ func (g *group) handleReply(r *request, reply *target.Frame, now time.Duration) 
 		g.readyQueues.push(r.queue)
 	}
 	return nil
-}
-
-// recordRead records the latencies of a lagging group's get. Such a group has no deadline for a single
-// get, so the response time starts when the get is sent. A delay before that lowers the catch-up rate.
-func (g *group) recordRead(r *request, reply *target.Frame, now time.Duration) {
-	g.recorder.record(readResponse, now-r.due)
-	if !g.isBroker { // a broker reports no service time
-		g.recorder.record(readService, time.Duration(reply.ServiceNs))
-	}
 }
 
 // hasMoreToRead reports whether the group's lag in a queue exceeds its minimum lag, which is 0 for

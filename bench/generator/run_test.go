@@ -70,6 +70,9 @@ func TestRun_MeasuresReadingAtFullSpeed(t *testing.T) {
 	if reads == 0 || reads != step.Latency[result.ReadResponse].Count || step.LookupsOffered != 200 {
 		t.Errorf("got %+v", step)
 	}
+	if r := step.Reading; r.Messages == 0 || r.Service <= 0 || r.Response < r.Service {
+		t.Errorf("got the totals %+v", r)
+	}
 	if slices.Contains(step.MissedCriteria, result.CatchUpRate) {
 		t.Errorf("the step missed the catch-up rate with %g bytes/s", step.CatchUpAchieved)
 	}

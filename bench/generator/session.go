@@ -36,6 +36,7 @@ type Session struct {
 	requests       requests
 	answeredGets   int64
 	failedGets     int64         // those of them that the store refused
+	reading        read          // the sum of all gets of the lagging groups
 	lastProgressAt time.Duration // when the store last made progress, or had nothing to do
 	lastRefusal    string        // the last reason why the store refused a read or a deletion
 

@@ -128,6 +128,7 @@ type totals struct {
 	acknowledged, dispatched int64 // messages
 	gets, failedGets         int64
 	logEnd, lookups          int64
+	reading                  read
 }
 
 func (s *Session) readTotals() totals {
@@ -139,6 +140,7 @@ func (s *Session) readTotals() totals {
 		gets:         s.answeredGets,
 		failedGets:   s.failedGets,
 		lookups:      s.lookups.answered,
+		reading:      s.reading,
 	}
 }
 
@@ -157,6 +159,11 @@ func (s *Session) measure(step *result.Step, before, after totals, elapsed time.
 	step.Usage.Messages = after.acknowledged - before.acknowledged
 	step.Gets = after.gets - before.gets
 	step.FailedGets = after.failedGets - before.failedGets
+	step.Reading = result.Reading{
+		Messages: after.reading.messages - before.reading.messages,
+		Service:  after.reading.service - before.reading.service,
+		Response: after.reading.response - before.reading.response,
+	}
 	step.Usage.StoredBytes = after.logEnd - before.logEnd
 
 	seconds := elapsed.Seconds()

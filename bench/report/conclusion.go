@@ -188,6 +188,8 @@ func storePhrase(s compare.Statistic, factor string) string {
 		return fmt.Sprintf("the p%v is %s", s.Percentile, factor)
 	case s.Metric == compare.CPU:
 		return "the CPU time per message is " + factor
+	case s.IsReadTime():
+		return "reads are " + factor + " per message"
 	case s.Percentile == 50:
 		return fmt.Sprintf("%s are %s at the median", plural(s.Metric), factor)
 	}
@@ -198,6 +200,9 @@ func storePhrase(s compare.Statistic, factor string) string {
 func clientPhrase(s compare.Statistic, factor string) string {
 	if s.Metric == compare.CatchUp {
 		return factor + " " + compare.CatchingUp
+	}
+	if s.IsReadTime() {
+		return factor + " reads per message"
 	}
 	return fmt.Sprintf("%s %s (p%v)", factor, plural(s.Metric), s.Percentile)
 }

@@ -276,9 +276,12 @@ func writeBenchmarks(b *strings.Builder, row compare.Row) {
 func benchmarkValues(s result.Step) string {
 	text := plainNumber(s.Achieved) + " msgs/s"
 	for _, statistic := range compare.Statistics {
-		if l := s.Latency[statistic.Metric]; l.Count > 0 {
+		if cell := statistic.CellOf(&s); cell.Count > 0 {
 			name := strings.ReplaceAll(metricName(statistic.Metric), " ", "-")
-			text += fmt.Sprintf(" %d %s-p%v-ns/op", l.Percentile(statistic.Percentile), name, statistic.Percentile)
+			if !statistic.IsCost() {
+				name += fmt.Sprintf("-p%v", statistic.Percentile)
+			}
+			text += fmt.Sprintf(" %d %s-ns/op", cell.Value, name)
 		}
 	}
 	return text

@@ -65,6 +65,8 @@ func statisticName(s compare.Statistic) string {
 		return "CPU per message"
 	case s.Metric == compare.CatchUp:
 		return "catch-up rate"
+	case s.IsReadTime():
+		return "read per message"
 	case s.Percentile == 100:
 		return "max"
 	case s.Metric == result.AppendDeleting:

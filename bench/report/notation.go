@@ -94,10 +94,6 @@ func (s scale) ratioCell(ratio *compare.Ratio, verdict compare.Verdict, withInte
 		c.Legend = []fact{{string(verdict), "lower, but no gain, because less work was done"}}
 	case verdict == compare.MoreWork:
 		c.Legend = []fact{{string(verdict), "higher, but no loss, because more work was done"}}
-	case verdict == compare.LargerReads:
-		c.Legend = []fact{{string(verdict), "longer, but each read returned more messages"}}
-	case verdict == compare.SmallerReads:
-		c.Legend = []fact{{string(verdict), "shorter, but each read returned fewer messages"}}
 	case showsRatio(ratio, verdict):
 		c.Legend = []fact{{"( )", "only an estimate: " + whyNoVerdict(verdict)}}
 	}

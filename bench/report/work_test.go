@@ -49,10 +49,10 @@ func TestAnswer_HasRowsForAConsumerThatIsBehind(t *testing.T) {
 		factor := map[string]float64{"plain": 1, "locked": 4}[run.Config]
 		s := &run.Steps[0]
 		s.CatchUpOffered, s.CatchUpAchieved = result.MaxCatchUp, 400e6/factor
-		s.Latency[result.ReadService] = result.Summary{Count: 100, P50: time.Duration(factor * 50e3)}
+		s.Reading = result.Reading{Messages: 100, Service: time.Duration(100 * factor * 50e3)}
 	}
 	text := render(t, wide.Text, analyze(t, r))
-	for _, row := range []string{`read p50 +50.0 µs +200 µs +4.0× slower`, `catch-up rate +400 MB/s +100 MB/s +4.0× slower`} {
+	for _, row := range []string{`read per message +50.0 µs +200 µs +4.0× slower`, `catch-up rate +400 MB/s +100 MB/s +4.0× slower`} {
 		if !regexp.MustCompile(row).MatchString(text) {
 			t.Errorf("nothing matches %s in:\n%s", row, text)
 		}

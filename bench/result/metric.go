@@ -22,8 +22,8 @@ const (
 	Lookup         Metric = "lookup"          // response time of a query by key
 	LookupService  Metric = "lookup.service"  // service time of a query by key
 	LookupDeleting Metric = "lookup.deleting" // response time of the lookups that overlapped a deletion
-	ReadResponse   Metric = "read"            // from sending a get of a lagging group until its answer
-	ReadService    Metric = "read.service"    // service time of that get
+	ReadResponse   Metric = "read"            // of the gets for 32 messages of a lagging group, from sending to answer
+	ReadService    Metric = "read.service"    // service time of those gets
 	Destroy        Metric = "destroy"         // from the request to delete a file until its space is free
 	DestroyService Metric = "destroy.service" // the work of a deletion, without pauses or waits for readers
 	// Lateness is the generator's own delay: from the due time of a put until the generator notices

@@ -48,6 +48,7 @@ func Read(paths ...string) (*Result, error) {
 		// This is a second loop because the runs of one directory may share a block.
 		for _, run := range runs {
 			dirOfBlock[run.Block] = path
+			run.deriveReading(study.WorkloadOf(run.Config))
 		}
 		r.Runs = append(r.Runs, runs...)
 	}

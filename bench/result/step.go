@@ -37,6 +37,7 @@ type Step struct {
 	Dispatched float64 `json:"dispatched"`
 	// CatchUpAchieved is the rate of the slowest lagging group, in bytes of bodies per second.
 	CatchUpAchieved float64 `json:"catch_up_achieved"`
+	Reading         Reading `json:"reading,omitzero"`
 	// LookupsAchieved is the rate of the lookups that were answered during the step, and LookupsOffered
 	// the rate at which they were due. Results before version 0.8 have neither.
 	LookupsOffered  float64 `json:"lookups_offered,omitempty"`
