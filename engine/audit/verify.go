@@ -61,6 +61,9 @@ func CheckStore(path string) error {
 // checkStore returns an error wrapping ErrNoStore unless it finds a commit log or a checkpoint in
 // dir, a path returned by pin. A missing permission is reported as such.
 func checkStore(dir string) error {
+	if err := storedir.Layout(dir).CheckFinished(); err != nil {
+		return fmt.Errorf("audit: %s: %w", dir, err)
+	}
 	log, logErr := fsutil.Stat(storedir.Layout(dir).CommitLogDir())
 	checkpoint, checkpointErr := fsutil.Stat(storedir.Layout(dir).CheckpointPath())
 	hasLog := logErr == nil && log.IsDir()

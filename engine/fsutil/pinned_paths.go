@@ -45,6 +45,9 @@ func RealPath(path string) (string, error) { return withOSPathValue(path, filepa
 // Unlink is like os.Remove. Unlike [Remove], it does not sync the directory.
 func Unlink(path string) error { return withOSPath(path, os.Remove) }
 
+// RemoveAll is like os.RemoveAll, for a path below a pinned directory. It syncs nothing.
+func RemoveAll(path string) error { return withOSPath(path, os.RemoveAll) }
+
 // Rename is like os.Rename. The change is durable after SyncDir.
 func Rename(from, to string) error { return withOSPaths("rename", from, to, unix.Rename) }
 

@@ -67,8 +67,8 @@ func (w *Writer) Update() error {
 	return errors.Join(skippedErr, w.file.Save(w.Current()))
 }
 
-// UpdateDigest saves the checkpoint if the digest of the queues has changed. Unlike the other methods,
-// it may be called while the Writer runs.
+// UpdateDigest saves the checkpoint if the digest of the queues has changed. It may be called while
+// the Writer runs.
 func (w *Writer) UpdateDigest() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -76,6 +76,13 @@ func (w *Writer) UpdateDigest() error {
 		return nil
 	}
 	return w.file.Save(w.Current())
+}
+
+// Latest is like Current, but may be called while the Writer runs.
+func (w *Writer) Latest() storedir.Checkpoint {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.Current()
 }
 
 // Current returns a checkpoint that describes the data currently on disk. It starts from the saved

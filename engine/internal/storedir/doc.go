@@ -8,6 +8,7 @@
 //	├── index/            yyyyMMddHHmmssSSS, …
 //	├── config/           JSON metadata, and copies of the files that a refused broker resets
 //	├── commitlab-rebuild exists while a repair rebuilds the queues and index
+//	├── commitlab-unfinished-backup exists while a backup is written to the directory
 //	├── abort             exists while the store is open, or after a crash
 //	├── checkpoint        records how much of the log, queues and index is durable
 //	└── lock              byte 0 is locked while the store is open

@@ -1,6 +1,7 @@
 package storedir
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 
@@ -16,10 +17,11 @@ type Locked struct {
 }
 
 // Lock takes the lock of the store directory at path without writing to the directory; see
-// fsutil.ReserveLock. If the store belongs to another user, the error wraps fs.ErrPermission.
+// fsutil.ReserveLock. If the store belongs to another user, the error wraps fs.ErrPermission. An
+// unfinished backup is rejected.
 func Lock(path string) (*Locked, error) {
 	dir, unpin := Pin(path)
-	if err := dir.checkUser(); err != nil {
+	if err := cmp.Or(dir.CheckFinished(), dir.checkUser()); err != nil {
 		unpin()
 		return nil, err
 	}
