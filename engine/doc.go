@@ -108,9 +108,9 @@
 //
 // # Backup
 //
-// A copy includes the positions of consumers, and is complete only if the store is closed.
-// To keep the pause short, copy the running store,
-// close it, and repeat the same command, which then copies only the files that have changed:
+// [Store.Backup] copies a running store. A copy made by another program is complete only if the store
+// is closed. To keep the pause short, copy the running store, close it, and repeat the same command,
+// which then copies only the files that have changed:
 //
 //	rsync -a --delete --sparse --copy-links data/ backup/
 //
