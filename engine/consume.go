@@ -14,10 +14,13 @@ import (
 // The message is lent: it and its byte slices are valid only until handle returns. Use
 // [StoredMessage.Clone] to keep it.
 //
-// The position moves past a message when handle returns nil. The store saves it within about a
-// second, and in Close. It never saves a position that is ahead of the flushed log. After a crash,
-// the messages since the last save come again. So does a message whose handler is still running when
-// the store closes; to avoid that, cancel ctx and wait for Consume before you call Close.
+// The position moves past a message when handle returns nil. The store saves it within a second or
+// two, and only when everything that was put until then is on disk. After a crash, the messages since
+// the last save come again. So does a message whose handler is still running when the store closes; to
+// avoid that, cancel ctx and wait for Consume before you call Close.
+//
+// If the position has moved, Consume flushes the log and saves the position before it returns, and
+// also if handle panics. If that fails, the error wraps the reason too, and the store keeps trying.
 //
 // Consume always returns an error, which wraps one of these:
 //
@@ -30,13 +33,22 @@ import (
 //   - [ErrInvalidArgument] if c is invalid.
 //   - [ErrUnreadable] or [ErrDispatchStopped]; see [Store.Get].
 func (s *Store) Consume(ctx context.Context, c Consumer, handle func(*StoredMessage) error) error {
-	return s.withPosition(c, func(p *consumer.Position) error {
+	return s.withPosition(c, func(p *consumer.Position) (err error) {
 		if _, known := p.Next(); !known {
 			first, _ := s.QueueBounds(c.Topic, c.QueueID)
+			p.Start(first)
 			// Saving at once lets the consumer learn of missed messages even after an early crash.
 			// If that fails, as on a full disk, it must still run. The store retries and warns.
-			_ = p.Set(first)
+			_ = p.Save()
 		}
+		defer func() {
+			if next, known := p.Next(); !known && s.hasArrived(c.Topic, c.QueueID, next) {
+				p.Start(next) // its topic was deleted, but is in use again
+			}
+			if saveErr := p.Save(); saveErr != nil && err != nil { // err is nil during a panic
+				err = fmt.Errorf("%w; the position is not saved: %w", err, classify(saveErr))
+			}
+		}()
 		return s.consume(ctx, c, p, handle)
 	})
 }
@@ -78,7 +90,9 @@ func (c *cursor) lend(ctx context.Context, p *consumer.Position, handle func(*St
 		if revocable && c.batch.Revoked() {
 			return nil
 		}
-		p.Advance(offset + 1)
+		if !p.Advance(offset + 1) {
+			return nil // the topic was deleted
+		}
 	}
 	p.Advance(c.batch.Next) // past the messages that the filter has rejected
 	return nil

@@ -61,9 +61,11 @@ func (s *Store) DeleteOldest(limit int64) (start int64, err error) {
 }
 
 // DeleteTopic deletes all queues of a topic. Afterwards Get reports [NoMessageInQueue] for them,
-// and no read of a queue or a key finds a message that was put before the call. Consumers skip those
-// messages without an error. Results that readers still hold remain valid. Deleting an unknown
-// topic is not an error.
+// and no read of a queue or a key finds a message that was put before the call. Results that readers still
+// hold remain valid. Deleting an unknown topic is not an error.
+//
+// The positions of the topic's consumers are removed. A running consumer finishes the message that it
+// is handling, skips the others without an error, and waits for new ones.
 //
 // Removing thousands of queues takes seconds. If a message is put to the topic meanwhile, that
 // message and all later ones, of any topic, become readable only afterwards.
@@ -91,6 +93,7 @@ func (s *Store) DeleteTopic(topic string) error {
 	if err := s.cleaner.DeleteTopic(topic); err != nil {
 		return fmt.Errorf("delete topic %s: %w", topic, err)
 	}
+	s.positions.DeleteTopic(topic)
 	// This takes seconds for thousands of queues, so no lock is held. Close may run meanwhile.
 	if err := s.queues.Remove(topic, time.Now()); err != nil {
 		return fmt.Errorf("delete topic %s: %w", topic, err)

@@ -1,8 +1,10 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"unicode/utf8"
 
 	"commitlab/engine/internal/consumer"
@@ -25,11 +27,38 @@ func (c Consumer) key() consumer.Key {
 }
 
 // Position returns the queue offset of the next message for c. known is false for a new consumer.
-// The consumer lags by the difference between the end of its queue ([Store.QueueBounds]) and next.
 func (s *Store) Position(c Consumer) (next int64, known bool) { return s.positions.Next(c.key()) }
 
+// A ConsumerStatus says how far a consumer has got. Its Filter is nil, because the store keeps none.
+type ConsumerStatus struct {
+	Consumer
+	Next int64 // see [Store.Position]
+	Lag  int64 // messages from Next on, including those that have expired or that a filter will reject
+}
+
+// Consumers returns all consumers that have a position, whether or not they are running. They are
+// sorted by topic, queue ID and name.
+func (s *Store) Consumers() []ConsumerStatus {
+	positions := s.positions.All()
+	all := make([]ConsumerStatus, 0, len(positions))
+	for key, next := range positions {
+		_, end := s.QueueBounds(key.Topic, key.QueueID)
+		firstUnread := max(next, s.deleted.NextOffset(key.Topic, key.QueueID))
+		all = append(all, ConsumerStatus{
+			Consumer: Consumer{Name: key.Name, Topic: key.Topic, QueueID: key.QueueID},
+			Next:     next,
+			Lag:      max(end-firstUnread, 0), // SetPosition can pass messages that are not dispatched yet
+		})
+	}
+	slices.SortFunc(all, func(a, b ConsumerStatus) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.QueueID, b.QueueID), cmp.Compare(a.Name, b.Name))
+	})
+	return all
+}
+
 // SetPosition makes c continue at the queue offset next, and saves that. The consumer may be new, so
-// the end of the queue makes it start with the next message.
+// the end of the queue makes it start with the next message. A move forward first flushes the log, so
+// that the position never reaches the disk before a message that was put earlier.
 //
 // The error is [ErrConsumerRunning] during a call of Consume for c, [ErrInvalidArgument] if next is
 // negative or greater than the offset that Put would assign next, or [ErrClosing]. After any other

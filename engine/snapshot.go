@@ -25,7 +25,8 @@ type Snapshot struct {
 	// "consumequeue" and "index", each with the reason. Only reopening the store ends this state.
 	// It also lists "dispatch" while dispatch waits for a shortage to end, or has stopped. It lists
 	// "delayed" while a delayed message that is due cannot be written, and from the moment that one
-	// is found to be corrupt or undeliverable.
+	// is found to be corrupt or undeliverable. It lists "positions" while the positions of
+	// consumers cannot be saved.
 	Failures map[string]string `json:"failures,omitempty"`
 	// PutWaits says how often and how long puts have waited, by cause.
 	PutWaits PutWaits `json:"putWaits"`
@@ -88,6 +89,9 @@ func (s *Store) failures(index *IndexSnapshot) map[string]string {
 	}
 	if _, err := s.delivery.Faults(); err != nil {
 		failures["delayed"] = err.Error()
+	}
+	if err := s.positions.Err(); err != nil {
+		failures["positions"] = err.Error()
 	}
 	if index != nil && index.SyncFailed != "" {
 		failures["index"] = index.SyncFailed

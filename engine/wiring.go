@@ -244,6 +244,7 @@ func (s *Store) retentionConfig(delivery *schedule.Service, storeTimesMs []int64
 		Logger:         s.opt.Logger,
 		Closing:        s.closing,
 		OnDestroy:      s.opt.destroyObserver(),
+		BeforeDelete:   s.positions.SavePassed,
 		Policy:         s.opt.retentionPolicy(),
 		PassInterval:   s.opt.CleanInterval,
 		Pause:          s.opt.DeleteFileInterval,

@@ -1,8 +1,14 @@
 // Package consumer keeps the positions of named consumers, and saves them in the store's directory.
 //
-// A position is the queue offset of a consumer's next message. It moves in memory, and a background
-// loop saves the positions that have changed. What it saves is never ahead of the flushed log, so a
-// power cut cannot leave a position past messages whose offsets are then used again.
+// A position is the queue offset of a consumer's next message. It moves in memory, and is saved in
+// two steps:
+//
+//	sample: read the position, and then the end of the log
+//	save:   write that position once the log is flushed up to that end
+//
+// A saved position therefore implies its work: the messages before it are on the disk, and so is
+// everything that was put while they were handled. A background loop takes both steps, and waits for
+// the log's own flushes. A caller that cannot wait flushes the log between the steps.
 //
 // Everything here is safe for concurrent use.
 package consumer
@@ -10,7 +16,6 @@ package consumer
 import (
 	"errors"
 	"sync"
-	"sync/atomic"
 
 	"commitlab/engine/internal/storedir"
 )
@@ -28,46 +33,63 @@ const none = storedir.NoPosition
 type Positions struct {
 	cfg Config
 
-	mu      sync.Mutex
-	byKey   map[Key]*Position // guarded by mu
-	changed []*Position       // guarded by mu; those that the next save must examine
+	mu      sync.Mutex                   // never held during I/O
+	byTopic map[string]map[Key]*Position // guarded by mu
+	unsaved []*Position                  // guarded by mu; those that the next save must examine
 
 	file file
 }
 
-// A Position is the place of one consumer in its queue.
-type Position struct {
-	table *Positions
-	key   Key
-
-	next     atomic.Int64
-	changed  atomic.Bool               // it is listed in table.changed
-	acquired bool                      // guarded by table.mu
-	saved    storedir.ConsumerPosition // guarded by table.file.mu
+// add adds a position that is as the file has it. The caller holds mu.
+func (t *Positions) add(saved storedir.ConsumerPosition) *Position {
+	p := &Position{table: t, saved: saved, known: saved.Next != none}
+	p.next.Store(saved.Next)
+	p.topicDeletedAt = t.cfg.Deleted.Before(saved.Topic)
+	if t.byTopic[saved.Topic] == nil {
+		t.byTopic[saved.Topic] = make(map[Key]*Position)
+	}
+	t.byTopic[saved.Topic][saved.ConsumerKey] = p
+	return p
 }
 
-func (t *Positions) add(saved storedir.ConsumerPosition) *Position {
-	p := &Position{table: t, key: saved.ConsumerKey, saved: saved}
-	p.next.Store(saved.Next)
-	t.byKey[p.key] = p
-	return p
+// remove frees the memory of a position. The caller holds mu.
+func (t *Positions) remove(key Key) {
+	delete(t.byTopic[key.Topic], key)
+	if len(t.byTopic[key.Topic]) == 0 {
+		delete(t.byTopic, key.Topic)
+	}
 }
 
 // Next returns the position of a consumer, or false if it has none.
 func (t *Positions) Next(key Key) (next int64, known bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if p := t.byKey[key]; p != nil {
-		return p.Next()
+	if p := t.byTopic[key.Topic][key]; p != nil && p.known {
+		return p.next.Load(), true
 	}
 	return 0, false
 }
 
-// Acquire returns a consumer's position, which only the caller may change until it calls Release.
+// All returns the position of each consumer that has one.
+func (t *Positions) All() map[Key]int64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	all := make(map[Key]int64)
+	for _, positions := range t.byTopic {
+		for key, p := range positions {
+			if p.known {
+				all[key] = p.next.Load()
+			}
+		}
+	}
+	return all
+}
+
+// Acquire returns a consumer's position, which only the caller may move until it calls Release.
 func (t *Positions) Acquire(key Key) (*Position, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	p := t.byKey[key]
+	p := t.byTopic[key.Topic][key]
 	if p == nil {
 		p = t.add(storedir.ConsumerPosition{ConsumerKey: key, Next: none})
 	}
@@ -78,58 +100,25 @@ func (t *Positions) Acquire(key Key) (*Position, error) {
 	return p, nil
 }
 
-// Release ends the use that Acquire has begun.
-func (p *Position) Release() {
-	p.table.mu.Lock()
-	p.acquired = false
-	p.table.mu.Unlock()
-	if _, known := p.Next(); !known {
-		p.markChanged() // the next save removes it from memory
-	}
-}
-
-// Next returns the queue offset of the consumer's next message, or false if it has no position.
-func (p *Position) Next() (next int64, known bool) {
-	next = p.next.Load()
-	return max(next, 0), next != none
-}
-
-// Advance moves the position, and leaves the saving to the background loop.
-func (p *Position) Advance(next int64) {
-	p.next.Store(next)
-	if !p.changed.Load() {
-		p.markChanged()
-	}
-}
-
-func (p *Position) markChanged() {
-	p.table.mu.Lock()
-	defer p.table.mu.Unlock()
-	if !p.changed.Swap(true) {
-		p.table.changed = append(p.table.changed, p)
-	}
-}
-
-// Set moves the position and saves it. Concurrent calls share one write.
-func (p *Position) Set(next int64) error {
-	p.Advance(next)
-	return p.table.saveIfChanged(p)
-}
-
-// Forget removes the position, and saves that.
-func (p *Position) Forget() error { return p.Set(none) }
-
-// takeChanged returns the positions that have changed since the last call.
-func (t *Positions) takeChanged() []*Position {
+// DeleteTopic removes the positions in a topic that has just been deleted, and saves that. A running
+// consumer learns of it from [Position.Advance].
+func (t *Positions) DeleteTopic(topic string) {
 	t.mu.Lock()
-	defer t.mu.Unlock()
-	changed := t.changed
-	t.changed = nil
-	for _, p := range changed {
-		p.changed.Store(false)
-		if !p.acquired && p.next.Load() == none && t.byKey[p.key] == p {
-			delete(t.byKey, p.key)
+	found := len(t.byTopic[topic]) > 0
+	for key, p := range t.byTopic[topic] {
+		p.topicDeletedAt = t.cfg.Deleted.Before(topic)
+		p.noted.Store(false) // before next is read, or a concurrent Advance could go unnoticed
+		// A position past the deleted messages belongs to messages that were put since.
+		if end := t.cfg.Deleted.NextOffset(topic, key.QueueID); p.current() <= end {
+			p.known, p.workFrom, p.samples = false, end, nil
+			p.list()
 		}
 	}
-	return changed
+	t.mu.Unlock()
+	if !found {
+		return
+	}
+	t.file.mu.Lock()
+	defer t.file.mu.Unlock()
+	_ = t.flushAndSave(0) // the loop retries, and Resume completes the removal after a crash
 }

@@ -24,42 +24,39 @@ type Config struct {
 // A position moves back if it would skip messages that its consumer has not seen. That happens if
 // the log is older than the positions, as in a copy of a running store, or if RocketMQ has deleted
 // the topic and restarted its offsets.
+//
+// A position is removed if a crash has kept DeleteTopic from doing so, and its queue has had no
+// message since.
 func Resume(cfg Config, saved []storedir.ConsumerPosition) *Positions {
-	t := &Positions{cfg: cfg, byKey: make(map[Key]*Position, len(saved))}
+	t := &Positions{cfg: cfg, byTopic: make(map[string]map[Key]*Position)}
 	for _, s := range saved {
 		p := t.add(s)
-		next := min(s.Next, cfg.Log.NextQueueOffset(s.Topic, s.QueueID))
-		if q := cfg.Queues.Get(s.Topic, s.QueueID); q != nil {
-			if last, ok := q.Read(next - 1); ok && last.PhysicalOffset >= s.LogEnd { // written after the save
-				next = t.endBefore(p.key, 0, next, s.LogEnd)
-			}
-		}
-		if next != s.Next {
+		end := cfg.Log.NextQueueOffset(s.Topic, s.QueueID)
+		if s.TopicDeletedAt < p.topicDeletedAt && end == cfg.Deleted.NextOffset(s.Topic, s.QueueID) {
+			p.move(none, 0)
+		} else if next := t.withoutLaterMessages(s, min(s.Next, end)); next != s.Next {
 			cfg.Logger.Warn("a consumer's position moves back, because its queue no longer has the messages before it",
 				"consumer", s.Name, "topic", s.Topic, "queue", s.QueueID, "from", s.Next, "to", next)
-			p.Advance(next)
+			p.move(next, 0)
 		}
 	}
 	_ = t.save() // the loop retries, and warns
 	return t
 }
 
-// endBefore returns the highest queue offset in [from, to] before which all messages of a queue lie
-// below a log offset. The caller knows that this holds for from.
-func (t *Positions) endBefore(key Key, from, to, logOffset int64) int64 {
-	from = max(from, t.cfg.Deleted.NextOffset(key.Topic, key.QueueID))
-	q := t.cfg.Queues.Get(key.Topic, key.QueueID)
+// withoutLaterMessages returns the highest queue offset up to next before which no message was
+// written after a position was saved.
+func (t *Positions) withoutLaterMessages(saved storedir.ConsumerPosition, next int64) int64 {
+	q := t.cfg.Queues.Get(saved.Topic, saved.QueueID)
 	if q == nil {
-		return min(from, to)
+		return next
 	}
-	from = min(max(from, q.Min()), to)
-	mayLieAfter := func(i int) bool {
+	if last, ok := q.Read(next - 1); !ok || last.PhysicalOffset < saved.LogEnd { // the usual case
+		return next
+	}
+	from := min(max(q.Min(), t.cfg.Deleted.NextOffset(saved.Topic, saved.QueueID)), next)
+	return from + int64(sort.Search(int(next-from), func(i int) bool {
 		entry, ok := q.Read(from + int64(i))
-		return !ok || entry.End() > logOffset
-	}
-	count := int(to - from)
-	if count == 0 || !mayLieAfter(count-1) { // the usual case
-		return to
-	}
-	return from + int64(sort.Search(count, mayLieAfter))
+		return !ok || entry.End() > saved.LogEnd
+	}))
 }

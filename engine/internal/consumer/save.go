@@ -1,7 +1,9 @@
 package consumer
 
 import (
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"commitlab/engine/internal/commitlog"
@@ -9,7 +11,7 @@ import (
 	"commitlab/engine/internal/storedir"
 )
 
-// RetryInterval is how soon the loop returns to a position that was ahead of the flushed log.
+// RetryInterval is how soon the loop returns to a position that waits for a flush of the log.
 // Otherwise it saves once a second.
 const RetryInterval = 500 * time.Millisecond
 
@@ -20,16 +22,25 @@ const spareAppends = 1000
 // file is the state of the file of positions. Its lock comes before that of Positions.
 type file struct {
 	mu          sync.Mutex
-	appendsLeft int   // before it must be rewritten; 0 at first, because a crash may have torn its end
-	appended    bool  // since it was last rewritten
-	err         error // of the last write, after which the file must be rewritten
+	appendsLeft int  // before it must be rewritten; 0 at first, because a crash may have torn its end
+	appended    bool // since it was last rewritten
 	closed      bool
+
+	err atomic.Pointer[error] // see Err; written under mu
+}
+
+// Err returns the error of the last write, or nil. After an error, the next save rewrites the file.
+func (t *Positions) Err() error {
+	if err := t.file.err.Load(); err != nil {
+		return *err
+	}
+	return nil
 }
 
 // Name implements service.Service.
 func (t *Positions) Name() string { return "positions" }
 
-// Step saves the positions that have changed. It implements service.Service.
+// Step saves what the flushed log allows. It implements service.Service.
 func (t *Positions) Step(time.Time) (int, error) {
 	t.file.mu.Lock()
 	defer t.file.mu.Unlock()
@@ -40,7 +51,7 @@ func (t *Positions) Step(time.Time) (int, error) {
 func (t *Positions) Idle() time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(t.changed) > 0 {
+	if len(t.unsaved) > 0 {
 		return 0
 	}
 	return service.Forever
@@ -51,32 +62,62 @@ func (t *Positions) Finish() error {
 	t.file.mu.Lock()
 	defer t.file.mu.Unlock()
 	t.file.closed = true
-	if changes := t.collect(); len(changes) == 0 && !t.file.appended && t.file.err == nil {
+	if changes := t.collect(); len(changes) == 0 && !t.file.appended && t.Err() == nil {
 		return nil
 	}
 	return t.rewrite()
 }
 
-// saveIfChanged saves all changed positions, unless another save has included the change of p.
-func (t *Positions) saveIfChanged(p *Position) error {
+// SavePassed saves the positions before the log is deleted up to an offset, if a consumer has moved
+// past a message there since it was last saved. After a crash, that message would count as missed.
+//
+// A failure must not keep the file, whose space may be what the save needs. It shows in Err.
+func (t *Positions) SavePassed(logOffset int64) {
 	t.file.mu.Lock()
 	defer t.file.mu.Unlock()
-	switch {
-	case !p.changed.Load():
-		return t.file.err
-	case t.file.closed:
+	t.mu.Lock()
+	var moved []storedir.ConsumerPosition
+	var logEnd int64
+	for _, p := range t.unsaved {
+		if p.current() > p.saved.Next {
+			moved = append(moved, p.saved)
+			logEnd = max(logEnd, p.takeSample())
+		}
+	}
+	t.mu.Unlock()
+	resumesBelow := func(saved storedir.ConsumerPosition) bool {
+		q := t.cfg.Queues.Get(saved.Topic, saved.QueueID)
+		if q == nil {
+			return false
+		}
+		entry, ok := q.Read(max(saved.Next, 0))
+		return !ok || entry.PhysicalOffset < logOffset
+	}
+	if t.Err() != nil || slices.ContainsFunc(moved, resumesBelow) {
+		_ = t.flushAndSave(logEnd)
+	}
+}
+
+// flushAndSave is like save, but first flushes the log up to an offset.
+func (t *Positions) flushAndSave(logEnd int64) error {
+	if t.file.closed {
 		return commitlog.ErrClosing
+	}
+	if t.cfg.Log.Flushed() < logEnd {
+		if err := t.cfg.Log.Flush(); err != nil {
+			return err
+		}
 	}
 	return t.save()
 }
 
-// save writes the changed positions to the file. The caller holds file.mu.
+// save writes the positions that the flushed log allows. The caller holds file.mu.
 func (t *Positions) save() error {
 	changes := t.collect()
-	if len(changes) == 0 && t.file.err == nil {
+	if len(changes) == 0 && t.Err() == nil {
 		return nil
 	}
-	if t.file.err == nil && len(changes) <= t.file.appendsLeft {
+	if t.Err() == nil && len(changes) <= t.file.appendsLeft {
 		t.file.appendsLeft -= len(changes)
 		t.file.appended = true
 		if t.cfg.Dir.AppendConsumers(changes) == nil {
@@ -86,22 +127,27 @@ func (t *Positions) save() error {
 	return t.rewrite() // which can use the space of the spare files
 }
 
-// collect advances the saved value of each changed position as far as the log is flushed, and
-// returns the new values. The caller holds file.mu.
+// collect samples the unsaved positions, moves their saved values as far as the flushed log allows,
+// and returns the new values. The caller holds file.mu.
 func (t *Positions) collect() (changes []storedir.ConsumerPosition) {
-	for _, p := range t.takeChanged() {
-		next := p.next.Load()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	unsaved := t.unsaved
+	t.unsaved = nil
+	for _, p := range unsaved {
+		p.noted.Store(false) // before the sample, or a concurrent Advance could go unnoticed
+		p.takeSample()
 		flushed := t.cfg.Log.Flushed()
-		durable := next
-		if next > p.saved.Next && flushed < t.cfg.Log.Appended() {
-			durable = t.endBefore(p.key, max(p.saved.Next, 0), next, flushed)
-		}
-		if durable != next {
-			p.markChanged()
-		}
-		if durable != p.saved.Next {
-			p.saved.Next, p.saved.LogEnd = durable, flushed
+		next := p.takeDurable(flushed)
+		if next != p.saved.Next || next != none && p.topicDeletedAt != p.saved.TopicDeletedAt {
+			p.saved.Next, p.saved.LogEnd, p.saved.TopicDeletedAt = next, flushed, p.topicDeletedAt
 			changes = append(changes, p.saved)
+		}
+		p.listed = false
+		if len(p.samples) > 0 {
+			p.list()
+		} else if !p.known && !p.acquired {
+			t.remove(p.saved.ConsumerKey)
 		}
 	}
 	return changes
@@ -111,17 +157,20 @@ func (t *Positions) collect() (changes []storedir.ConsumerPosition) {
 func (t *Positions) rewrite() error {
 	var all []storedir.ConsumerPosition
 	t.mu.Lock()
-	for _, p := range t.byKey {
-		if p.saved.Next != none {
-			all = append(all, p.saved)
+	for _, positions := range t.byTopic {
+		for _, p := range positions {
+			if p.saved.Next != none {
+				all = append(all, p.saved)
+			}
 		}
 	}
 	t.mu.Unlock()
-	t.file.err = t.cfg.Dir.SaveConsumers(all)
+	err := t.cfg.Dir.SaveConsumers(all)
+	t.file.err.Store(&err)
 	t.file.appended = false
 	t.file.appendsLeft = 0
 	if len(all) > 0 { // otherwise there is no file
 		t.file.appendsLeft = len(all) + spareAppends
 	}
-	return t.file.err
+	return err
 }

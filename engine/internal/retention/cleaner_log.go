@@ -53,6 +53,9 @@ func (c *Cleaner) preserveAndDelete(state State, file Deletion) (deleted bool, e
 			return false, err
 		}
 	}
+	if c.cfg.BeforeDelete != nil {
+		c.cfg.BeforeDelete(file.End)
+	}
 	return c.tryDelete(state, file)
 }
 

@@ -25,6 +25,9 @@ type Config struct {
 	Logger    *slog.Logger
 	Closing   <-chan struct{}            // closed when the store begins to close, which ends all deletion
 	OnDestroy func(segment.DestroyPhase) // may be nil
+	// BeforeDelete, if not nil, gets the end offset of a log file before each attempt to delete it.
+	// MakeRoom does not call it.
+	BeforeDelete func(end int64)
 
 	Policy         Policy
 	PassInterval   time.Duration

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -76,7 +77,10 @@ func TestPositions_AreNeverSavedAheadOfTheFlushedLog(t *testing.T) {
 		s := openStore(t, scratch(t), small(Options{FlushInterval: time.Hour, CommitLogFileBytes: 1 << 20}))
 		consumeInBackground(t, s, billing)
 		time.Sleep(time.Second) // the first flush interval ends at once
-		putMany(t, s, "t", 70)
+		for range 70 { // the saved position must be a recent one, however rare the flushes are
+			put(t, s, newMessage("t", 0, ""))
+			time.Sleep(1100 * time.Millisecond)
+		}
 		noErrors(t, s.Flush())
 		flushed := logOf(s).Flushed()
 		for range 30 {
@@ -115,7 +119,7 @@ func TestPositions_OfANewConsumerAndChangesByTheProgramAreSavedAtOnce(t *testing
 	})
 }
 
-func TestPositions_SurviveCloseRepairAndDeleteTopic(t *testing.T) {
+func TestPositions_SurviveCloseAndRepair(t *testing.T) {
 	t.Parallel()
 	dir, o := scratch(t), small(Options{FlushInterval: time.Hour})
 	s := openStore(t, dir, o)
@@ -127,21 +131,11 @@ func TestPositions_SurviveCloseRepairAndDeleteTopic(t *testing.T) {
 
 	s = openStore(t, dir, o)
 	wantConsumed(t, s, billing, 30, 60)
-	noErrors(t, s.DeleteTopic("t"), s.Close())
+	noErrors(t, s.Close())
 	stat, err := audit.ReadStat(t.Context(), dir)
 	noErrors(t, err)
-	if c := stat.Consumers[0]; c.Name != "billing" || c.Next != 60 || c.Lag != 0 {
-		t.Errorf("after the deletion: %+v", c)
-	}
-
-	s = openStore(t, dir, o)
-	putMany(t, s, "t", 10)
-	wantConsumed(t, s, billing, 100, 107)
-	noErrors(t, s.Close())
-	stat, err = audit.ReadStat(t.Context(), dir)
-	noErrors(t, err)
-	if c := stat.Consumers[0]; c.Next != 107 || c.Lag != 3 {
-		t.Errorf("at the end: %+v", c)
+	if c := stat.Consumers[0]; c.Name != "billing" || c.Next != 60 || c.Lag != 40 {
+		t.Errorf("got %+v", c)
 	}
 }
 
@@ -248,4 +242,35 @@ func TestPositions_FileDoesNotGrowWithTime(t *testing.T) {
 			t.Errorf("the file has %d entries for %d consumers", entries, consumers)
 		}
 	})
+}
+
+func TestConsumers_ListsPositionsAndLags(t *testing.T) {
+	t.Parallel()
+	dir, o := scratch(t), small(Options{})
+	s := openStore(t, dir, o)
+	putMany(t, s, "gone", 5)
+	putMany(t, s, "t", 10)
+	expireAll(t, s)
+	putMany(t, s, "t", 10)
+	noErrors(t, s.DeleteTopic("gone"))
+	want := []ConsumerStatus{
+		{Consumer: Consumer{Name: "rewound", Topic: "gone"}, Next: 0, Lag: 0},
+		{Consumer: Consumer{Name: "done", Topic: "t"}, Next: 20, Lag: 0},
+		{Consumer: Consumer{Name: "overtaken", Topic: "t"}, Next: 3, Lag: 17},
+		{Consumer: Consumer{Name: "early", Topic: "t", QueueID: 1}, Next: 0, Lag: 0},
+	}
+	for _, c := range want {
+		noErrors(t, s.SetPosition(c.Consumer, c.Next))
+	}
+	noErrors(t, s.SetPosition(billing, 1), s.ForgetConsumer(billing))
+	check := func() {
+		t.Helper()
+		if got := s.Consumers(); !slices.Equal(got, want) {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
+	}
+	check()
+	noErrors(t, s.Close())
+	s = openStore(t, dir, o)
+	check()
 }

@@ -27,6 +27,9 @@ type ConsumerPosition struct {
 	Next int64 `json:"next"` // queue offset of the consumer's next message, or NoPosition
 	// LogEnd is the log offset up to which the log was flushed. All messages before Next lie below it.
 	LogEnd int64 `json:"logEnd"`
+	// TopicDeletedAt is the DeletedTopic.Before of the last deletion that the position takes into
+	// account, or 0. If the topic has a higher one, the position is older than that deletion.
+	TopicDeletedAt int64 `json:"topicDeletedAt,omitempty"`
 }
 
 // consumersFile is one value of config/consumers.json, which is a journal. A later position of a
