@@ -18,7 +18,7 @@ type Deleted struct {
 
 // DeleteExpired immediately deletes the commit log files that are older than Options.FileReserved,
 // regardless of Options.DeleteWhen. It also deletes the consume queue and index files that point
-// only to those files.
+// only to those files. It deletes nothing if the store remembers no retention time.
 //
 // For an hour after downtime or a jump of the clock, that time does not count toward the age of a
 // file; see Options.FileReserved. On a full disk, DeleteExpired ends this wait.

@@ -78,7 +78,8 @@
 //   - Files older than 72 hours (FileReserved) are deleted between 04:00 and 05:00 (DeleteWhen), or
 //     at any time if that hour was missed or the disk is more than 75% full. [Store.DeleteExpired]
 //     deletes them at once. [Store.DeleteOldest] deletes a file whatever its age.
-//   - The store remembers a longer FileReserved, and keeps to it if it is opened with Options{}.
+//   - The store remembers a longer FileReserved, and keeps to it if it is opened with Options{}. If
+//     RocketMQ has had the directory, nothing expires until that option is set again.
 //   - If the disk is more than 90% full (DiskWarningPercent) and no file may be deleted, Put fails
 //     with [ErrDiskFull] until there is room again.
 //   - To delete unexpired files instead, limit the size of the log with MaxLogBytes, or set

@@ -62,7 +62,7 @@ var (
 	// copied; see [Result.Revoked].
 	ErrRevoked = errors.New("the commit log file was deleted, and the result was held for longer than destroyForceAfter")
 	// ErrNoIndex means that a query needs the index, and Options.DisableIndex has turned it off.
-	ErrNoIndex = errors.New("the index is disabled (option index is off)")
+	ErrNoIndex = errors.New("the index is disabled (option index is off, now or in an earlier Open; see the option forgetOptions)")
 )
 
 // ErrConsumerRunning means that a call of [Store.Consume] for the same name and queue has not

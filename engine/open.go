@@ -25,8 +25,8 @@ import (
 
 // Open opens the store in dir, and creates the directory if it does not exist. It locks the
 // directory, recovers from a crash if there was one, and starts the store's background goroutines.
-// The caller must call [Store.Close]. Options{} selects the defaults, with file sizes taken from
-// the existing files. Symbolic links are followed.
+// The caller must call [Store.Close]. Options{} selects the defaults, or what an existing store
+// remembers; see [Options]. Symbolic links are followed.
 //
 // Run the program as the user who owns the store's files. Open rejects other users, including root,
 // with fs.ErrPermission and without a change. A user other than root is accepted if one group can
@@ -122,6 +122,7 @@ func openLocked(lock *storedir.Locked, o Options) (*Store, error) {
 		return nil, err
 	}
 	s.logSettings()
+	s.warnOfMemory()
 	s.log.Start()
 	s.services.start(opt.heldLoops)
 	return s, nil
@@ -183,6 +184,9 @@ func (s *Store) loadAndRecover() error {
 		return err
 	}
 	if err := opener.Claim(); err != nil { // the first change to the directory
+		return err
+	}
+	if err := s.dropOutdatedMemory(); err != nil {
 		return err
 	}
 	if err := s.makeRoom(opener, diskFull); err != nil {
@@ -257,7 +261,7 @@ func (s *Store) buildServices(opener *recovery.Opener, recovered recovery.Result
 		Unrestored:   recovered.UnrestoredEnds,
 	})
 	s.cleaner = retention.NewCleaner(s.retentionConfig(s.delivery, opener.StoreTimesMs()), s.queueEnds)
-	s.rememberRetention() // after the cleaner has made room on a full disk
+	s.saveMemory() // after the cleaner has made room on a full disk
 	return nil
 }
 

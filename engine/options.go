@@ -17,6 +17,20 @@ import (
 // Most programs need only the first five fields. The next group selects the techniques that the lab
 // compares. The rest is for fine tuning, and for matching the settings of a RocketMQ broker.
 //
+// # Remembered options
+//
+// A store remembers the options that shape its files or decide when its messages are delivered and
+// expire, so that a tool can open it with Options{}. If such an option is zero, or is a default that
+// [Options.Resolve] has filled in, the value that was last set applies. These are FileReserved,
+// DeleteWhen, DiskMaxUsedPercent, DelayLevels, Replicated, ConsumeQueueExt, DisableIndex, IndexTags and
+// the sizes of the files. ForgetOptions returns them to their defaults. The store forgets them all when
+// RocketMQ has had the directory.
+//
+// All other options apply only until Close. That includes MaxLogBytes and DiskCleanForciblyPercent,
+// so a program that does not set them never deletes an unexpired message.
+//
+// # Names
+//
 // In error messages, loadgen's --set flag and benchmark study files, option names start with a
 // lower-case letter, as in flushInterval=500ms. A field such as DisableIndex is written as
 // index=off.
@@ -47,14 +61,12 @@ type Options struct {
 	// An expired file is not deleted at once. It stays until the next hour in DeleteWhen, by default
 	// 04:00 to 05:00, unless disk usage or MaxLogBytes requires its deletion earlier.
 	//
-	// The store remembers the retention time with which it was created, or which this option last
-	// set. The default is the longer of that time and 72h. A default that [Options.Resolve] or
-	// [Store.Options] has filled in still counts as the default.
+	// The store remembers the retention time that this option last set, and a new store remembers
+	// 72h. The default is the longer of that time and 72h.
 	//
-	// A store that RocketMQ or a release before 0.8 has created remembers nothing until this option is
-	// set. Its owner may keep messages for longer, so the default of 72h then applies only once the
-	// program has called Put and has had the store open for an hour. It does not catch up on missed
-	// hours of DeleteWhen.
+	// A store that a release before 0.8 has created, or that RocketMQ has used since, remembers no
+	// retention time. Its owner may keep messages for longer than the default, so nothing expires
+	// until this option is set once. Until then Open logs a warning, and [Store.Options] returns 0.
 	//
 	// Maximum: 300,000h, about 34 years. RocketMQ: fileReservedTime.
 	FileReserved time.Duration
@@ -193,16 +205,19 @@ type Options struct {
 	// Default: 1m. RocketMQ: flushConsumeQueueThoroughInterval.
 	FlushConsumeQueueThoroughInterval time.Duration
 	// DelayLevels lists the delays of delayed messages, starting with level 1, in the form
-	// "1s 5m 2h 3d". Default: message.DefaultDelayLevels. RocketMQ: messageDelayLevel.
+	// "1s 5m 2h 3d". Default: the remembered levels, or message.DefaultDelayLevels.
+	// RocketMQ: messageDelayLevel.
 	DelayLevels string
 	// Replicated is for programs that copy the commit log to another machine. A message becomes
 	// visible by queue, key and time only after [Store.Confirm] covers it, and retention keeps its
-	// file until then. RocketMQ: duplicationEnable.
+	// file until then. The store stays replicated until it is opened with ForgetOptions.
+	// RocketMQ: duplicationEnable.
 	Replicated bool
 
 	// Key index
 
-	// DisableIndex stops the store from indexing messages by key. RocketMQ: messageIndexEnable.
+	// DisableIndex stops the store from indexing messages by key. The store remembers it only
+	// if it has no directory index/, as when it has never had an index. RocketMQ: messageIndexEnable.
 	DisableIndex bool
 	// IndexSlots is the number of hash slots in each index file. Default: the number in the
 	// existing files, or 5,000,000, or fewer for a small store. RocketMQ: maxHashSlotNum.
@@ -220,8 +235,7 @@ type Options struct {
 
 	// DeleteWhen lists the hours of the day, in local time, during which expired files are deleted,
 	// in the form "02;14". If the store was closed during such an hour, the files that have missed it
-	// are deleted at any time, beginning in Open, unless the store remembers no retention time; see
-	// FileReserved. Default: "04". RocketMQ: deleteWhen.
+	// are deleted at any time, beginning in Open. Default: "04". RocketMQ: deleteWhen.
 	DeleteWhen string
 	// DiskMaxUsedPercent is the disk usage above which expired files are deleted at any hour. Usage
 	// is what df reports, except that space which the commit log has reserved counts as free, up to
@@ -264,6 +278,10 @@ type Options struct {
 	// RecoverFrom selects the commit log file at which Open starts to verify the log and to check
 	// the consume queues and the index against it. Default: RecoverDurable.
 	RecoverFrom RecoveryStart
+	// ForgetOptions makes the store forget its remembered options, except FileReserved, and remember
+	// those of this call instead. It is the way to turn off Replicated, ConsumeQueueExt, DisableIndex
+	// or IndexTags. Turning off Replicated makes all unconfirmed messages visible.
+	ForgetOptions bool
 
 	// Callbacks. A callback may be nil. It must not block or call the store.
 
@@ -281,11 +299,8 @@ type Options struct {
 	// GOMAXPROCS except in tests.
 	recoveryWorkers int
 
-	// defaultFileReserved is the value that was filled in for a FileReserved of zero. It keeps a
-	// default from counting as the owner's choice if resolved options are passed to Open.
-	defaultFileReserved time.Duration
-
-	retention    retentionPlan    // set by Open
+	filledIn     filledIn         // set by Resolve
+	memory       memoryChange     // set by Open
 	modTimes     *fsutil.ModTimes // set by Open
 	undoInferred bool             // set by a repair; see recovery.Config.UndoInferred
 

@@ -112,15 +112,16 @@ func (o Options) checkLogFilesFit(volume retention.Disk) error {
 }
 
 // adoptFileSizes reads the sizes of the existing files in dir and returns them. It also copies them
-// to the size options that are zero.
+// to the size options that are zero. If there is no file of a kind yet, its remembered size applies.
 func (o *Options) adoptFileSizes(dir storedir.Layout) (handover.Sizes, error) {
 	removed, _, err := dir.ReadRebuildMarker() // the files that a killed repair may have removed
 	if err != nil {
 		return handover.Sizes{}, err
 	}
+	remembered := o.memory.to
 	existing, err := handover.ReadSizes(dir, index.Layout{
-		Slots: cmp.Or(o.IndexSlots, int(removed.IndexSlots), index.DefaultSlots),
-		Items: cmp.Or(o.IndexItems, int(removed.IndexItems), index.DefaultItems),
+		Slots: cmp.Or(o.IndexSlots, int(removed.IndexSlots), remembered.IndexSlots, index.DefaultSlots),
+		Items: cmp.Or(o.IndexItems, int(removed.IndexItems), remembered.IndexItems, index.DefaultItems),
 	})
 	if err != nil {
 		return existing, err
@@ -133,7 +134,29 @@ func (o *Options) adoptFileSizes(dir storedir.Layout) (handover.Sizes, error) {
 	o.ConsumeQueueExtFileBytes = cmp.Or(o.ConsumeQueueExtFileBytes, existing.ConsumeQueueExt.Value, removed.ExtFileBytes)
 	o.IndexSlots = cmp.Or(o.IndexSlots, int(existing.IndexSlots.Value), int(removed.IndexSlots))
 	o.IndexItems = cmp.Or(o.IndexItems, int(existing.IndexItems.Value), int(removed.IndexItems))
+	if o.MaxLogBytes == 0 { // otherwise the defaults must suit that limit
+		o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, remembered.CommitLogFileBytes)
+		o.ConsumeQueueFileBytes = cmp.Or(o.ConsumeQueueFileBytes, remembered.ConsumeQueueFileBytes)
+		o.ConsumeQueueExtFileBytes = cmp.Or(o.ConsumeQueueExtFileBytes, remembered.ConsumeQueueExtFileBytes)
+		o.IndexSlots = cmp.Or(o.IndexSlots, remembered.IndexSlots)
+		o.IndexItems = cmp.Or(o.IndexItems, remembered.IndexItems)
+	}
 	return existing, nil
+}
+
+// choosesFileSizes reports whether o sets the size of a file, or a limit from which the sizes follow.
+func (o *Options) choosesFileSizes() bool {
+	bytes := cmp.Or(o.MaxLogBytes, o.CommitLogFileBytes, o.ConsumeQueueFileBytes, o.ConsumeQueueExtFileBytes)
+	return bytes != 0 || o.IndexSlots != 0 || o.IndexItems != 0
+}
+
+// rememberFileSizes notes the resolved sizes in o.memory. A tool could otherwise create the first file
+// of a kind with a size that the service rejects.
+func (o *Options) rememberFileSizes() {
+	m := &o.memory.to
+	m.CommitLogFileBytes = o.CommitLogFileBytes
+	m.ConsumeQueueFileBytes, m.ConsumeQueueExtFileBytes = o.ConsumeQueueFileBytes, o.ConsumeQueueExtFileBytes
+	m.IndexSlots, m.IndexItems = o.IndexSlots, o.IndexItems
 }
 
 // checkSizesMatch returns an ErrOption for each size that contradicts the existing files.

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/budget"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
@@ -133,7 +134,7 @@ func (o *Options) resolveQueues(r *resolver) {
 	r.defaultDuration("flushIntervalConsumeQueue", &o.FlushIntervalConsumeQueue, time.Second)
 	r.defaultDuration("flushConsumeQueueThoroughInterval", &o.FlushConsumeQueueThoroughInterval, time.Minute)
 	defaultMinMax(r, "maxMappedQueues", &o.MaxMappedQueues, 256, 1, AllQueues)
-	o.DelayLevels = cmp.Or(o.DelayLevels, message.DefaultDelayLevels)
+	fillIn(&o.DelayLevels, &o.filledIn.delayLevels, message.DefaultDelayLevels)
 	if _, err := message.ParseDelayLevels(o.DelayLevels); err != nil {
 		const expected = "delays separated by single spaces, such as 1s 5m 2h 3d; "
 		r.reject("delayLevels", o.DelayLevels, expected+err.Error())
@@ -153,16 +154,16 @@ func (o *Options) resolveIndex(r *resolver) {
 
 // resolveRetention fills in and validates the options for deleting old files.
 func (o *Options) resolveRetention(r *resolver) {
-	if o.FileReserved == 0 {
-		o.defaultFileReserved = 72 * time.Hour
-	}
-	r.defaultDuration("fileReserved", &o.FileReserved, o.defaultFileReserved)
-	o.DeleteWhen = cmp.Or(o.DeleteWhen, "04") // the hour from 4 a.m.
+	fillIn(&o.FileReserved, &o.filledIn.fileReserved, defaultFileReserved)
+	r.defaultDuration("fileReserved", &o.FileReserved, defaultFileReserved)
+	fillIn(&o.DeleteWhen, &o.filledIn.deleteWhen, "04") // the hour from 4 a.m.
 	if _, err := retention.ParseHours(o.DeleteWhen); err != nil {
 		r.reject("deleteWhen", o.DeleteWhen, err.Error())
 	}
 	defaultMinMax(r, "maxLogBytes", &o.MaxLogBytes, 0, 0, math.MaxInt64) // 0 means no limit
-	defaultMinMax(r, "diskMaxUsedPercent", &o.DiskMaxUsedPercent, 75, 1, 100)
+	const diskMaxUsedPercent = 75
+	fillIn(&o.DiskMaxUsedPercent, &o.filledIn.diskMaxUsedPercent, diskMaxUsedPercent)
+	defaultMinMax(r, "diskMaxUsedPercent", &o.DiskMaxUsedPercent, diskMaxUsedPercent, 1, 100)
 	defaultMinMax(r, "diskCleanForciblyPercent", &o.DiskCleanForciblyPercent, 0, 0, 100) // 0 means never
 	defaultMinMax(r, "diskWarningPercent", &o.DiskWarningPercent, 90, 1, 100)
 	r.defaultDuration("cleanInterval", &o.CleanInterval, 10*time.Second)
@@ -173,12 +174,16 @@ func (o *Options) resolveRetention(r *resolver) {
 
 // resolveForDir is like Resolve for the store in dir, which it reads but does not change. File
 // sizes that are zero in o are taken from the existing files, and a size that contradicts them is
-// an error. A default retention time is raised to the remembered one. If the directory uses an
+// an error. Other options that are not set get their remembered values. If the directory uses an
 // unsupported RocketMQ feature, the error is an *UnsupportedError.
 func (o Options) resolveForDir(dir storedir.Layout) (Options, error) {
 	if err := o.checkSupported(dir); err != nil {
 		return o, err
 	}
+	if err := o.adoptMemory(dir); err != nil {
+		return o, err
+	}
+	sizesChosen := o.choosesFileSizes()
 	existing, err := o.adoptFileSizes(dir)
 	if err != nil {
 		return o, err
@@ -192,8 +197,9 @@ func (o Options) resolveForDir(dir storedir.Layout) (Options, error) {
 	if err != nil {
 		return o, err
 	}
-	if err := o.adoptRetention(dir, hasLogFiles); err != nil {
-		return o, err
+	o.adoptRetention(!hasLogFiles && !o.memory.outdated && !fsutil.MayExist(dir.CheckpointPath()))
+	if sizesChosen {
+		o.rememberFileSizes()
 	}
 	return o, o.checkSizesMatch(existing)
 }
@@ -236,6 +242,14 @@ func (r *resolver) defaultDuration(name string, v *time.Duration, byDefault time
 		*v = byDefault
 	} else if *v < time.Millisecond || *v > maxDurationHours*time.Hour {
 		r.reject(name, *v, fmt.Sprintf("1ms to %dh", maxDurationHours))
+	}
+}
+
+// fillIn sets a remembered option that is zero to its default, and notes that in filledIn.
+func fillIn[T comparable](option, filledIn *T, byDefault T) {
+	var zero T
+	if *option == zero {
+		*option, *filledIn = byDefault, byDefault
 	}
 }
 

@@ -45,7 +45,7 @@ func TestResolve_FillsInTheDocumentedDefaults(t *testing.T) {
 		IndexSlots:                        5_000_000,
 		IndexItems:                        20_000_000,
 		FileReserved:                      72 * time.Hour,
-		defaultFileReserved:               72 * time.Hour,
+		filledIn:                          filledIn{72 * time.Hour, message.DefaultDelayLevels, "04", 75},
 		DeleteWhen:                        "04",
 		DiskMaxUsedPercent:                75,
 		DiskWarningPercent:                90,

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 
 	"commitlab/engine/audit"
@@ -17,15 +16,17 @@ import (
 )
 
 // ErrDelayLevels means that [Repair] needs Options.DelayLevels, because delayed messages are
-// waiting. The log does not record their delays, and the default could deliver them too early.
+// waiting and the store remembers no levels. The log does not record their delays, and the default
+// could deliver them too early.
 var ErrDelayLevels = errors.New("the store's delay levels must be specified")
 
 // Repair rebuilds the consume queues and the index of a closed store from its commit log, and
 // returns the number of records in the log. Like [Open], it rejects the store of another user.
 //
 // Repair neither deletes nor delivers messages, and every queue keeps its next offset. Delivery
-// times are computed again from o.DelayLevels. The filter bitmaps of RocketMQ's queue extensions are
-// lost. Like every Open, Repair truncates a partly written last record.
+// times are computed again from the delay levels. The filter bitmaps of RocketMQ's queue extensions are
+// lost. Like every Open, Repair truncates a partly written last record. It uses the store's remembered
+// options, and does not change them.
 //
 // With [MissingQueueRebuild], Repair also brings back the topics that RocketMQ has deleted, or that
 // Open has mistaken for such. It never undoes [Store.DeleteTopic].
@@ -65,12 +66,14 @@ func repairLocked(ctx context.Context, lock *storedir.Locked, o Options) (record
 	if err != nil {
 		return 0, err
 	}
+	delayLevelsKnown := o.DelayLevels != "" || opt.memory.to.DelayLevels != ""
+	opt.memory.to = opt.memory.from
 	// Recovery must not delete log files to make room.
-	opt.FileReserved = math.MaxInt64
+	opt.FileReserved = 0
 	opt.MaxLogBytes = 0
 	opt.DiskCleanForciblyPercent = 0
 	s, err := rebuildStore(lock, opt, func(opener *recovery.Opener) error {
-		if o.DelayLevels == "" && hasWaitingMessages(opener) {
+		if !delayLevelsKnown && hasWaitingMessages(opener) {
 			return ErrDelayLevels
 		}
 		return errors.Join(checkRestarts(opener), ctx.Err())
@@ -90,14 +93,10 @@ func repairLocked(ctx context.Context, lock *storedir.Locked, o Options) (record
 // forRepair returns the options with which Repair opens the store in dir. It ignores read errors,
 // which opening the store reports.
 func (o Options) forRepair(dir storedir.Layout) Options {
-	o.DisableIndex = false
-	o.FileReserved = 0 // leaves the remembered time as it is
+	o.DisableIndex, o.ForgetOptions = false, false
 	o.undoInferred = o.OnMissingQueue == MissingQueueRebuild
 	if topics, _ := fsutil.List(dir.ConsumeQueueExtDir()); len(topics) > 0 {
 		o.ConsumeQueueExt = true
-	}
-	if checkpoint, _ := dir.ReadCheckpoint(); checkpoint.Replicated {
-		o.Replicated = true // unconfirmed messages must not become readable
 	}
 	return o
 }
@@ -156,6 +155,9 @@ func (s *Store) beginRebuild(check func(*recovery.Opener) error) error {
 		return err
 	}
 	if err := s.lock.Claim(); err != nil {
+		return err
+	}
+	if err := s.dropOutdatedMemory(); err != nil {
 		return err
 	}
 	err = s.dir.SetRebuildMarker(storedir.RebuildSizes{

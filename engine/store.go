@@ -79,7 +79,7 @@ func (s *Store) Options() Options {
 	// Undo what newStore has set up for this store alone, so that o can be passed to Open again.
 	o.Logger = s.userLogger
 	o.modTimes = nil
-	o.retention = retentionPlan{}
+	o.memory = memoryChange{}
 	return o
 }
 

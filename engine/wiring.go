@@ -189,7 +189,6 @@ func (o Options) retentionPolicy() retention.Policy {
 	}
 	return retention.Policy{
 		FileReserved:             o.FileReserved,
-		ReservedIsAssumed:        o.retention.assumed,
 		DeleteHours:              hours,
 		FileBytes:                o.CommitLogFileBytes,
 		MaxLogBytes:              o.MaxLogBytes,

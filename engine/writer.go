@@ -97,7 +97,6 @@ func (w *recordWriter) admit(d *putwait.Deadline) error {
 	if w.Gate == nil { // the caller has done this
 		return nil
 	}
-	w.Admission.NotePut()
 	if err := w.Admission.Rejection(); err != nil {
 		return err
 	}

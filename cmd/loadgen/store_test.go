@@ -274,7 +274,6 @@ func TestStoreCommands_RejectAnOpenStore(t *testing.T) {
 	}
 }
 
-// Opening a replicated store without the Replicated option would dispatch unconfirmed messages.
 func TestStoreRepair_DoesNotExposeUnconfirmedMessages(t *testing.T) {
 	skipIfShort(t)
 	for _, confirmed := range []int64{0, 3} {
@@ -302,7 +301,8 @@ func TestStoreRepair_DoesNotExposeUnconfirmedMessages(t *testing.T) {
 			}
 		}
 		check(engine.Options{Replicated: true}, confirmed)
-		check(engine.Options{}, 5) // no longer replicated
+		check(engine.Options{}, confirmed)
+		check(engine.Options{ForgetOptions: true}, 5) // no longer replicated
 		check(enginetest.HoldLoops(engine.Options{}, "schedule"), 5)
 		if err := s.Close(); err != nil {
 			t.Fatal(err)

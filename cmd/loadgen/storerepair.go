@@ -41,7 +41,7 @@ func withUsageHint(err error) error {
 // storeRepairCommand rebuilds the consume queues and the index from the commit log.
 type storeRepairCommand struct {
 	storeFiles
-	DelayLevels    string                    `help:"Delay levels of the store, such as '1s 5s 10s'. Needed if delayed messages are waiting, because their delivery times are computed again."`
+	DelayLevels    string                    `help:"Delay levels of the store, such as '1s 5s 10s'. Needed if delayed messages are waiting and the store remembers no levels, because their delivery times are computed again."`
 	IndexTags      bool                      `help:"Also index message tags, as RocketMQ 5.4 and later do."`
 	OnMissingQueue engine.MissingQueuePolicy `default:"reject" enum:"reject,rebuild,delete" help:"What to do with a queue that is either lost or was deleted by RocketMQ: reject, rebuild or delete. Rebuild also brings back the topics that were taken for deleted by RocketMQ."`
 }
@@ -63,7 +63,7 @@ func (c *storeRepairCommand) Run(ctx context.Context, con console) error {
 	if c.Format == "json" {
 		return writeJSON(con.stdout, map[string]any{"records": records, "indexTags": c.IndexTags})
 	}
-	indexed := "keys but not tags (see --index-tags)"
+	indexed := "keys but not tags, unless the store remembers other options (see --index-tags)"
 	if c.IndexTags {
 		indexed = "keys and tags"
 	}

@@ -154,6 +154,11 @@ func TestStoreRepair_ComputesDeliveryTimesFromTheGivenLevels(t *testing.T) {
 	for _, extension := range []bool{false, true} {
 		dir, entries := delayedStore(t, extension)
 		want := entries()
+		runStore(t, exitOK, "repair", dir)
+		if got := entries(); got != want {
+			t.Errorf("extension %v, remembered levels: got\n%swant\n%s", extension, got, want)
+		}
+		must(t, os.Remove(filepath.Join(dir, "config", "options.json")))
 		dirtest.Unchanged(t, dir, func() { runStore(t, exitUsage, "repair", dir) })
 		runStore(t, exitOK, "repair", dir, "--delay-levels=1h 2h")
 		if got := entries(); got != want {

@@ -56,6 +56,7 @@ var reservedReasons = map[string]string{
 	"commitLogFileBytes":       "set file in the workload",
 	"flush":                    "set sync in the workload",
 	"delayLevels":              "a delayed message is due after one second",
+	"forgetOptions":            "every run starts with a new store",
 	"fileReserved":             generatorDeletes,
 	"deleteWhen":               generatorDeletes,
 	"maxLogBytes":              generatorDeletes,

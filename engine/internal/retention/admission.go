@@ -24,7 +24,6 @@ type Admission struct {
 	cfg             AdmissionConfig
 	decision        atomic.Pointer[Decision]
 	putFoundNoSpace atomic.Bool // see ReportNoSpace
-	sawPut          atomic.Bool // see NotePut
 }
 
 // NewAdmission returns an Admission. Until a Cleaner decides, puts never wait for a deletion, and
@@ -61,13 +60,6 @@ func (a *Admission) Rejection() error {
 		return fmt.Errorf("%w; %s", err, decision.Usage)
 	}
 	return err
-}
-
-// NotePut is called by every put of the program, including one that is then rejected.
-func (a *Admission) NotePut() {
-	if !a.sawPut.Load() { // concurrent puts must not all write to the field
-		a.sawPut.Store(true)
-	}
 }
 
 func (a *Admission) needsNewDecision(logEnd int64) bool {

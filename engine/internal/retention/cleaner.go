@@ -220,7 +220,6 @@ func (c *Cleaner) measureState(now time.Time, deletableBelow int64) State {
 		UnfreedFiles:    c.cfg.Log.FilesAwaitingReaper(),
 		DeletionBlocked: c.lastDeleteFailed,
 		DeletableBelow:  deletableBelow,
-		InService:       c.cfg.Admission.sawPut.Load() && now.Sub(c.createdAt) >= time.Hour,
 	}
 	if logOffset, ok := c.cfg.Delivery.OldestUndelivered(c.cfg.Log.MinOffset()); ok {
 		state.OldestDelayedPlusOne = logOffset + 1

@@ -56,7 +56,7 @@ func (c *Cleaner) noteUntrustedTime(state State) {
 // hasExpired reports whether the oldest file is past the retention time if the time is now.
 func (c *Cleaner) hasExpired(state State, now time.Time) bool {
 	newest, _ := newestRecordTime(state.Files, 0, now)
-	return now.Sub(newest) >= c.cfg.Policy.FileReserved
+	return c.cfg.Policy.isExpired(now.Sub(newest))
 }
 
 // dropFutureMark removes the mark if the clock has been set back since, which shows that it was

@@ -59,7 +59,7 @@ func drawSimulation(seed uint64) *simulation {
 		m.policy.FileBytes = room / int64(draw(MinLogFiles, 100))
 	}
 	if random.IntN(4) == 0 { // only expired files may be deleted
-		m.policy.DiskCleanForciblyPercent, m.policy.FileReserved = 0, 0
+		m.policy.DiskCleanForciblyPercent, m.policy.FileReserved = 0, time.Millisecond
 	} else if m.policy.MaxLogBytes == 0 && random.IntN(2) == 0 {
 		m.freeDelay = time.Duration(draw(1e6, 2000))
 	}
@@ -91,7 +91,7 @@ func (m *simulation) state() State {
 	fullFiles := (m.appended - m.start) / file
 	s.Disks[0].DeletableBytes = int64(float64(fullFiles*file) * m.amplification)
 	for base := m.start; base <= m.appended && len(s.Files) < 3; base += file {
-		s.Files = append(s.Files, commitlog.FileState{Base: base, End: base + file, FirstMs: now.UnixMilli()})
+		s.Files = append(s.Files, commitlog.FileState{Base: base, End: base + file, FirstMs: now.UnixMilli() - 1})
 	}
 	m.unreclaimed = m.unreclaimed.observe(s)
 	s.Unreclaimed = m.unreclaimed

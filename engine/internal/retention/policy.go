@@ -17,19 +17,14 @@ import (
 // A Policy holds the rules for deleting commit log files. The fields without a comment are the
 // engine options of the same names.
 type Policy struct {
-	FileReserved             time.Duration
-	DeleteHours              Hours // when expired files are deleted
-	FileBytes                int64 // size of a commit log file
+	FileReserved             time.Duration // 0 means that nothing expires
+	DeleteHours              Hours         // when expired files are deleted
+	FileBytes                int64         // size of a commit log file
 	MaxLogBytes              int64
 	DiskMaxUsedPercent       int
 	DiskCleanForciblyPercent int // 0 turns forced deletion off
 	DiskWarningPercent       int
 	FilesPerPass             int // maximum number of files that one pass deletes
-
-	// ReservedIsAssumed means that FileReserved is only a default, and that the owner of the store
-	// may keep messages for longer. It then applies only on request or in the state InService, and
-	// missed hours are not caught up on.
-	ReservedIsAssumed bool
 }
 
 // A State describes the commit log and its disks at the moment when a Policy is applied.
@@ -58,9 +53,6 @@ type State struct {
 	// OldestDelayedPlusOne is the log offset of the first undelivered delayed message plus one, or
 	// 0 if there is none.
 	OldestDelayedPlusOne int64
-	// InService means that the program has tried to put a message, and has had the store open for an
-	// hour. That distinguishes a service from a tool that reads the store or opens it briefly.
-	InService bool
 	// Request is what the user has asked to delete.
 	Request Request
 	// FreeingSpace means that files deleted earlier have not released their blocks yet, so disk
@@ -146,12 +138,11 @@ func (p Policy) due(s State, i int) (file Deletion, isDue bool) {
 	var newestStoreTime time.Time
 	trustedNow := s.Now.Add(-s.UntrustedJump)
 	newestStoreTime, file.AgeWarning = newestRecordTime(s.Files, i, trustedNow)
-	if age := trustedNow.Sub(newestStoreTime); age >= p.FileReserved && p.mayExpire(s) {
+	if age := trustedNow.Sub(newestStoreTime); p.isExpired(age) {
 		file.Reason = fmt.Sprintf("expired: the newest record is %v old, fileReserved is %v",
 			age.Truncate(time.Millisecond), p.FileReserved)
 		// An expired file waits for the next of the set hours, unless the disk fills up.
-		missedHour := newestStoreTime.Add(p.FileReserved).Before(p.DeleteHours.lastEnd(s.Now))
-		file.Overdue = missedHour && !p.ReservedIsAssumed
+		file.Overdue = newestStoreTime.Add(p.FileReserved).Before(p.DeleteHours.lastEnd(s.Now))
 		if file.Overdue || s.Request == RequestExpired || p.DeleteHours.Contains(s.Now) {
 			return file, true
 		}
@@ -163,28 +154,24 @@ func (p Policy) due(s State, i int) (file Deletion, isDue bool) {
 	return p.dueByForce(s, i)
 }
 
-// mayExpire reports whether FileReserved applies in the state s.
-func (p Policy) mayExpire(s State) bool {
-	return !p.ReservedIsAssumed || s.InService || s.Request == RequestExpired
-}
+// isExpired reports whether a record of the given age is past the retention time.
+func (p Policy) isExpired(age time.Duration) bool { return p.FileReserved > 0 && age >= p.FileReserved }
 
-// whyKeepExpired explains why the oldest file is kept on a full disk although DeleteExpired would
-// delete it. It returns "" in any other case.
+// whyKeepExpired explains why the oldest file is kept on a full disk although it may be past the
+// retention time. It returns "" in any other case.
 func (p Policy) whyKeepExpired(s State) string {
+	if p.FileReserved == 0 {
+		return "the store remembers no retention time, so no message expires; open it once with the option fileReserved"
+	}
 	requested := s
 	requested.Request, requested.UntrustedJump = RequestExpired, 0
 	_, due := p.oldestDue(s)
 	_, dueOnRequest := p.oldestDue(requested)
-	switch {
-	case due || !dueOnRequest:
+	if due || !dueOnRequest {
 		return ""
-	case !p.mayExpire(s):
-		return fmt.Sprintf("the store remembers no retention time, so it keeps the files that are older than the default (%v) for now; "+
-			"set fileReserved, or call DeleteExpired to delete them", p.FileReserved)
-	default:
-		return "expired files are kept for up to an hour after downtime or a jump of the clock, in case the system time is wrong; " +
-			"if it is right, call DeleteExpired to delete them now"
 	}
+	return "expired files are kept for up to an hour after downtime or a jump of the clock, in case the system time is wrong; " +
+		"if it is right, call DeleteExpired to delete them now"
 }
 
 // maxFutureSkew is how far in the future a store time must be for retention to ignore it.

@@ -18,7 +18,7 @@ func TestOpen_RejectsACorruptFileInConfigUntilItIsRemoved(t *testing.T) {
 	t.Parallel()
 	o := small(Options{})
 	dir, _ := written(t, o, false, newMessage("t", 0, "body"))
-	for _, name := range []string{"deletedTopics", "queueEnds", "expiredQueues", "skippedRanges", "clockMark", "retention", "delayOffset"} {
+	for _, name := range []string{"deletedTopics", "queueEnds", "expiredQueues", "skippedRanges", "clockMark", "retention", "options", "delayOffset"} {
 		name = "config/" + name + ".json"
 		create(t, dir, name, `{"crc32":"00000000","offsetTable":{}}`)
 		mustReject(t, dir, o, name)

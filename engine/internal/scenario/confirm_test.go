@@ -74,7 +74,7 @@ func TestConfirm_LimitsWhatReadersSee(t *testing.T) {
 				if err := s.Close(); err != nil {
 					t.Fatal(err)
 				}
-				o.Replicated = false
+				o.Replicated, o.ForgetOptions = false, true
 				s = openStore(t, dir, o)
 				check(10)
 				checkDerived(t, s)

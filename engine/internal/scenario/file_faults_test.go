@@ -28,6 +28,7 @@ var optionalFiles = files{
 	"config/queueEnds.json":       []byte(`[]`),
 	"config/clockMark.json":       []byte(`"2001-01-01T00:00:00Z"`),
 	"config/retention.json":       []byte(`{"fileReserved": "72h"}`),
+	"config/options.json":         []byte(`{"deleteWhen": "04"}`),
 	"config/skippedRanges.json":   []byte(`{"ranges": []}`),
 	"config/deletedTopics.json":   []byte(`{"topics": {}}`),
 	"config/delayOffset.json":     []byte(`{"offsetTable": {}}`),

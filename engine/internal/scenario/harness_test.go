@@ -185,7 +185,7 @@ func auditStore(t testing.TB, s *Store) {
 	o := s.Options()
 	o = withSystem(o, nil)
 	o = withDiskUsage(o, (&fakeDisk{percent: 10}).usage) // the audit puts messages, even after a full-disk test
-	o.Replicated = false                                 // nobody confirms them
+	o.Replicated, o.ForgetOptions = false, true          // nobody confirms them
 	o.OnArrived, o.Logger = nil, slog.New(slog.NewTextHandler(io.Discard, nil))
 	o = ignoringDiskUsage(o)
 	dir := filepath.Join(scratch(t), "copy")

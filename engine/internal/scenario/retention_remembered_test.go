@@ -86,6 +86,17 @@ func TestRetention_DefaultDeletesNothingForATool(t *testing.T) {
 			time.Sleep(time.Until(at(1, 4)))
 			return k.use(Options{}, func(s *Store) { k.putOne(s); k.passAfter(s, 20*time.Minute) })
 		},
+		"imports from 03:00 to 05:00": func(k keeper) bool {
+			time.Sleep(time.Until(at(1, 2).Add(30 * time.Minute)))
+			return k.use(Options{}, func(s *Store) { k.putOne(s); k.passAfter(s, 90*time.Minute) })
+		},
+		"calls DeleteExpired": func(k keeper) bool {
+			return k.use(Options{}, func(s *Store) {
+				_, err := s.DeleteExpired()
+				noErrors(k.t, err)
+			})
+		},
+		"forgets the other options": func(k keeper) bool { return k.use(Options{ForgetOptions: true}, doNothing) },
 		"reads overnight": func(k keeper) bool {
 			return k.use(Options{}, func(s *Store) { k.passAfter(s, 16*hour+time.Minute) })
 		},
@@ -140,26 +151,45 @@ func TestRetention_DefaultIsTheLongerOfTheLastOptionAnd72Hours(t *testing.T) {
 	})
 }
 
-func TestRetention_DefaultAppliesToAServiceInTheDeletionHourIfNothingIsRemembered(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		k := newKeeper(t)
-		k.forget()
-		deleted := k.use(Options{}, func(s *Store) {
-			k.putOne(s)
-			k.passAfter(s, 15*hour)
-			if start := logOf(s).MinOffset(); start > 0 {
-				t.Errorf("before the deletion hour, the log starts at %d", start)
+func TestRetention_NothingExpiresUntilARetentionTimeIsSet(t *testing.T) {
+	for name, forget := range map[string]func(keeper){
+		"no file":  keeper.forget,
+		"a broker": func(k keeper) { startRocketMQ(k.t, k.dir) },
+		"a broker, and then 0.8": func(k keeper) {
+			create(k.t, k.dir, "config/retention.json", `{"fileReserved":"72h0m0s","assumed":true}`)
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			k := newKeeper(t)
+			forget(k)
+			time.Sleep(40 * day)
+			k.disk.set(91, nil)
+			var log warnings
+			deleted := k.use(Options{Logger: log.logger()}, func(s *Store) {
+				_, err := s.Put(newMessage("t", 0, "rejected"))
+				if !errors.Is(err, ErrDiskFull) || !strings.Contains(err.Error(), "remembers no retention time") {
+					t.Errorf("%s: got %v, want ErrDiskFull with the reason", name, err)
+				}
+				k.passAfter(s, 16*hour+time.Minute)
+			})
+			if deleted || log.count("remembers no retention time", "fileReserved") != 1 {
+				t.Fatalf("%s: deleted a file: %t; warnings:\n%s", name, deleted, log.String())
 			}
-			k.passAfter(s, 16*hour+time.Minute)
+
+			var o Options
+			k.disk.set(10, nil)
+			k.use(Options{}, func(s *Store) { o = s.Options() })
+			o.FileReserved = 72 * hour
+			if !k.use(o, doNothing) {
+				t.Errorf("%s: the option has deleted no file", name)
+			}
+			k.checkDefaultIs(72 * hour)
 		})
-		if !deleted {
-			t.Error("no file was deleted in the deletion hour")
-		}
-	})
+	}
 }
 
 // The broker has its own retention time, which may be longer than the remembered one.
-func TestRetention_RememberedTimeIsOnlyAssumedAfterABroker(t *testing.T) {
+func TestRetention_TimeIsForgottenAfterABroker(t *testing.T) {
 	for _, repairFirst := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			k := newKeeper(t)
@@ -175,8 +205,10 @@ func TestRetention_RememberedTimeIsOnlyAssumedAfterABroker(t *testing.T) {
 				}
 				time.Sleep(2 * hour)
 			}
-			k.checkDefaultIs(30 * day)
-			if !k.use(Options{FileReserved: 30 * day}, doNothing) {
+			k.checkDefaultIs(0)
+			k.use(Options{FileReserved: 30 * day}, doNothing)
+			time.Sleep(2 * hour) // until the downtime counts
+			if !k.use(Options{}, doNothing) {
 				t.Error("the option has deleted no file")
 			}
 		})
@@ -210,23 +242,18 @@ func TestOpen_SaysHowToEditAFileThatWasReformatted(t *testing.T) {
 }
 
 func TestDeleteExpired_FreesAFullDiskWithoutWaiting(t *testing.T) {
-	for hint, prepare := range map[string]func(keeper){
-		"an hour":          func(keeper) { time.Sleep(35 * day) },
-		"set fileReserved": keeper.forget,
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			k := newKeeper(t)
-			prepare(k)
-			k.disk.set(91, nil)
-			k.use(Options{}, func(s *Store) {
-				_, err := s.Put(newMessage("t", 0, "rejected"))
-				if !errors.Is(err, ErrDiskFull) || !strings.Contains(err.Error(), "DeleteExpired") || !strings.Contains(err.Error(), hint) {
-					t.Errorf("got %v, want ErrDiskFull with %q and the way out", err, hint)
-				}
-				if deleted, err := s.DeleteExpired(); deleted.Files == 0 || err != nil {
-					t.Errorf("%s: DeleteExpired returned %+v, %v", hint, deleted, err)
-				}
-			})
+	synctest.Test(t, func(t *testing.T) {
+		k := newKeeper(t)
+		time.Sleep(35 * day)
+		k.disk.set(91, nil)
+		k.use(Options{}, func(s *Store) {
+			_, err := s.Put(newMessage("t", 0, "rejected"))
+			if !errors.Is(err, ErrDiskFull) || !strings.Contains(err.Error(), "DeleteExpired") || !strings.Contains(err.Error(), "an hour") {
+				t.Errorf("got %v, want ErrDiskFull with the reason and the way out", err)
+			}
+			if deleted, err := s.DeleteExpired(); deleted.Files == 0 || err != nil {
+				t.Errorf("DeleteExpired returned %+v, %v", deleted, err)
+			}
 		})
-	}
+	})
 }

@@ -72,10 +72,18 @@ var configFormats = map[string]configFormat{
 		old:    `"2001-09-09T01:46:40Z"`,
 	},
 	"retention.json": {
-		save:   func(l Layout) error { return l.SaveRetention(Retention{FileReserved: 720 * time.Hour}) },
+		save:   func(l Layout) error { return l.SaveRetention(720 * time.Hour) },
 		load:   func(l Layout) (any, error) { return l.LoadRetention() },
 		golden: `{"crc32":"81b878c6","fileReserved":"720h0m0s"}`,
 		old:    `{ "fileReserved": "720h" }`, // as a person may write it; 0.7 had no such file
+	},
+	"options.json": {
+		save: func(l Layout) error {
+			return l.SaveOptions(RememberedOptions{"1s 2h", "02;14", 80, true, true, true, 4096, 20, 8192, 5, 7})
+		},
+		load:   func(l Layout) (any, error) { return l.LoadOptions() },
+		golden: `{"crc32":"3171dceb",` + sampleOptions,
+		old:    `{` + sampleOptions,
 	},
 	"delayOffset.json": {
 		save:   func(l Layout) error { return l.SaveDelayOffsets(DelayOffsets{3: 15}, 1, 2) },
@@ -84,6 +92,10 @@ var configFormats = map[string]configFormat{
 		old:    `{ "offsetTable": { "3": 15 } }`,
 	},
 }
+
+const sampleOptions = `"delayLevels":"1s 2h","deleteWhen":"02;14","diskMaxUsedPercent":80,` +
+	`"consumeQueueExt":true,"disableIndex":true,"indexTags":true,"commitLogFileBytes":4096,` +
+	`"consumeQueueFileBytes":20,"consumeQueueExtFileBytes":8192,"indexSlots":5,"indexItems":7}`
 
 // loadFrom writes content to the file with the given name, and returns what loading it gives.
 func (f configFormat) loadFrom(t *testing.T, l Layout, name string, content []byte) (string, error) {

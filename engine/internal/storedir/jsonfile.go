@@ -65,6 +65,9 @@ func (l Layout) CheckConfig() map[string]error {
 	if _, err := l.LoadRetention(); err != nil {
 		errs[retentionFile] = err
 	}
+	if _, err := l.LoadOptions(); err != nil {
+		errs[optionsFile] = err
+	}
 	return errs
 }
 

@@ -15,40 +15,35 @@ const retentionFile = "retention.json"
 
 type savedRetention struct {
 	FileReserved string `json:"fileReserved"` // such as "720h0m0s"
-	Assumed      bool   `json:"assumed,omitempty"`
+	// Release 0.8 sets Assumed after RocketMQ has had the directory. The time then does not count.
+	Assumed bool `json:"assumed,omitempty"`
 }
 
-// A Retention is a saved retention time.
-type Retention struct {
-	FileReserved time.Duration // 0 if none is saved
-	Assumed      bool          // RocketMQ has run since, and may keep messages for longer
-}
-
-// LoadRetention returns the saved retention time.
-func (l Layout) LoadRetention() (Retention, error) {
+// LoadRetention returns the saved retention time, or 0 if there is none.
+func (l Layout) LoadRetention() (time.Duration, error) {
 	const consequence = "the store remembers no retention time until it is opened with the option fileReserved"
 	path := l.configFile(retentionFile)
 	if _, err := fsutil.Lstat(path); errors.Is(err, fs.ErrNotExist) {
-		return Retention{}, nil
+		return 0, nil
 	}
 	var saved savedRetention
 	if err := loadJSON(path, &saved); err != nil {
-		return Retention{}, withRemedy(err, consequence)
+		return 0, withRemedy(err, consequence)
 	}
 	reserved, err := time.ParseDuration(saved.FileReserved)
 	if err != nil || reserved <= 0 {
-		return Retention{}, withRemedy(fmt.Errorf("load %s: %q is not a retention time", path, saved.FileReserved), consequence)
+		return 0, withRemedy(fmt.Errorf("load %s: %q is not a retention time", path, saved.FileReserved), consequence)
 	}
-	return Retention{reserved, saved.Assumed}, nil
+	if saved.Assumed {
+		return 0, nil
+	}
+	return reserved, nil
 }
 
-// SaveRetention durably replaces the saved retention time. If a new choice cannot be saved, it removes
-// the old one, which may be shorter.
-func (l Layout) SaveRetention(r Retention) error {
-	path := l.configFile(retentionFile)
-	err := l.saveJSON(path, savedRetention{r.FileReserved.String(), r.Assumed})
-	if err != nil && !r.Assumed {
-		return errors.Join(err, removeIfExists(path))
+// SaveRetention durably replaces the saved retention time. 0 removes the file.
+func (l Layout) SaveRetention(reserved time.Duration) error {
+	if reserved == 0 {
+		return removeIfExists(l.configFile(retentionFile))
 	}
-	return err
+	return l.saveJSON(l.configFile(retentionFile), savedRetention{FileReserved: reserved.String()})
 }
