@@ -179,7 +179,7 @@ func (s *Session) warmUp(ctx context.Context, load result.Load) (err error) {
 	if err := cmp.Or(s.addAnonMemoryToLimit(), s.askStatus(ctx)); err != nil {
 		return err
 	}
-	s.stopPressure, err = s.plan.Pressure.Start(s.plan.Dir, s.cgroup)
+	s.stopPressure, err = s.plan.Pressure.Start(s.plan.Dir, s.cgroup, s.plan.MemoryLimit)
 	if err != nil {
 		return err
 	}

@@ -124,37 +124,6 @@ func TestNewCgroup_RemovesOnlyAbandonedOnes(t *testing.T) {
 	}
 }
 
-func TestPressure_PageWriterFillsTheCacheOfTheCgroup(t *testing.T) {
-	fillsTheCache(t, Pressure{PageWriteRate: 50e6, CPUHogs: 1})
-}
-
-func TestPressure_PageReaderFillsTheCacheOfTheCgroup(t *testing.T) {
-	if testing.Short() {
-		t.Skip("too slow for -short")
-	}
-	if host.VolumeOf(t.TempDir()).FileSystem == "tmpfs" {
-		t.Skip("files on tmpfs cannot be evicted")
-	}
-	fillsTheCache(t, Pressure{PageReadRate: 50e6, CPUHogs: 1})
-}
-
-func fillsTheCache(t *testing.T, p Pressure) {
-	c, dir := newCgroup(t, 1<<30), t.TempDir()
-	stop, err := p.Start(dir, c)
-	must(t, err)
-	eventually(t, "the cgroup has cached pages", func() bool {
-		stat := host.ReadWords(c.path("memory.stat"))
-		v1, v2 := host.ValueOf(stat, "cache"), host.ValueOf(stat, "file")
-		return v1+v2 >= 4<<20
-	})
-	notes, err := stop()
-	left, _ := os.ReadDir(dir)
-	leftSomething := len(left) > 0 || len(host.ReadWords(c.ProcsFile())) > 0
-	if err != nil || len(notes) != 2 || leftSomething {
-		t.Errorf("got %q, %v and the files %v; want two notes and nothing left", notes, err, left)
-	}
-}
-
 func TestFillCache_FillsTheCgroupWithPagesThatGiveWay(t *testing.T) {
 	const limit = 64 << 20
 	c, dir := newCgroup(t, limit), t.TempDir()
@@ -178,40 +147,9 @@ func TestFillCache_ReportsPagesThatDidNotStay(t *testing.T) {
 	}
 }
 
-func TestPressure_PageWriterReachesTheDiskEvenWithAmpleMemory(t *testing.T) {
-	dir := t.TempDir()
-	if host.VolumeOf(dir).FileSystem == "tmpfs" {
-		t.Skip("files on tmpfs have no disk")
-	}
-	if !exists("/proc/self/io") {
-		t.Skip("needs the kernel's I/O accounting")
-	}
-	file, err := os.Create(filepath.Join(dir, "neighbour"))
-	must(t, err)
-	defer file.Close()
-	const bytesPerSecond, fileBytes = 50 << 20, 1 << 20
-	writer, err := startCompetitor(pageWriter, nil, file, fmt.Sprint(bytesPerSecond), fmt.Sprint(fileBytes))
-	must(t, err)
-	defer writer.stop()
-	process, err := procfs.NewProc(writer.cmd.Process.Pid)
-	must(t, err)
-
-	// The kernel counts a page when it becomes dirty, and counts it as cancelled if it is then
-	// discarded instead of written.
-	var counters procfs.ProcIO
-	eventually(t, "the file has become dirty three times", func() bool {
-		counters, err = process.IO()
-		must(t, err)
-		return counters.WriteBytes >= 3*fileBytes
-	})
-	if counters.CancelledWriteBytes > 0 {
-		t.Errorf("%d of %d bytes never reached the disk", counters.CancelledWriteBytes, counters.WriteBytes)
-	}
-}
-
 func TestPressure_ReportsAPageWriterThatDied(t *testing.T) {
 	c := newCgroup(t, 1<<30)
-	stop, err := Pressure{PageWriteRate: 1e6}.Start(t.TempDir(), c)
+	stop, err := Pressure{PageWriteRate: 1e6}.Start(t.TempDir(), c, 0)
 	must(t, err)
 	must(t, c.Remove())
 	if notes, err := stop(); err == nil {
@@ -221,7 +159,7 @@ func TestPressure_ReportsAPageWriterThatDied(t *testing.T) {
 
 func TestPressure_EndsWhenItsOwnerIsKilled(t *testing.T) {
 	if dir := os.Getenv("PRESSURE_OWNER_DIR"); dir != "" {
-		writer, err := startNeighbour(pageWriter, dir, 1e6, nil)
+		writer, err := startNeighbour(pageWriter, dir, 1e6, 0, nil)
 		must(t, err)
 		hog, err := startCompetitor(cpuHog, nil, nil)
 		must(t, err)

@@ -4,6 +4,7 @@ package machine
 
 import (
 	"errors"
+	"os"
 	"syscall"
 
 	"commitlab/bench/result"
@@ -21,6 +22,10 @@ func CanLock(int64) error { return nil }
 func (m *Meter) read(c *Counters, _ int) {
 	c.total.Unknown = result.Unknown{CPU: true, Disk: true, Stalls: true}
 }
+
+func listProcesses() []int { return nil }
+
+func enableDirectIO(*os.File) bool { return false }
 
 func SyncFileSystem(string) { syscall.Sync() }
 

@@ -46,13 +46,13 @@ var PressureKinds = []Kind{
 	{
 		"page-writer",
 		"page-writer=200MB/s",
-		"write to another file at this rate, within the store's memory limit",
+		"write to another file at this rate, and take a fixed part of the store's memory",
 		(*Pressure).parsePageWriter,
 	},
 	{
 		"page-reader",
 		"page-reader=200MB/s",
-		"read a large file at this rate, within the store's memory limit, as a backup does",
+		"read a large file at this rate, as a backup does, and take a fixed part of the store's memory",
 		(*Pressure).parsePageReader,
 	},
 	{
@@ -184,11 +184,17 @@ func (p Pressure) String() string {
 }
 
 // Start starts the processes that compete with the store: a file reader, a file writer and the CPU
-// hogs. The reader and the writer keep their files in dir, and join cgroup if it is not nil. The
-// caller must call stop once, before removing the cgroup. stop returns notes on the rates reached,
-// and an error for each process that ended early.
-func (p Pressure) Start(dir string, cgroup *Cgroup) (stop func() (notes []string, err error), err error) {
+// hogs. The reader and the writer keep their files in dir, and join cgroup if it is not nil. There
+// they take a fixed part of limitBytes. The caller must call stop once, before removing the cgroup.
+// stop returns notes on the rates reached, and an error for each process that ended early.
+func (p Pressure) Start(dir string, cgroup *Cgroup, limitBytes int64) (stop func() ([]string, error), err error) {
 	c := &competition{requestedRates: map[string]int64{pageReader: p.PageReadRate, pageWriter: p.PageWriteRate}}
+	if cgroup != nil {
+		c.memoryBytesEach = neighbourMemory(limitBytes)
+	}
+	if p.PageReadRate > 0 && p.PageWriteRate > 0 {
+		c.memoryBytesEach /= 2
+	}
 	if err := c.start(dir, cgroup, p.CPUHogs); err != nil {
 		_, stopErr := c.stop()
 		return nil, errors.Join(err, stopErr)
@@ -199,6 +205,7 @@ func (p Pressure) Start(dir string, cgroup *Cgroup) (stop func() (notes []string
 // A competition holds the running processes of a Pressure.
 type competition struct {
 	requestedRates   map[string]int64 // by role, in bytes per second
+	memoryBytesEach  int64            // of the neighbours
 	neighbours, hogs []*competitor
 }
 
@@ -209,7 +216,7 @@ func (c *competition) start(dir string, cgroup *Cgroup, hogs int) error {
 		if c.requestedRates[role] == 0 {
 			continue
 		}
-		n, err := startNeighbour(role, dir, c.requestedRates[role], cgroup)
+		n, err := startNeighbour(role, dir, c.requestedRates[role], c.memoryBytesEach, cgroup)
 		if err != nil {
 			return err
 		}
