@@ -11,9 +11,9 @@ import (
 // Counters give a first hint of the cause of a side's latencies. Each is the median of the runs, or
 // nil if no run has it.
 type Counters struct {
-	DiskReads   *float64 // bytes per second, by the store's process; if that is unknown, by the whole device
+	DiskReads   *float64 // bytes per second, by the store's processes; if that is unknown, by the whole device
 	DiskWrites  *float64 // the same for writes
-	MajorFaults *float64 // per second, in the store's process
+	MajorFaults *float64 // per second, in the store's processes
 	StolenCPU   *float64 // share of the CPU time that the hypervisor took, from 0 to 1
 }
 
@@ -49,7 +49,8 @@ func (s Side) counters(load result.Load) Counters {
 func (s Side) writeRates(load result.Load) (rates []sample) {
 	for _, run := range s.runs {
 		u := run.Steps[stepIndex(run, load)].Usage
-		bytes := cmp.Or(u.StoreWrittenBytes, u.WrittenBytes)
+		inStep := cmp.Or(u.StoreWrittenBytes, u.WrittenBytes) // all that the results of earlier versions have
+		bytes := cmp.Or(int64(u.WrittenPerMessage*float64(u.Messages)), inStep)
 		if u.Elapsed > 0 && (bytes > 0 || !u.Unknown.Disk) {
 			rates = append(rates, sample{run.Block, float64(bytes) / u.Elapsed.Seconds()})
 		}

@@ -125,6 +125,15 @@ func TestCounters_AreThoseOfTheStoreAndNotOfOtherProcesses(t *testing.T) {
 	}
 }
 
+func TestCounters_IncludeWritesThatPrefaultingMovedOutOfTheStep(t *testing.T) {
+	steps := working(func(s *result.Step) {
+		s.Usage = result.Usage{Elapsed: time.Second, Messages: 5000, StoreWrittenBytes: 1e6, WrittenPerMessage: 1200}
+	})
+	if got := *analyze(t, repeated(1, steps, steps), "").Comparison.Sides[0].Counters.DiskWrites; got != 6e6 {
+		t.Errorf("got %g bytes per second, want 6e6", got)
+	}
+}
+
 func TestWork_OneDisturbedRunOfTheBaselineDoesNotHideALowerRate(t *testing.T) {
 	r := repeated(6, working(func(*result.Step) {}), working(func(s *result.Step) { s.CatchUpAchieved = 300e6 }))
 	r.Runs[0].Steps = working(func(s *result.Step) { s.CatchUpAchieved = 30e6 })

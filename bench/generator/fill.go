@@ -35,6 +35,7 @@ func (s *Session) fill(ctx context.Context, pause func(context.Context, time.Dur
 			return err
 		}
 		syncing.Wait()
+		s.filled = s.readTotals()
 		syncing.Go(func() { machine.SyncFileSystem(s.plan.Dir) })
 		// Let the store unlock this part before it locks the next.
 		if delay := s.plan.Program.UnlockDelay; delay > 0 && s.retention.logEnd < logBytes {

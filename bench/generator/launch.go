@@ -68,7 +68,7 @@ func (s *Session) startProcess() (err error) {
 	const backgroundProcs = 8
 	procs := max(runtime.NumCPU(), tailReadWorkers+oldReadWorkers+backgroundProcs)
 	program := s.plan.Program
-	program.Env = append([]string{"GOMAXPROCS=" + strconv.Itoa(procs)}, program.Env...)
+	program.Env = append([]string{"GOMAXPROCS=" + strconv.Itoa(procs), s.meter.StoreMark()}, program.Env...)
 
 	limits := target.Limits{OpenFiles: s.plan.Pressure.MaxOpenFiles}
 	if s.cgroup != nil {

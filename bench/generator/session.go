@@ -48,6 +48,7 @@ type Session struct {
 	retention retention
 	backlog   backlog
 	fillRate  float64 // messages per second
+	filled    totals  // just before the last sync of the fill
 
 	watch       watch
 	stream      *stream    // nil until the warm-up is over
@@ -224,7 +225,9 @@ func (s *Session) Pid() int {
 func (s *Session) Reopen(ctx context.Context) (opening time.Duration, err error) {
 	began := time.Now()
 	err = s.launch(ctx)
-	return time.Since(began), err
+	opening = time.Since(began)
+	s.filled = s.readTotals() // the counters of the killed process are lost
+	return opening, err
 }
 
 // Close stops the store and returns the record of the run. The argument err is the error that ended
@@ -255,12 +258,20 @@ func (s *Session) Close(ctx context.Context, err error) *result.Run {
 	return s.finishRun(err, killedForMemory)
 }
 
-// finalChecks checks that the store has every message once, and asks for its final status.
+// finalChecks checks that the store has every message once, asks for its final status, and counts
+// the bytes that it has written.
 func (s *Session) finalChecks(ctx context.Context) error {
 	if err := s.drainAndCheckCounts(ctx); err != nil {
 		return err
 	}
-	return s.askStatus(ctx)
+	if err := s.askStatus(ctx); err != nil {
+		return err
+	}
+	if last := len(s.run.Steps) - 1; last >= 0 && s.process != nil {
+		machine.SyncFileSystem(s.plan.Dir)
+		s.run.Steps[last].Usage.WrittenPerMessage = s.writtenPerMessage(s.readTotals())
+	}
+	return nil
 }
 
 // stopStore stops the store gracefully if sessionErr is nil, and otherwise at once. It returns

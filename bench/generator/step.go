@@ -164,6 +164,7 @@ func (s *Session) measure(step *result.Step, before, after totals, elapsed time.
 		Service:  after.reading.service - before.reading.service,
 		Response: after.reading.response - before.reading.response,
 	}
+	step.Usage.WrittenPerMessage = s.writtenPerMessage(after)
 	step.Usage.StoredBytes = after.logEnd - before.logEnd
 
 	seconds := elapsed.Seconds()
@@ -179,6 +180,19 @@ func (s *Session) measure(step *result.Step, before, after totals, elapsed time.
 	if len(catchUpRates) > 0 {
 		step.CatchUpAchieved = slices.Min(catchUpRates)
 	}
+}
+
+// writtenPerMessage returns the bytes that the store has written since the fill, for each message since then.
+//
+// The kernel counts a page when it becomes dirty, which prefaulting does early. The count therefore
+// starts at a sync, after which every page must become dirty again. A sync between the steps would
+// undo the prefaulting that they are meant to measure.
+func (s *Session) writtenPerMessage(now totals) float64 {
+	messages := now.acknowledged - s.filled.acknowledged
+	if messages <= 0 {
+		return 0
+	}
+	return float64(now.machine.Since(s.filled.machine).StoreWrittenBytes) / float64(messages)
 }
 
 // A phase says whether a step is running, or only its outstanding work is completed.

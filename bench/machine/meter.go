@@ -2,6 +2,7 @@ package machine
 
 import (
 	"runtime"
+	"sync"
 	"time"
 
 	"commitlab/bench/host"
@@ -11,29 +12,44 @@ import (
 // tick is the unit of CPU time in /proc.
 const tick = 10 * time.Millisecond
 
-// A Meter reads the counters of the CPUs that this process may use and of the device under a
-// directory. It is safe for concurrent use.
+// A Meter reads the counters of the CPUs that this process may use, of the device under a
+// directory, and of the processes of a store. It is safe for concurrent use.
 type Meter struct {
+	dir           string
 	device        string // kernel name, or "" if the file system has none
 	quota         host.Quota
 	emulatedUsage func() result.DiskUsage
+
+	mu      sync.Mutex
+	inStore map[int]bool // guarded by mu; for each process of the last reading
 }
 
 // NewMeter returns a meter for a store in dir. If dir is on an emulated disk, emulatedUsage returns
 // the disk's usage so far; otherwise it is nil.
 func NewMeter(dir string, emulatedUsage func() result.DiskUsage) *Meter {
-	return &Meter{device: host.VolumeOf(dir).Device, quota: host.CPUQuota(), emulatedUsage: emulatedUsage}
+	m := &Meter{dir: dir, device: host.VolumeOf(dir).Device, quota: host.CPUQuota(), emulatedUsage: emulatedUsage}
+	m.inStore = map[int]bool{}
+	for _, pid := range listProcesses() {
+		m.inStore[pid] = false // it is older than the store
+	}
+	return m
 }
+
+// StoreMark returns a variable for the environment of the store. It identifies the processes that have
+// left both their parent and their process group, as a daemon does.
+func (m *Meter) StoreMark() string { return "COMMITLAB_STORE=" + m.dir }
 
 // Counters is one reading of a Meter.
 type Counters struct {
 	at        time.Time
-	total     result.Usage  // each counter has its own origin
-	quotaCPUs float64       // 0 without a quota
-	quotaUsed time.Duration // CPU time that counted against the quota
+	total     result.Usage         // each counter has its own origin
+	store     map[int]processUsage // by ID
+	quotaCPUs float64              // 0 without a quota
+	quotaUsed time.Duration        // CPU time that counted against the quota
 }
 
-// Read reads the counters from a few small kernel files. storePid is 0 if there is no store.
+// Read reads the counters from a few small kernel files. storePid is the first process of the store,
+// which must have started after NewMeter, or 0 if there is no store.
 func (m *Meter) Read(storePid int) Counters {
 	c := Counters{at: time.Now(), quotaCPUs: m.quota.CPUs, quotaUsed: m.quota.Used()}
 	m.read(&c, storePid)
@@ -51,20 +67,17 @@ func (c Counters) Unknown() result.Unknown { return c.total.Unknown }
 func (c Counters) Since(before Counters) result.Usage {
 	end, start := c.total, before.total
 	u := result.Usage{
-		Elapsed:           c.at.Sub(before.at),
-		Unknown:           end.Unknown.Or(start.Unknown),
-		StoreCPU:          max(end.StoreCPU-start.StoreCPU, 0),
-		GeneratorCPU:      max(end.GeneratorCPU-start.GeneratorCPU, 0),
-		StoreReadBytes:    max(end.StoreReadBytes-start.StoreReadBytes, 0),
-		StoreWrittenBytes: max(end.StoreWrittenBytes-start.StoreWrittenBytes, 0),
-		Reads:             max(end.Reads-start.Reads, 0),
-		Writes:            max(end.Writes-start.Writes, 0),
-		ReadBytes:         max(end.ReadBytes-start.ReadBytes, 0),
-		WrittenBytes:      max(end.WrittenBytes-start.WrittenBytes, 0),
-		DeviceBusy:        max(end.DeviceBusy-start.DeviceBusy, 0),
-		CPUStall:          max(end.CPUStall-start.CPUStall, 0),
-		MemoryStall:       max(end.MemoryStall-start.MemoryStall, 0),
-		IOStall:           max(end.IOStall-start.IOStall, 0),
+		Elapsed:      c.at.Sub(before.at),
+		Unknown:      end.Unknown.Or(start.Unknown),
+		GeneratorCPU: max(end.GeneratorCPU-start.GeneratorCPU, 0),
+		Reads:        max(end.Reads-start.Reads, 0),
+		Writes:       max(end.Writes-start.Writes, 0),
+		ReadBytes:    max(end.ReadBytes-start.ReadBytes, 0),
+		WrittenBytes: max(end.WrittenBytes-start.WrittenBytes, 0),
+		DeviceBusy:   max(end.DeviceBusy-start.DeviceBusy, 0),
+		CPUStall:     max(end.CPUStall-start.CPUStall, 0),
+		MemoryStall:  max(end.MemoryStall-start.MemoryStall, 0),
+		IOStall:      max(end.IOStall-start.IOStall, 0),
 		Emulated: result.DiskUsage{
 			CPU:          max(end.Emulated.CPU-start.Emulated.CPU, 0),
 			Requests:     max(end.Emulated.Requests-start.Emulated.Requests, 0),
@@ -74,9 +87,7 @@ func (c Counters) Since(before Counters) result.Usage {
 			ExtraDelay:   max(end.Emulated.ExtraDelay-start.Emulated.ExtraDelay, 0),
 		},
 	}
-	if end.MajorFaults != nil && start.MajorFaults != nil { // nil without a store's process
-		u.MajorFaults = new(*end.MajorFaults - *start.MajorFaults)
-	}
+	setStoreUsage(&u, before.store, c.store)
 	if !u.Unknown.CPU { // without the idle time, a total would suggest busy CPUs
 		c.setCPUTotals(&u, before)
 	}

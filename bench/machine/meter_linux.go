@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 
 	"commitlab/bench/host"
@@ -18,11 +17,7 @@ func (m *Meter) read(c *Counters, storePid int) {
 	u := &c.total
 	u.GeneratorCPU = processCPU(os.Getpid())
 	if storePid > 0 { // 0 if there is no store
-		u.StoreCPU = processCPU(storePid)
-		u.MajorFaults = majorFaults(storePid)
-		io := host.ReadWords("/proc", strconv.Itoa(storePid), "io")
-		u.StoreReadBytes = int64(host.ValueOf(io, "read_bytes:"))
-		u.StoreWrittenBytes = int64(host.ValueOf(io, "write_bytes:"))
+		c.store = m.readStore(storePid)
 	}
 	u.IdleCPU, u.StolenCPU = unusedCPU()
 	u.Unknown.CPU = u.IdleCPU == 0 // unusedCPU returns 0 if it fails
@@ -79,20 +74,6 @@ func processCPU(pid int) time.Duration {
 		return 0
 	}
 	return time.Duration(t.Nano())
-}
-
-// majorFaults returns the major page faults of all threads of a process, or nil if it does not
-// exist.
-func majorFaults(pid int) *int64 {
-	process, err := procfs.NewProc(pid)
-	if err != nil {
-		return nil
-	}
-	stat, err := process.Stat()
-	if err != nil {
-		return nil
-	}
-	return new(int64(stat.MajFlt))
 }
 
 // unusedCPU returns the idle time, including waits for I/O, and the stolen time of the CPUs in this

@@ -22,7 +22,7 @@ type Usage struct {
 	Messages    int64         `json:"messages"`     // acknowledged
 	StoredBytes int64         `json:"stored_bytes"` // growth of the log
 
-	StoreCPU     time.Duration `json:"store_cpu_ns"` // user and system time
+	StoreCPU     time.Duration `json:"store_cpu_ns"` // user and system time of all its processes
 	GeneratorCPU time.Duration `json:"generator_cpu_ns"`
 	// IdleCPU is the time that the CPUs available to the run were idle or waited for I/O, out of
 	// TotalCPU. StolenCPU is the part of TotalCPU that the hypervisor took.
@@ -30,13 +30,17 @@ type Usage struct {
 	StolenCPU time.Duration `json:"stolen_cpu_ns"`
 	TotalCPU  time.Duration `json:"total_cpu_ns"`
 
-	// MajorFaults counts the page faults of the store's process that read from the disk. It is nil
+	// MajorFaults counts the page faults of the store's processes that read from the disk. It is nil
 	// if that is not known.
 	MajorFaults *int64 `json:"major_faults"`
-	// StoreReadBytes is what the store's process has read from any disk, and StoreWrittenBytes what it
-	// has made dirty in the page cache or written directly. Each is 0 if it is not known.
+	// StoreReadBytes is what the store's processes have read from any disk, and StoreWrittenBytes what they
+	// have made dirty in the page cache or written directly. Each is 0 if it is not known.
 	StoreReadBytes    int64 `json:"store_read_bytes,omitempty"`
 	StoreWrittenBytes int64 `json:"store_written_bytes,omitempty"`
+	// WrittenPerMessage divides the bytes that the store has written since the sync after the fill by the
+	// messages since then. For the last step, it includes a final sync. StoreWrittenBytes, in contrast,
+	// leaves out the pages that were prefaulted before the step. It is 0 if it is not known.
+	WrittenPerMessage float64 `json:"written_per_message,omitempty"`
 
 	Reads        int64         `json:"reads"` // requests to the device under the store
 	Writes       int64         `json:"writes"`
