@@ -259,6 +259,9 @@ type Recovery struct {
 	FilesScanned   int   `json:"filesScanned"`
 	BytesScanned   int64 `json:"bytesScanned"`
 	RecordsScanned int64 `json:"recordsScanned"`
+	// RecordsErased is the number of valid records that were erased because they followed an invalid
+	// one at EndOffset. It does not count those of a write that a crash has interrupted.
+	RecordsErased int64 `json:"recordsErased"`
 
 	// DispatchOffset is the offset from which records were dispatched again to complete the queues
 	// and the index. RecordsDispatched is the number of those records.
@@ -290,6 +293,7 @@ func newRecovery(r recovery.Result, logEnd int64, duration time.Duration) Recove
 		FilesScanned:      r.FilesScanned,
 		BytesScanned:      r.BytesScanned,
 		RecordsScanned:    r.RecordsScanned,
+		RecordsErased:     r.RecordsErased,
 		DispatchOffset:    r.DispatchOffset,
 		RecordsDispatched: r.RecordsDispatched,
 		Queues:            r.Queues,

@@ -70,12 +70,18 @@ type RecoveryPlan struct {
 	// CheckWholeTail searches the whole rest of the last file for stale data to erase, instead of
 	// only the bytes just after End.
 	CheckWholeTail bool
+	// BeforeErasing, if not nil, is given the runs of valid records past End, if there are any.
+	BeforeErasing func(runs []Run)
 }
 
 // ApplyRecovery truncates the log as the plan specifies. It must be called before Start, with no
 // concurrent use of the log, and be followed by SyncRecovered. It deletes the files after the new
 // end and erases the rest of the last file.
 func (l *Log) ApplyRecovery(plan RecoveryPlan) error {
+	runs, cleanTail := l.inspectPastEnd(plan)
+	if len(runs) > 0 && plan.BeforeErasing != nil {
+		plan.BeforeErasing(runs)
+	}
 	filesBefore := l.files.Files()
 	l.skippedRanges = plan.Skipped
 	l.committedOffset.Store(plan.End)
@@ -89,7 +95,7 @@ func (l *Log) ApplyRecovery(plan RecoveryPlan) error {
 	if removedFiles := len(filesBefore) - len(l.files.Files()); removedFiles > 0 {
 		l.opt.Logger.Info("removed commit log files past the end of the log", "files", removedFiles, "end", plan.End)
 	}
-	if tail := l.files.Last(); tail != nil {
+	if tail := l.files.Last(); tail != nil && tail != cleanTail {
 		return tail.Erase(plan.End-tail.Base(), plan.CheckWholeTail)
 	}
 	return nil

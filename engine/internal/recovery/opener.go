@@ -94,6 +94,7 @@ type Result struct {
 	FilesScanned      int
 	BytesScanned      int64
 	RecordsScanned    int64
+	RecordsErased     int64
 	DispatchOffset    int64
 	RecordsDispatched int64
 	Queues            int

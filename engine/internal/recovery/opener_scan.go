@@ -55,7 +55,7 @@ func (o *Opener) history() commitlog.History {
 // scan verifies the log from o.start on, and sets o.found. It fails if a record uses an unsupported
 // feature.
 func (o *Opener) scan() ([]commitlog.FileScan, error) {
-	o.found.dispatchedBelow = math.MaxInt64
+	o.found.dispatchedBelow, o.found.indexedBelow = math.MaxInt64, math.MaxInt64
 	options := o.scanOptions()
 	options.NewVisitor = o.newVisitor
 	scans, err := o.Log.Scan(options)

@@ -38,7 +38,11 @@ func (o *Opener) truncate() error {
 		return err
 	}
 	if o.Index != nil {
-		if err := truncateIndex(o.Index, o.End.Offset); err != nil {
+		if o.found.indexedBelow < o.End.Offset {
+			o.cfg.Logger.Warn("the index does not match the commit log, and is rebuilt from the first difference",
+				"offset", o.found.indexedBelow)
+		}
+		if err := truncateIndex(o.Index, min(o.End.Offset, o.found.indexedBelow)); err != nil {
 			// Repairing a file can need disk space, which Open must not depend on.
 			o.cfg.Logger.Warn("the index is rebuilt from the commit log", "err", err)
 			o.start.DispatchFrom = o.Log.MinOffset()
@@ -73,12 +77,27 @@ func (o *Opener) truncateLog(savedDurable int64) error {
 		End:           o.End.Offset,
 		DurableOffset: o.End.Offset,
 		Skipped:       o.result.Skipped,
+		BeforeErasing: o.reportErased,
 	}
 	if !o.onDisk.CleanShutdown {
 		plan.CheckWholeTail = true
 		plan.DurableOffset = savedDurable
 	}
 	return o.Log.ApplyRecovery(plan)
+}
+
+// reportErased counts and logs the valid records past the end of the log.
+func (o *Opener) reportErased(runs []commitlog.Run) {
+	for _, run := range runs {
+		truncatedByRocketMQ := !o.loadedCheckpoint.Positions.Known && o.End.isStale(run)
+		if !truncatedByRocketMQ {
+			o.result.RecordsErased += run.RecordCount
+		}
+	}
+	if o.result.RecordsErased > 0 {
+		o.cfg.Logger.Warn("the commit log ends at an invalid record, and the valid records after it are erased; a power cut or corruption can cause this",
+			"records", o.result.RecordsErased, "logEnd", o.End.Offset, "file", o.logFileAt(o.End.Offset))
+	}
 }
 
 // truncateQueues removes the queue entries that point past end, the end of the commit log.

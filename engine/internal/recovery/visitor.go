@@ -6,6 +6,7 @@ import (
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/handover"
+	"commitlab/engine/internal/index"
 	"commitlab/engine/message"
 )
 
@@ -18,6 +19,8 @@ type findings struct {
 	// math.MaxInt64 if there is none.
 	dispatchedBelow int64
 	entriesSum      uint64 // see dispatch.Checker.EntriesSum
+	// indexedBelow is the log offset of the first record that the index contradicts, or math.MaxInt64.
+	indexedBelow int64
 }
 
 // A visitor collects the findings for one part of the log. It implements commitlog.Visitor.
@@ -25,6 +28,7 @@ type visitor struct {
 	findings
 	opener  *Opener
 	checker *dispatch.Checker // nil if all records are dispatched again
+	index   *index.Checker    // nil if the index is trusted or disabled
 }
 
 // onlyAdds reports whether dispatch has nothing to do for a record that is in its queue and in the index.
@@ -35,6 +39,12 @@ func (o *Opener) onlyAdds() bool {
 
 func (o *Opener) newVisitor() commitlog.Visitor {
 	v := &visitor{opener: o}
+	v.indexedBelow = math.MaxInt64
+	// RocketMQ keeps its index when it truncates the log, and then skips the keys of the new records.
+	// Without exact positions, the whole log is verified and dispatched anyway.
+	if o.Index != nil && !o.loadedCheckpoint.Positions.Known {
+		v.index = o.Index.NewChecker()
+	}
 	if o.onlyAdds() {
 		v.dispatchedBelow = math.MaxInt64
 		v.checker = dispatch.NewChecker(o.dispatchConfig(), o.start.QueuesFrom, o.onDisk.indexedBefore())
@@ -47,6 +57,9 @@ func (v *visitor) Visit(rec *message.Record) {
 		v.unsupported, v.unsupportedAt = feature, rec.PhysicalOffset
 	}
 	v.deliveries.Visit(rec)
+	if v.index != nil && !v.index.Matches(rec) && !v.opener.deletedFile.Topics.Covers(rec) {
+		v.indexedBelow, v.index = rec.PhysicalOffset, nil
+	}
 	if v.checker == nil || rec.PhysicalOffset < v.opener.start.DispatchFrom {
 		return
 	}
@@ -63,6 +76,7 @@ func (v *visitor) Keep() {
 	all := &v.opener.found
 	all.deliveries.done = append(all.deliveries.done, v.deliveries.done...)
 	all.dispatchedBelow = min(all.dispatchedBelow, v.dispatchedBelow)
+	all.indexedBelow = min(all.indexedBelow, v.indexedBelow)
 	if v.checker != nil {
 		all.entriesSum += v.checker.EntriesSum()
 	}

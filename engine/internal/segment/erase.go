@@ -17,25 +17,10 @@ const zeroProbeBytes = 1 << 20
 // Erase durably zeroes the file from byte pos to its end, so that leftover data is never mistaken
 // for records. It must not run concurrently with other methods.
 //
-// It first searches for a nonzero byte, and does nothing if it finds none. The search covers the
-// whole range if checkAll is true, and otherwise only the first zeroProbeBytes.
+// It first calls FindNonzero, and does nothing if that finds no data.
 func (f *File) Erase(pos int64, checkAll bool) error {
-	if pos >= f.size {
-		return nil
-	}
-	checkEnd := f.size
-	if !checkAll {
-		checkEnd = min(pos+zeroProbeBytes, f.size)
-	}
-	if err := f.ensureOpen(); err != nil {
+	if _, hasStaleData, err := f.FindNonzero(pos, checkAll); !hasStaleData {
 		return err
-	}
-	hasStaleData, err := f.hasNonzero(pos, checkEnd)
-	if err != nil {
-		return err
-	}
-	if !hasStaleData {
-		return nil
 	}
 	f.modTimeStale.Store(true)
 	// Overwrite the partial page, then free the blocks of the whole pages after it.
@@ -87,14 +72,25 @@ func (f *File) eraseWholePages(from int64) error {
 	return err
 }
 
-// hasNonzero reports whether [pos, limit) holds a byte that is not zero.
-func (f *File) hasNonzero(pos, limit int64) (bool, error) {
-	errFound := errors.New("stale data") // stops the iteration at the first nonzero page
-	err := f.eachNonzeroPage(pos, limit, func(int64, int) error { return errFound })
-	if err == errFound {
-		return true, nil
+// FindNonzero returns the position of the first page's worth of bytes from pos on that is not all zeros.
+// It searches the rest of the file if checkAll is true, and otherwise only zeroProbeBytes.
+func (f *File) FindNonzero(pos int64, checkAll bool) (dataPos int64, found bool, err error) {
+	if pos >= f.size {
+		return 0, false, nil
 	}
-	return false, err
+	limit := f.size
+	if !checkAll {
+		limit = min(pos+zeroProbeBytes, f.size)
+	}
+	errFound := errors.New("stale data") // stops the iteration at the first nonzero page
+	err = f.eachNonzeroPage(pos, limit, func(at int64, _ int) error {
+		dataPos = at
+		return errFound
+	})
+	if err == errFound {
+		return dataPos, true, nil
+	}
+	return 0, false, err
 }
 
 // overwriteNonzero writes zeros to those pages of [pos, limit) that hold data.

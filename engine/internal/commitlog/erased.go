@@ -1,0 +1,80 @@
+package commitlog
+
+import (
+	"bytes"
+
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/message"
+	"commitlab/engine/mmap"
+)
+
+// inspectPastEnd returns the runs of valid records that a plan erases, except for those of a write
+// that a crash has interrupted. It also returns the file that holds the end of the log, if that file
+// has nothing to erase. It ignores read errors, which only make the list incomplete.
+func (l *Log) inspectPastEnd(plan RecoveryPlan) (runs []Run, cleanTail *segment.File) {
+	interrupted := false // the first run belongs to such a write
+	for _, f := range l.files.Files() {
+		if f.End() <= plan.End || f.Missing() {
+			continue
+		}
+		isTail := f.Base() <= plan.End
+		from := max(plan.End-f.Base(), 0)
+		dataPos, found, err := f.FindNonzero(from, isTail && plan.CheckWholeTail)
+		if isTail && !found && err == nil {
+			cleanTail = f
+		}
+		if !found {
+			continue
+		}
+		view, err := f.View(0, f.Size())
+		if err != nil {
+			continue
+		}
+		s := scanner{log: l, opt: new(ScanOptions), file: f, data: view.Bytes(), visitor: noVisitor{}}
+		_ = mmap.Guard(func() error {
+			const sizeBytes = 4 // a record may begin with zeros
+			runs = append(runs, s.readRunsFrom(max(from, dataPos-sizeBytes))...)
+			if isTail && len(runs) > 0 {
+				interrupted = s.isInterruptedWrite(from, runs[0])
+			}
+			return nil
+		})
+		view.Release()
+	}
+	if interrupted && len(runs) == 1 {
+		return nil, cleanTail
+	}
+	return runs, cleanTail
+}
+
+// readRunsFrom returns the runs of valid records from pos on. It gives up after searchPartBytes
+// without one, so that a partly written last record does not make it read the rest of the file.
+func (s *scanner) readRunsFrom(pos int64) (runs []Run) {
+	for {
+		next, found, _ := s.findRecordSkippingHoles(pos, min(pos+searchPartBytes, s.file.Size()))
+		if !found {
+			return runs
+		}
+		run := s.readValidRun(next, s.file.Size())
+		if run.RecordCount > 0 {
+			runs = append(runs, run)
+		}
+		if run.ReachesFileEnd {
+			return runs
+		}
+		pos = run.To - s.file.Base() + 1
+	}
+}
+
+// isInterruptedWrite reports whether the invalid record at pos and the run after it are one write that
+// was never completed. Such a write stores the size of its first record last; see encodeBatch and
+// writeRecords. A lost disk sector leaves no size either, but zeroes the rest of the sector too.
+func (s *scanner) isInterruptedWrite(pos int64, run Run) bool {
+	if size, _ := message.PeekHeader(s.data[pos:]); size != 0 {
+		return false
+	}
+	isOneBatch := run.Queues.Len() == 1 && run.First.StoreMs == run.LatestMs
+	sectorEnd := (pos/sectorBytes + 1) * sectorBytes
+	firstRecord := s.data[pos:min(sectorEnd, run.From-s.file.Base())]
+	return isOneBatch || len(bytes.TrimLeft(firstRecord, "\x00")) > 0
+}
