@@ -22,7 +22,7 @@ type MissedError struct {
 }
 
 func (e *MissedError) Error() string {
-	return fmt.Sprintf("%d unread message(s) from queue offset %d on have expired or are lost; to skip them, continue at offset %d",
+	return fmt.Sprintf("%d unread message(s) from queue offset %d on have expired or may be lost; to skip them, continue at offset %d",
 		e.Count, e.Next-e.Count, e.Next)
 }
 
@@ -33,7 +33,11 @@ func (s *Store) checkMissed(topic string, queueID int32, from, to int64) error {
 	if missed <= 0 {
 		return nil
 	}
-	return fmt.Errorf("get from queue %s/%d: %w", topic, queueID, &MissedError{Count: missed, Next: to})
+	err := fmt.Errorf("get from queue %s/%d: %w", topic, queueID, &MissedError{Count: missed, Next: to})
+	if len(s.log.SkippedRanges()) > 0 {
+		return fmt.Errorf("%w (after corruption, a queue also skips offsets that may never have had a message)", err)
+	}
+	return err
 }
 
 // checkAssigned returns ErrInvalidArgument if offset is negative, or greater than the queue offset

@@ -24,7 +24,8 @@ const (
 // OffsetByTime returns the queue offset that corresponds to a store time, given in Unix
 // milliseconds. With [Lower] it is the offset of the first message stored at or after that time, or
 // the end of the queue if there is none. With [Upper] it is the offset of the last message stored
-// at or before that time, or the start of the queue if there is none. For an unknown queue it is 0.
+// at or before that time, or the start of the queue if there is none. For an empty or deleted
+// queue it is the offset of the next message, as with [Store.QueueBounds].
 //
 // If the system clock was set back, the store times of a queue may pass the given time more than
 // once, and the result is any one of those places, so a consumer that starts there may skip
@@ -49,7 +50,7 @@ func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bo
 	incompleteErr := s.dispatch.CheckQueue(topic, queueID, math.MaxInt64)
 	q := s.queues.Get(topic, queueID)
 	if q == nil {
-		return 0, s.reader.OrClosing(incompleteErr)
+		return s.deleted.NextOffset(topic, queueID), s.reader.OrClosing(incompleteErr)
 	}
 	_, queueEnd := s.reader.Bounds(q)
 	times := storeTimes{reader: &s.reader, queue: consumequeue.NamedQueue{Topic: topic, ID: queueID, Queue: q}}

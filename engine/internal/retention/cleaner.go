@@ -204,6 +204,17 @@ func (c *Cleaner) updateDecision(now time.Time) (State, Decision) {
 // ones only help to date the first.
 const observedFiles = 8
 
+// oldestFiles returns the files that a decision inspects. These are more than observedFiles if
+// impossible store times leave the first one without a date.
+func (c *Cleaner) oldestFiles(now time.Time) []commitlog.FileState {
+	for n := observedFiles; ; n *= 2 {
+		files := c.cfg.Log.FileStates(n)
+		if len(files) < n || !isImpossible(files[n-1].FirstMs, now) {
+			return files
+		}
+	}
+}
+
 // measureState returns the current state of the log, the disks and the clock, as input for the
 // policy. It logs a forward jump of the clock. The caller holds the lock.
 func (c *Cleaner) measureState(now time.Time, deletableBelow int64) State {
@@ -232,7 +243,7 @@ func (c *Cleaner) measureState(now time.Time, deletableBelow int64) State {
 	state.FreeingSpace = state.UnfreedFiles > 0 || c.cfg.Reaper.Backlog() > 0
 	state.Disks, _ = c.cfg.Disk.measure() // the disk watch logs measurement errors
 	state.DiskFull = c.cfg.Disk.FullError() != nil
-	state.Files = c.cfg.Log.FileStates(observedFiles)
+	state.Files = c.oldestFiles(now)
 	if c.cfg.Admission.putFoundNoSpace.Load() || c.cfg.Policy.isFull(Fullest(state.Disks).UsedPercent) {
 		c.setDeletableBytes(state.Disks)
 		state.HeldPaths = c.cfg.Log.HeldFiles()

@@ -49,6 +49,7 @@ func NewQueueEnds(
 // logStart are deleted. Those records must have been dispatched. It saves the offsets to a file,
 // and syncs all queues instead if that fails.
 func (q *QueueEnds) preserve(logStart int64) error {
+	q.saveExpired(logStart)
 	q.refreshDurable()
 	if logStart <= q.state.DurableBelow { // the queue entries of those records are already on disk
 		return nil
@@ -116,11 +117,10 @@ func endOf(queue consumequeue.NamedQueue) storedir.QueueEnd {
 	return storedir.QueueEnd{Topic: queue.Topic, ID: queue.ID, NextOffset: nextOffset, LogEnd: queue.MaxPhysical()}
 }
 
-// saveExpired saves the ends of all queues that have no record left in the log. Otherwise a queue's
+// saveExpired saves the ends of all queues that have no record from logStart on. Otherwise a queue's
 // own files would be the only record of its next offset, and operators remove those to have them
 // rebuilt. The store works without this copy, so a failure only leaves it to the next call.
-func (q *QueueEnds) saveExpired() {
-	logStart := q.log.MinOffset()
+func (q *QueueEnds) saveExpired(logStart int64) {
 	if logStart == q.expiredSavedAt {
 		return
 	}
@@ -141,7 +141,7 @@ func (q *QueueEnds) saveExpired() {
 // Prune removes the saved next offsets that recovery no longer needs, because their queues have
 // since been synced, appended to or deleted. It also updates the list of expired queues.
 func (q *QueueEnds) Prune() error {
-	q.saveExpired()
+	q.saveExpired(q.log.MinOffset())
 	if len(q.state.Saved) == 0 {
 		return nil
 	}

@@ -108,3 +108,26 @@ func TestOpen_DoesNotMistakeADeletedOrRepairedQueueForALostOne(t *testing.T) {
 		t.Error("Open warned after DeleteTopic and a kill")
 	}
 }
+
+func TestOpen_ContinuesALostQueueThatExpiredJustBeforeAKill(t *testing.T) {
+	t.Parallel()
+	o := small(Options{CommitLogFileBytes: fileBytes})
+	s := openStore(t, scratch(t), o)
+	stopService(s, "clean")
+	for i := range 3 {
+		put(t, s, newMessage("quiet", 0, body(i)))
+	}
+	for range 5 {
+		put(t, s, newMessage("busy", 0, text("filler", 1000)))
+	}
+	dispatched(t, s)
+	noErrors(t, s.Flush(), partsOf(s).QueueFlusher.SyncAll())
+	if start, err := s.DeleteOldest(fileBytes); start != fileBytes || err != nil {
+		t.Fatalf("the log starts at %d, %v", start, err)
+	}
+	dir := kill(t, s)
+	remove(t, filepath.Join(dir, "consumequeue"))
+	if got := put(t, openStore(t, dir, o), newMessage("quiet", 0, "next")).QueueOffset; got != 3 {
+		t.Errorf("the queue continues at offset %d, want 3", got)
+	}
+}

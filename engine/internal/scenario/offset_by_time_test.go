@@ -144,3 +144,21 @@ func TestOffsetByTime_RejectsAnUnknownBound(t *testing.T) {
 		t.Errorf("got %v, want ErrInvalidArgument", err)
 	}
 }
+
+func TestOffsetByTime_ReturnsTheNextOffsetOfADeletedQueue(t *testing.T) {
+	t.Parallel()
+	s := openStore(t, scratch(t), small(Options{}))
+	for i := range 100 {
+		put(t, s, newMessage("t", 0, body(i)))
+	}
+	noErrors(t, s.DeleteTopic("t"))
+	for _, state := range []string{"deleted", "created again"} {
+		for _, bound := range []Bound{Lower, Upper} {
+			if got, err := s.OffsetByTime("t", 0, 1, bound); got != 100 || err != nil {
+				t.Errorf("%s, bound %d: got %d, %v; want 100", state, bound, got, err)
+			}
+		}
+		put(t, s, newMessage("t", 0, "again"))
+		dispatched(t, s)
+	}
+}

@@ -158,3 +158,36 @@ func TestRetention_ForgetsATimeThatWasCorrected(t *testing.T) {
 		t.Errorf("the time %v is still saved after the clock was set back", mark)
 	}
 }
+
+// A machine without a battery starts in the year 2000, as the simulated clock does.
+func TestRetention_ImpossibleStoreTimeIsNoAge(t *testing.T) {
+	for _, wrongFiles := range []int{3, 40} {
+		synctest.Test(t, func(t *testing.T) {
+			k := keeper{t, newJob(t).dir, &fakeDisk{percent: 10}}
+			write := func(files int) func(*Store) {
+				return func(s *Store) {
+					for range 3 * files {
+						put(t, s, newMessage("t", 0, text("body", 1000)))
+					}
+				}
+			}
+			k.use(Options{}, write(wrongFiles))
+			time.Sleep(time.Until(time.Date(2040, 1, 9, 12, 0, 0, 0, time.Local)))
+			for _, files := range []int{0, 0, 2, 0, 0} {
+				if k.use(Options{}, write(files)) {
+					t.Fatalf("%d files: one was deleted within hours of the right time", wrongFiles)
+				}
+				time.Sleep(2 * hour)
+			}
+
+			time.Sleep(4 * day)
+			k.use(Options{}, doNothing)
+			time.Sleep(2 * hour) // until the downtime counts
+			k.use(Options{}, func(s *Store) {
+				if start := logOf(s).MinOffset(); start < int64(wrongFiles)*4<<10 {
+					t.Errorf("%d files: after the retention time, the log starts at %d", wrongFiles, start)
+				}
+			})
+		})
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	. "commitlab/engine"
@@ -85,5 +86,24 @@ func TestCorruptionSkip_UsesNoOffsetTwice(t *testing.T) {
 				verified(t, s)
 			})
 		}
+	}
+}
+
+// The quiet queue skips offsets, because it could have had the record that is lost.
+func TestCorruptionSkip_ReportsSkippedOffsetsAsOnlyPossiblyLost(t *testing.T) {
+	t.Parallel()
+	o := small(Options{MaxMappedQueues: 1, DisableIndex: true})
+	s := openQuietly(t, scratch(t), o)
+	put(t, s, newMessage("quiet", 0, "only"))
+	victim := put(t, s, newMessage("busy", 0, text("corrupt", 500)))
+	put(t, s, newMessage("busy", 0, "after"))
+	dispatched(t, s)
+	saveCheckpoint(t, s)
+	dir := kill(t, s)
+	patch(t, dir, o.CommitLogFileBytes, victim.PhysicalOffset, func(b []byte) { clear(b[:victim.Size]) })
+	o.OnCorruption = CorruptionSkip
+	_, err := tryGet(openUnaudited(t, dir, o, "its log is corrupt"), "quiet", 0, 1, 1, nil)
+	if _, ok := errors.AsType[*MissedError](err); !ok || !strings.Contains(err.Error(), "may be lost") || !strings.Contains(err.Error(), "never") {
+		t.Errorf("got %v, want a MissedError that leaves open whether there were messages", err)
 	}
 }
