@@ -56,7 +56,8 @@ type Options struct {
 	MaxLogBytes int64
 	// FileReserved is the retention time: a commit log file expires when its newest record is older
 	// than this. Downtime and forward jumps of the system clock add to a record's age only after an
-	// hour, so a clock that is briefly wrong does not expire every file.
+	// hour, so a clock that is briefly wrong does not expire every file. A record from a clock that was
+	// not set, with a year before 2020, counts as stored when the next file with a later year began.
 	//
 	// An expired file is not deleted at once. It stays until the next hour in DeleteWhen, by default
 	// 04:00 to 05:00, unless disk usage or MaxLogBytes requires its deletion earlier.
