@@ -247,7 +247,7 @@ func TestRatio_IsTheQuotientOfTheMediansAndNeverContradictsTheVerdict(t *testing
 }
 
 func TestAnalyze_HasRowsOnlyForWhatTheRunsMeasured(t *testing.T) {
-	lookupP99, endToEnd := Statistic{result.LookupService, 99}, Statistic{result.EndToEnd, 99}
+	lookupP99, endToEnd := Statistic{Metric: result.LookupService, Percentile: 99}, Statistic{Metric: result.EndToEnd, Percentile: 99}
 	for _, c := range []struct {
 		lookups, consumed int64 // in each run
 		want              []Statistic

@@ -37,7 +37,7 @@ func (c *Comparison) ByTag() bool { return c.Load == (result.Load{}) }
 // Row returns the row with the highest percentile of a metric, or an empty row if there is none.
 func (c *Comparison) Row(m result.Metric) LatencyRow {
 	for _, row := range slices.Backward(c.Rows) {
-		if row.Metric == m {
+		if row.Metric == m && !row.IsPart() {
 			return row
 		}
 	}
@@ -48,6 +48,8 @@ func (c *Comparison) Row(m result.Metric) LatencyRow {
 type LatencyRow struct {
 	Statistic
 	Cells []Cell
+
+	replaced bool
 }
 
 // A Cell is the value of a statistic on one side.
@@ -57,7 +59,7 @@ type Cell struct {
 	Count       int64
 	Unmeasured  bool          // the metric cannot be observed from outside this store
 	Unsupported bool          // the store does not have the operation
-	Value       time.Duration // median of the runs, or the largest value for a maximum
+	Value       time.Duration // median of the runs, or the largest value for a maximum; see also Share
 	// Lateness is that of the side, if it is more than half of a response time, and otherwise 0.
 	Lateness time.Duration
 	// Ratio divides the value by that of the baseline, so below 1 is faster. Ratio and Verdict are
@@ -80,6 +82,7 @@ func (c *Comparison) evaluate(sides []Side, statistics []Statistic) {
 			c.Rows = append(c.Rows, c.newRow(statistic))
 		}
 	}
+	c.compareParts()
 	c.compareWrites()
 	c.weighWork()
 }
@@ -145,6 +148,9 @@ func (c *Comparison) newRow(statistic Statistic) LatencyRow {
 		if i > 0 && !statistic.IsMax() {
 			cell.Ratio, cell.Verdict = c.compareLatency(side, statistic, noise)
 		}
+		if statistic.Share && cell.Ratio != nil {
+			cell.Ratio.OfZero = (cell.Value == 0) != (row.Cells[0].Value == 0)
+		}
 		row.Cells = append(row.Cells, cell)
 	}
 	return row
@@ -155,7 +161,7 @@ func (c *Comparison) newRow(statistic Statistic) LatencyRow {
 func (s Side) newCell(load result.Load, statistic Statistic) Cell {
 	samples, count := s.samples(load, statistic)
 	if count == 0 { // the cell can only say why it has no value
-		unmeasured := s.unmeasured(statistic.Metric) || s.Lacks(statistic.Percentile)
+		unmeasured := s.unmeasured(statistic.Metric) || !statistic.IsPart() && s.Lacks(statistic.Percentile)
 		return Cell{Unmeasured: unmeasured, Unsupported: !s.Supports(statistic.Metric)}
 	}
 	cell := Cell{Count: count, Value: median(samples)}
@@ -164,7 +170,7 @@ func (s Side) newCell(load result.Load, statistic Statistic) Cell {
 	}
 	// A response time includes the generator's delay in sending the request. Report that delay if
 	// it is more than half of the value.
-	if statistic.IsResponseTime() && !statistic.IsCost() && 2*s.Lateness > cell.Value {
+	if statistic.IsResponseTime() && !statistic.IsCost() && !statistic.IsPart() && 2*s.Lateness > cell.Value {
 		cell.Lateness = s.Lateness
 	}
 	return cell
@@ -224,7 +230,7 @@ func extreme(rows []LatencyRow, side int, estimates bool, v Verdict) (found Stat
 // leans reports whether the cell has the verdict Better or Worse, or an estimate in that direction.
 func (c Cell) leans(v Verdict, estimates bool) bool {
 	switch {
-	case c.Ratio == nil || c.Ratio.Bound == Unknown || c.Verdict.IsUnequalWork():
+	case c.Ratio == nil || c.Ratio.Bound == Unknown || c.Verdict.IsUnequalWork() || c.Verdict == ByParts:
 		return false
 	case !estimates:
 		return c.Verdict == v

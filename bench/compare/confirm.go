@@ -109,7 +109,7 @@ func (c *Comparison) rowNoise(statistic Statistic) stat.Noise {
 	var columns [][]sample
 	var pairs []stat.Noise
 	for _, side := range c.Sides {
-		column, _ := side.samples(c.Load, statistic)
+		column, _ := c.comparableSamples(side, statistic)
 		column = filter(column, func(s sample) bool { return s.ns > 0 })
 		if len(column) < MinRuns {
 			continue

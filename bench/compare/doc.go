@@ -13,6 +13,9 @@
 // inconclusive. Fewer than six blocks give no verdict. The reported [Ratio] is the quotient of the two
 // medians. Better and worse require that it agrees.
 //
+// A latency with several humps is compared by its parts: the share of the slow operations, and the
+// median of each [Part]. A percentile that lies in different humps for two sides gets no verdict.
+//
 // [Compare] applies the same comparison to separate results, and to the latency files of other
 // tools. A [Doubt] then says what the verdicts may hide.
 package compare

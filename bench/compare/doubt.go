@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"commitlab/bench/compare/internal/stat"
 	"commitlab/bench/result"
 	"commitlab/bench/result/hist"
 )
@@ -72,14 +73,8 @@ func (s Side) atLeastResolution(ns float64) float64 { return max(ns, s.resolutio
 func (c *Comparison) checkAgreement(side int) {
 	s := c.Sides[side]
 	for _, row := range c.Rows {
-		var ns []float64
-		for _, run := range s.runs {
-			summary := run.Steps[stepIndex(run, c.Load)].Latency[row.Metric]
-			if summary.Count >= row.MinValues() && !row.Cells[side].unavailable() {
-				ns = append(ns, float64(summary.Percentile(row.Percentile)))
-			}
-		}
-		if len(ns) == 0 || row.IsMax() {
+		ns := s.reliableValues(c.Load, row.Statistic)
+		if len(ns) == 0 || row.IsMax() || row.replaced || row.Cells[side].unavailable() {
 			continue
 		}
 		factor := float64(disagreeFactor)
@@ -99,12 +94,31 @@ func (c *Comparison) checkAgreement(side int) {
 	}
 }
 
+// reliableValues returns a latency in each run that has enough values for it.
+func (s Side) reliableValues(load result.Load, statistic Statistic) (ns []float64) {
+	if statistic.Share || statistic.Tail {
+		return nil
+	}
+	if statistic.IsPart() {
+		return valuesOf(s.parts[statistic].samples)
+	}
+	for _, run := range s.runs {
+		if summary := run.Steps[stepIndex(run, load)].Latency[statistic.Metric]; summary.Count >= statistic.MinValues() {
+			ns = append(ns, float64(summary.Percentile(statistic.Percentile)))
+		}
+	}
+	return ns
+}
+
 // checkRatios adds a doubt for each percentile that has values, but no ratio.
 func (c *Comparison) checkRatios(side int) {
 	for _, row := range c.Rows {
 		baseline, cell := row.Cells[0], row.Cells[side]
 		notInFile := c.ByTag() && (baseline.Unmeasured || cell.Unmeasured)
 		bothAtOnce := !c.ByTag() && baseline.Value == 0 && cell.Value == 0
+		if cell.Verdict == ByParts {
+			continue
+		}
 		if notInFile || cell.Ratio != nil && cell.Ratio.Bound == Unknown && !bothAtOnce {
 			c.doubts = append(c.doubts,
 				Doubt{Kind: NoRatio, Side: side, Statistic: row.Statistic, From: baseline.Value, To: cell.Value})
@@ -117,7 +131,7 @@ func (c *Comparison) checkRatios(side int) {
 func (c *Comparison) ratioRange(side int, m result.Metric) (lowest, highest float64) {
 	lowest, highest = 1, 1
 	for _, row := range c.Rows {
-		if r := row.Cells[side].Ratio; row.Metric == m && r != nil {
+		if r := row.Cells[side].Ratio; row.Metric == m && r != nil && !row.Share {
 			lowest, highest = min(lowest, r.Value), max(highest, r.Value)
 		}
 	}
@@ -136,27 +150,27 @@ func (c *Comparison) checkMax(side int, m result.Metric) {
 	if !larger && (ratio > lowest/maxFactor || to >= from) {
 		return
 	}
-	maxima, _ := s.samples(c.Load, Statistic{m, 100})
+	maxima, _ := s.samples(c.Load, Statistic{Metric: m, Percentile: 100})
 	inMostRuns := float64(median(maxima)) >= maxFactor*usual
 	c.doubts = append(c.doubts, Doubt{
-		Kind: MaxDiffers, Side: side, Statistic: Statistic{m, 100}, From: from, To: to,
+		Kind: MaxDiffers, Side: side, Statistic: Statistic{Metric: m, Percentile: 100}, From: from, To: to,
 		stopsGate: larger && (inMostRuns || to >= minStall && c.ByTag()),
 	})
 }
 
 // checkBetweenRows adds a doubt if a percentile between the p50 and the p99 differs far more than
-// any row, in every run. That happens when more or fewer operations take a slow path that both sides have.
+// any row, in every run. That happens when more or fewer operations take a slow path that forms no hump.
 func (c *Comparison) checkBetweenRows(side int) {
 	lowest, highest := c.ratioRange(side, tagMetric)
 	hasGain := false
 	for _, percentile := range []float64{75, 90, 95} {
 		baseline, other := c.percentileOfRuns(0, percentile), c.percentileOfRuns(side, percentile)
-		if len(baseline) == 0 || len(other) == 0 {
+		if len(baseline) == 0 || len(other) == 0 || c.hasSplitBetween(side, tagMetric, stat.Median(baseline), stat.Median(other)) {
 			continue
 		}
 		add := func(from, to float64) {
 			c.doubts = append(c.doubts, Doubt{
-				Kind: BetweenRows, Side: side, Statistic: Statistic{tagMetric, percentile},
+				Kind: BetweenRows, Side: side, Statistic: Statistic{Metric: tagMetric, Percentile: percentile},
 				From: time.Duration(from), To: time.Duration(to), stopsGate: to > from,
 			})
 		}

@@ -161,8 +161,15 @@ func (f *Findings) checkLatencies(c *Comparison) {
 	for i := 1; i < len(c.Sides); i++ { // side 0 is the baseline
 		side := c.Sides[i]
 		for _, row := range c.Rows {
-			if !row.IsMax() {
-				f.checkCell(c.label(side)+", "+row.name(), row.Cells[0], row.Cells[i])
+			name, baseline, cell := c.label(side)+", "+row.name(), row.Cells[0], row.Cells[i]
+			switch {
+			case row.IsMax() || cell.Verdict == ByParts:
+			case row.Share && cell.Ratio != nil:
+				f.checkCell(fmt.Sprintf("%s (from %.3g to %.3g %%)", name, 100*baseline.Share(), 100*cell.Share()), baseline, cell)
+			case row.IsPart() && (cell.Ratio == nil || cell.Verdict == TooFewRuns):
+				// Some runs lack this hump, which the share shows.
+			default:
+				f.checkCell(name, baseline, cell)
 			}
 		}
 	}

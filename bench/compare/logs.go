@@ -15,7 +15,7 @@ import (
 // The values of a tag are compared as those of a metric without a name.
 const tagMetric result.Metric = ""
 
-var tagStatistics = []Statistic{{tagMetric, 50}, {tagMetric, 99}, {tagMetric, 99.9}, {tagMetric, 100}}
+var tagStatistics = []Statistic{{Percentile: 50}, {Percentile: 99}, {Percentile: 99.9}, {Percentile: 100}}
 
 // compareLogs compares sources that are interval logs. If all logs come from the lab's runs and no
 // tag is selected, they are compared by their steps. Otherwise they are compared by tag.
@@ -170,6 +170,7 @@ func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error
 			g.resolution = g.resolution.Coarser(resolution)
 			g.missingPercentiles = append(g.missingPercentiles, missing...)
 			g.interpolated = g.interpolated || l.Interpolated
+			g.shapeUnknown = g.shapeUnknown || l.ShapeUnknown
 			g.CountUnknown = g.CountUnknown || l.CountUnknown
 			g.missingTechnique = logs[0].missingTechnique // the first log holds it for all logs
 			groups[tag] = g

@@ -24,7 +24,8 @@ func (t *Table) addNotes(runs []*result.Run) {
 		t.noteUnknownBacklogs()
 	}
 	if t.WithoutLogs {
-		t.addNote("The plots have only a few percentiles, because latency.hlog is missing in some runs.")
+		t.addNote("The plots have only a few percentiles, and no latency is compared by its parts, " +
+			"because latency.hlog is missing in some runs.")
 	}
 	t.noteLateEmulator()
 	t.noteReadAhead()

@@ -28,6 +28,8 @@ type Ratio struct {
 	// SampleCount is the number of blocks, or for unpaired runs the number on the side that has
 	// fewer.
 	SampleCount int
+	// OfZero says that one of two shares is 0. The Value then gives only the direction.
+	OfZero bool
 
 	runsValue float64 // the median of the ratios of the single runs
 	// lower and upper estimate ln(ratio). There are two because a sample may be known only as a range,

@@ -31,11 +31,13 @@ type Side struct {
 	writes           Cell // only its ratio and its verdict; see ExtraWrites
 	resolution       hist.Resolution
 	missingTechnique bool // see Table.missedRequiredFeature
+	parts            map[Statistic]measurement
 
 	// These are set for files that have only percentiles. With CountUnknown, the counts of the cells are
 	// lower bounds, and must not be shown.
 	CountUnknown       bool
 	interpolated       bool
+	shapeUnknown       bool
 	missingPercentiles []float64
 }
 
@@ -141,6 +143,7 @@ func (s Side) sustained(load result.Load) bool {
 func (s Side) summarizeAt(load result.Load) Side {
 	s.runs = s.runsAt(load)
 	s.RunCount = len(s.runs)
+	s.parts = map[Statistic]measurement{}
 	var achievedRates []float64
 	for _, run := range s.runs {
 		step := &run.Steps[stepIndex(run, load)]
@@ -159,7 +162,7 @@ func (s Side) summarizeAt(load result.Load) Side {
 		s.Achieved = stat.Median(achievedRates)
 	}
 	s.LongestAppend = s.longestAt(load, result.Append).Length
-	lateness, _ := s.samples(load, Statistic{result.Lateness, 99})
+	lateness, _ := s.samples(load, Statistic{Metric: result.Lateness, Percentile: 99})
 	s.Lateness = median(lateness)
 	s.Stalls = s.hiddenStalls(load)
 	s.Counters = s.counters(load)
@@ -175,6 +178,9 @@ type sample struct {
 // samples returns the value of a statistic in each run that measured it under a load, and the total
 // number of operations measured in those runs.
 func (s Side) samples(load result.Load, statistic Statistic) (samples []sample, operations int64) {
+	if statistic.IsPart() {
+		return s.parts[statistic].samples, s.parts[statistic].count
+	}
 	for _, run := range s.runs {
 		cell := statistic.CellOf(&run.Steps[stepIndex(run, load)])
 		if cell.Count > 0 && !s.Lacks(statistic.Percentile) {

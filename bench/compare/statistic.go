@@ -15,6 +15,7 @@ import (
 type Statistic struct {
 	Metric     result.Metric
 	Percentile float64
+	Part
 }
 
 // These metrics are costs of a whole step. Like latencies, they are times, and lower is better.
@@ -31,18 +32,18 @@ const (
 // the store, then those that a client sees. A run has few deletions, so destroy has its median.
 // Comparison.applies says which of them a comparison omits.
 var Statistics = []Statistic{
-	{result.AppendService, 50},
-	{result.AppendService, 99.9},
-	{result.Dispatch, 99},
-	{result.LookupService, 50},
-	{result.LookupService, 99},
+	{Metric: result.AppendService, Percentile: 50},
+	{Metric: result.AppendService, Percentile: 99.9},
+	{Metric: result.Dispatch, Percentile: 99},
+	{Metric: result.LookupService, Percentile: 50},
+	{Metric: result.LookupService, Percentile: 99},
 	lookupTail,
 	{Metric: ReadTime},
 	readTail,
-	{result.Destroy, 50},
-	{result.Append, 99},
-	{result.Lookup, 99},
-	{result.EndToEnd, 99},
+	{Metric: result.Destroy, Percentile: 50},
+	{Metric: result.Append, Percentile: 99},
+	{Metric: result.Lookup, Percentile: 99},
+	{Metric: result.EndToEnd, Percentile: 99},
 	{Metric: ClientReadTime},
 }
 
@@ -51,8 +52,8 @@ var costs = []Statistic{{Metric: CatchUp}, {Metric: CPU}}
 
 // These have a row only if each run has enough values for them.
 var (
-	lookupTail = Statistic{result.LookupService, 99.9}
-	readTail   = Statistic{result.ReadService, 99}
+	lookupTail = Statistic{Metric: result.LookupService, Percentile: 99.9}
+	readTail   = Statistic{Metric: result.ReadService, Percentile: 99}
 )
 
 // IsCost reports whether s has one value for each run, and no distribution.
@@ -113,7 +114,7 @@ func statisticsWith(metrics ...result.Metric) []Statistic {
 	for _, m := range metrics {
 		listed := slices.ContainsFunc(statistics, func(s Statistic) bool { return s.Metric == m })
 		if !listed {
-			statistics = append(statistics, Statistic{m, 99})
+			statistics = append(statistics, Statistic{Metric: m, Percentile: 99})
 		}
 	}
 	return append(statistics, costs...)
@@ -128,6 +129,12 @@ func (s Statistic) name() string {
 		return "catch-up rate"
 	case s.IsReadTime():
 		return "read time per message"
+	case s.Share && s.Over > 0:
+		return strings.TrimSpace(fmt.Sprintf("%s share over %v", s.Metric, s.Over))
+	case s.Share:
+		return strings.TrimSpace(fmt.Sprintf("%s %s share", s.Metric, s.Name))
+	case s.IsPart():
+		return strings.TrimSpace(fmt.Sprintf("%s %s p50", s.Metric, s.Name))
 	case s.IsMax():
 		return strings.TrimSpace(string(s.Metric) + " maximum")
 	}

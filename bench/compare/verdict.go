@@ -23,6 +23,7 @@ const (
 	UnequalSpeed Verdict = "unequal speed"  // of the machine in separate studies, so there is none
 	LessWork     Verdict = "less work"      // the side looks faster, but has a Deficit
 	MoreWork     Verdict = "more work"      // the side used more CPU time, but reached a higher rate
+	ByParts      Verdict = "by parts"       // the latency has several humps, which other rows compare
 	NotCompared  Verdict = "not compared"   // the values of logs are 0, out of range or too coarse, and give no ratio
 )
 
@@ -89,8 +90,8 @@ func (r *Ratio) useQuotient(quotient float64, ofRuns Verdict) Verdict {
 // empty if no runs can be compared.
 func (c *Comparison) compareLatency(side Side, statistic Statistic, noise stat.Noise) (*Ratio, Verdict) {
 	baseline := c.Sides[0]
-	baselineSamples, baselineCount := baseline.samples(c.Load, statistic)
-	samples, count := side.samples(c.Load, statistic)
+	baselineSamples, baselineCount := c.comparableSamples(baseline, statistic)
+	samples, count := c.comparableSamples(side, statistic)
 	if count == 0 || baselineCount == 0 {
 		return nil, ""
 	}
@@ -98,7 +99,7 @@ func (c *Comparison) compareLatency(side Side, statistic Statistic, noise stat.N
 	if c.Paired {
 		ratio = ratioByBlock(baselineSamples, samples)
 	} else {
-		ratio = unpairedRatio(baselineSamples, samples, baseline.resolution.Coarser(side.resolution))
+		ratio = unpairedRatio(baselineSamples, samples, c.resolutionOf(side, statistic))
 	}
 	if ratio == nil { // the sides share no block
 		return nil, ""
@@ -117,7 +118,7 @@ func (c *Comparison) compareLatency(side Side, statistic Statistic, noise stat.N
 	case min(count, baselineCount) < statistic.MinValues():
 		verdict = TooFewValues
 	}
-	if c.OneStepApart(side, a, b) {
+	if !statistic.Share && c.OneStepApart(side, a, b) {
 		ratio.Value, ratio.Bound = 1, Unknown // the interval still holds
 		if verdict != TooFewValues {
 			verdict = NotCompared

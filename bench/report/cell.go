@@ -43,6 +43,8 @@ func latencyCell(s compare.Statistic, v compare.Cell) cell {
 		return cell{Text: notMeasured}
 	case v.Count == 0:
 		return cell{Text: chart.NoData}
+	case s.Share:
+		return numberCell(v.Share(), formatShare)
 	case s.Metric == compare.CatchUp:
 		return numberCell(compare.CatchUpRate(float64(v.Value)), formatByteRate)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"commitlab/bench/compare"
 	"commitlab/bench/internal/human"
+	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 )
 
@@ -170,7 +171,7 @@ func gainAndLoss(rows []compare.LatencyRow, side int, estimates bool, phrase fun
 	for _, selected := range [][]compare.LatencyRow{gains, losses} {
 		var phrases []string
 		for _, row := range selected {
-			phrases = append(phrases, phrase(row.Statistic, scaleOf(row.Statistic).formatEstimate(row.Cells[side].Ratio)))
+			phrases = append(phrases, describeRow(row, side, phrase))
 		}
 		if last := len(phrases) - 1; last > 0 {
 			parts = append(parts, strings.Join(phrases[:last], ", ")+" and "+phrases[last])
@@ -181,9 +182,25 @@ func gainAndLoss(rows []compare.LatencyRow, side int, estimates bool, phrase fun
 	return strings.Join(parts, ", but ")
 }
 
+// describeRow says how a side differs from the baseline in a row.
+func describeRow(row compare.LatencyRow, side int, phrase func(compare.Statistic, string) string) string {
+	own, words := row.Cells[side], scaleOf(row.Statistic)
+	if row.Share {
+		return fmt.Sprintf("%s (%s against %s)", phrase(row.Statistic, strings.TrimSpace(words.direction(own.Ratio.Value))),
+			formatShare(own.Share()), formatShare(row.Cells[0].Share()))
+	}
+	return phrase(row.Statistic, words.formatEstimate(own.Ratio))
+}
+
 // storePhrase returns words such as "appends are 8.2× faster at p99.9".
 func storePhrase(s compare.Statistic, factor string) string {
 	switch {
+	case s.Share && s.Over > 0:
+		return fmt.Sprintf("%s %s take over %s", factor, plural(s.Metric), chart.RoundDuration(float64(s.Over)))
+	case s.Share:
+		return fmt.Sprintf("there are %s %s", factor, partOperations(s))
+	case s.IsPart():
+		return fmt.Sprintf("the %s are %s", partOperations(s), factor)
 	case s.Metric == "": // from the log of another tool
 		return fmt.Sprintf("the p%v is %s", s.Percentile, factor)
 	case s.Metric == compare.CPU:
@@ -198,8 +215,11 @@ func storePhrase(s compare.Statistic, factor string) string {
 
 // clientPhrase returns words such as "1.3× faster lookups (p99)".
 func clientPhrase(s compare.Statistic, factor string) string {
-	if s.Metric == compare.CatchUp {
+	switch {
+	case s.Metric == compare.CatchUp:
 		return factor + " " + compare.CatchingUp
+	case s.IsPart():
+		return factor + " " + partOperations(s)
 	}
 	if s.IsReadTime() {
 		return factor + " reads per message"
@@ -210,6 +230,8 @@ func clientPhrase(s compare.Statistic, factor string) string {
 // plural returns the name of the operations that a metric times, for use in a sentence.
 func plural(m result.Metric) string {
 	switch m {
+	case "": // from the log of another tool
+		return "operations"
 	case result.Dispatch:
 		return "dispatches"
 	case result.Destroy, result.DestroyService:

@@ -206,7 +206,7 @@ func runTexts(t *compare.Table, r compare.RunRate) []string {
 	switch {
 	case !t.HasSeveralSteps():
 		for _, s := range comparedStatistics(t) {
-			texts = append(texts, formatLatency(s, s.CellOf(&r.Run.Steps[0])))
+			texts = append(texts, formatLatency(s, t.Comparison.RunCell(r.Run, s)))
 		}
 	case t.HasRateSearch():
 		texts = append(texts, formatHighestRate(r.HighestRate), strings.Join(describeHolds(r.Run), "; "))

@@ -82,7 +82,7 @@ func unprovenLoss(c *compare.Comparison, side int) string {
 	const farSlower = 1.5
 	for _, row := range c.Rows {
 		if v := row.Cells[side]; c.ByTag() && v.Verdict == compare.TooFewValues && v.Ratio.Value >= farSlower {
-			return "With too few values for a verdict, " + storePhrase(row.Statistic, latencyScale.formatEstimate(v.Ratio)) + "."
+			return "With too few values for a verdict, " + describeRow(row, side, storePhrase) + "."
 		}
 	}
 	return ""
@@ -92,10 +92,9 @@ func unprovenLoss(c *compare.Comparison, side int) string {
 func unconfirmed(c *compare.Comparison, side int) string {
 	var phrases []string
 	for _, row := range c.LargestUnconfirmed(side) {
-		factor := scaleOf(row.Statistic).formatEstimate(row.Cells[side].Ratio)
-		phrase := storePhrase(row.Statistic, factor)
+		phrase := describeRow(row, side, storePhrase)
 		if row.IsResponseTime() || row.Metric == compare.CatchUp {
-			phrase = "clients see " + clientPhrase(row.Statistic, factor)
+			phrase = "clients see " + describeRow(row, side, clientPhrase)
 		}
 		phrases = append(phrases, phrase)
 	}

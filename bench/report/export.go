@@ -51,12 +51,15 @@ type jsonLatency struct {
 	Subject    string          `json:"subject,omitempty"`
 	Metric     result.Metric   `json:"metric,omitempty"`
 	Percentile float64         `json:"percentile"`
+	Part       string          `json:"part,omitempty"`
+	Over       time.Duration   `json:"over_ns,omitempty"` // where the part begins
 	Config     string          `json:"config"`
 	Disk       string          `json:"disk,omitempty"`
 	Offered    float64         `json:"offered"`
 	Count      *int64          `json:"count"` // in all runs together; null if the files do not have it
 	Value      *time.Duration  `json:"value_ns,omitempty"`
 	Rate       float64         `json:"bytes_per_second,omitempty"` // replaces Value in the row of the catch-up rate
+	Share      *float64        `json:"share,omitempty"`            // replaces Value in the row of a part's share
 	Lateness   time.Duration   `json:"lateness_ns,omitempty"`
 	Baseline   string          `json:"baseline,omitempty"`
 	Ratio      float64         `json:"ratio,omitempty"`
@@ -76,6 +79,8 @@ func jsonLatencies(c *compare.Comparison) (latencies []jsonLatency) {
 				Subject:     c.Subject,
 				Metric:      row.Metric,
 				Percentile:  row.Percentile,
+				Part:        row.Name,
+				Over:        row.Over,
 				Config:      c.Sides[i].Name,
 				Disk:        c.Disk.Label(),
 				Offered:     c.Load.Offered,
@@ -83,18 +88,25 @@ func jsonLatencies(c *compare.Comparison) (latencies []jsonLatency) {
 				Verdict:     cell.Verdict,
 				Unsupported: cell.Unsupported,
 			}
+			if row.IsPart() { // a program that selects a metric's p50 must find only that of all operations
+				entry.Percentile = 0
+			}
 			if c.OfDisks {
 				entry.Config, entry.Disk = c.Subject, c.Sides[i].Name
 			}
 			if !c.Sides[i].CountUnknown {
 				entry.Count = &cell.Count
 			}
-			if cell.Count > 0 && row.Metric == compare.CatchUp {
+			switch {
+			case cell.Count == 0:
+			case row.Metric == compare.CatchUp:
 				entry.Rate = compare.CatchUpRate(float64(cell.Value))
-			} else if cell.Count > 0 {
+			case row.Share:
+				entry.Share = new(cell.Share())
+			default:
 				entry.Value = &cell.Value
 			}
-			if r := cell.Ratio; r != nil && r.Bound == compare.Exact {
+			if r := cell.Ratio; r != nil && r.Bound == compare.Exact && !r.OfZero {
 				entry.Baseline = c.Sides[0].Name
 				entry.Ratio = r.Value
 				entry.Low = r.Low

@@ -34,6 +34,7 @@ func histograms(c *compare.Comparison, rows []compare.LatencyRow, colors map[str
 					Class:  colors[side.Name],
 					Values: values.Clone(),
 					Marks:  percentileMarks(c, i, m, values),
+					Splits: splitMarks(c, i, m),
 				})
 			}
 		}
@@ -69,6 +70,7 @@ func percentileMarks(c *compare.Comparison, side int, m result.Metric, all *hist
 const histogramCaption = "A histogram has all runs together. " +
 	"Its percentiles are medians of the runs, as in the table. " +
 	"One with " + chart.AllRunsMark + " is that of all runs together, because single runs are too short. " +
+	"A shaded area holds the slow operations that the table compares separately. " +
 	"The percentages give the share between two grid lines. Point at a bar to see the share below a latency. " +
 	"Heights are square roots, which makes rare latencies visible. A latency of 0 is drawn at the left edge."
 
@@ -77,6 +79,7 @@ const (
 	barMarks  = "▁▂▃▄▅▆▇█"
 	rareMark  = '·'
 	rareShare = 0.001
+	splitMark = '┊'
 )
 
 // Histograms writes the distribution of each latency as text, with one line for each side. It fails
@@ -92,6 +95,9 @@ func (out Terminal) Histograms(w io.Writer, comparisons []*compare.Comparison, n
 		return errors.New("the result has no histograms")
 	}
 	a.addProse("All runs. Each line has its own scale. " + string(rareMark) + " is under 0.1 %. The left edge holds 0.")
+	if slices.ContainsFunc(slices.Concat(a.sections...), func(line string) bool { return strings.ContainsRune(line, splitMark) }) {
+		a.addProse(string(splitMark) + " divides the parts that the table compares separately.")
+	}
 	a.addProse(notes...)
 	return writeSections(w, a.sections...)
 }
@@ -106,7 +112,8 @@ func (out Terminal) histogramLines(c *compare.Comparison) []string {
 	const widestName = 20
 	g := newGrid(unnamedColumn, unnamedColumn, unnamedColumn) // the metric, the side and the bars
 	g.gap = 1
-	var dists []*hist.Dist // one for each row that is not a heading
+	var dists []*hist.Dist     // one for each row that is not a heading
+	var splits [][]chart.Split // likewise
 	add := func(heading string, rows []compare.LatencyRow) {
 		for _, m := range metricsOf(rows) {
 			metric := "  " + strings.ToLower(plotTitle(c, m))
@@ -122,6 +129,7 @@ func (out Terminal) histogramLines(c *compare.Comparison) []string {
 				}
 				g.addRow(metric, Shorten(sideName(side), widestName))
 				heading, metric, dists = "", "", append(dists, values.Clone())
+				splits = append(splits, splitMarks(c, i, m))
 			}
 		}
 	}
@@ -136,7 +144,12 @@ func (out Terminal) histogramLines(c *compare.Comparison) []string {
 	perDecade := min(max((out.Columns-g.columnStart(2))/axis.Len(), 1), mostPerDecade)
 	for _, row := range g.Rows {
 		if !isHeading(row) {
-			row[2].Text, dists = textBars(axis.Counts(dists[0], perDecade), dists[0].Count()), dists[1:]
+			bars := textBars(axis.Counts(dists[0], perDecade), dists[0].Count())
+			for _, split := range splits[0] {
+				column := int(math.Round((math.Log10(split.Value) - float64(axis.Low)) * float64(perDecade)))
+				bars[min(max(column, 0), len(bars)-1)] = splitMark
+			}
+			row[2].Text, dists, splits = string(bars), dists[1:], splits[1:]
 		}
 	}
 	g.addRow("", "", textAxis(axis, perDecade))
@@ -144,9 +157,8 @@ func (out Terminal) histogramLines(c *compare.Comparison) []string {
 }
 
 // textBars returns one character for each count.
-func textBars(counts []float64, total int64) string {
+func textBars(counts []float64, total int64) (bars []rune) {
 	marks, highest := []rune(barMarks), slices.Max(counts)
-	var bars []rune
 	for _, count := range counts {
 		switch {
 		case count == 0:
@@ -157,7 +169,7 @@ func textBars(counts []float64, total int64) string {
 			bars = append(bars, marks[int(math.Ceil(count/highest*float64(len(marks))))-1])
 		}
 	}
-	return string(bars)
+	return bars
 }
 
 // textAxis labels the start of each decade that has room for it.

@@ -37,8 +37,24 @@ func TestHistogram_ShowsTheHumpsAndARareTail(t *testing.T) {
 		}
 	}
 	axis := chart.DecadesOf(humps())
-	if got, want := textBars(axis.Counts(humps(), 1), humps().Count()), "█ ▄ ▁"; got != want {
+	if got, want := string(textBars(axis.Counts(humps(), 1), humps().Count())), "█ ▄ ▁"; got != want {
 		t.Errorf("got the bars %q, want %q", got, want)
+	}
+}
+
+func TestHistogram_MarksTheSplitOfTheTable(t *testing.T) {
+	tables := analyzeReference(t, "quick", "")
+	row := regexp.MustCompile(`lookups over (\d+ µs) +(\d+) %`).FindStringSubmatch(render(t, wide.Text, tables))
+	if row == nil {
+		t.Fatal("the answer has no share of slow lookups")
+	}
+	if want := row[2] + "% over " + row[1] + "<"; !strings.Contains(html(t, tables), want) {
+		t.Errorf("no histogram has the label %q", want)
+	}
+	var text strings.Builder
+	must(t, wide.Histograms(&text, compare.Comparisons(tables)))
+	if !regexp.MustCompile(`lookup +plain .*▃.*┊.*█`).MatchString(text.String()) {
+		t.Errorf("want a mark between the humps of the lookups:\n%s", &text)
 	}
 }
 

@@ -52,7 +52,7 @@ func rowName(c *compare.Comparison, s compare.Statistic) string {
 	switch {
 	case s.Metric == result.AppendService || s.Metric == result.LookupService || s.Metric == result.ReadService:
 		s.Metric = s.Metric.Operation()
-	case s.Metric == result.Destroy && c.Workload.FileBytes > 0:
+	case s.Metric == result.Destroy && c.Workload.FileBytes > 0 && !s.IsPart():
 		return statisticName(s) + " (" + human.Size(c.Workload.FileBytes) + ")"
 	}
 	return statisticName(s)
@@ -67,6 +67,8 @@ func statisticName(s compare.Statistic) string {
 		return "catch-up rate"
 	case s.IsReadTime():
 		return "read per message"
+	case s.IsPart():
+		return partName(s)
 	case s.Percentile == 100:
 		return "max"
 	case s.Metric == result.AppendDeleting:
@@ -143,6 +145,9 @@ func latencyGrid(c *compare.Comparison, withIntervals bool) *grid {
 	}
 	g.addHeading(heading)
 	store, client := storeAndClientRows(c)
+	if !withIntervals {
+		store, client = slices.DeleteFunc(store, isDetail), slices.DeleteFunc(client, isDetail)
+	}
 	for _, row := range store {
 		g.addLatencyRow(c, row, withIntervals)
 	}
@@ -177,7 +182,7 @@ const atOnceText = "at once"
 // addLatencyRow appends a row to a latencyGrid: the name of the statistic, and the value of each
 // side. Every value except the baseline's is followed by its verdict.
 func (g *grid) addLatencyRow(c *compare.Comparison, row compare.LatencyRow, withIntervals bool) {
-	cells := []cell{{Text: rowName(c, row.Statistic)}}
+	cells := []cell{{Text: rowName(c, row.Statistic), Legend: splitLegend(c, row.Statistic)}}
 	for i, value := range row.Cells {
 		shown := latencyCell(row.Statistic, value)
 		dispatchedAtOnce := row.Metric == result.Dispatch && value.Count > 0 && value.Value == 0

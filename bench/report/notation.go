@@ -16,13 +16,17 @@ type scale struct{ below, above, noVerdict string }
 var (
 	latencyScale = scale{" faster", " slower", string(compare.NoVerdict)}
 	rateScale    = scale{" lower", " higher", string(compare.NoVerdict)}
+	shareScale   = scale{" fewer", " more", string(compare.NoVerdict)}
 	arrowScale   = scale{"↓", "↑", chart.NoData} // for latencies in a narrow column
 )
 
 // scaleOf returns the words for the factors of a statistic.
 func scaleOf(s compare.Statistic) scale {
-	if s.Metric == compare.CPU {
+	switch {
+	case s.Metric == compare.CPU:
 		return rateScale
+	case s.Share:
+		return shareScale
 	}
 	return latencyScale
 }
@@ -90,6 +94,8 @@ func (s scale) ratioCell(ratio *compare.Ratio, verdict compare.Verdict, withInte
 		c.Legend = []fact{{unconfirmedMark, "may be chance; to decide, " + compare.MeasureAgain(ratio.RunsToConfirm())}}
 	case verdict == compare.Same:
 		c.Legend = []fact{{"same", "equal within 10 %"}}
+	case verdict == compare.ByParts:
+		c.Legend = []fact{{string(verdict), "the latency has several humps; see the rows that follow"}}
 	case verdict == compare.LessWork:
 		c.Legend = []fact{{string(verdict), "lower, but no gain, because less work was done"}}
 	case verdict == compare.MoreWork:
@@ -106,12 +112,12 @@ func (s scale) ratioCell(ratio *compare.Ratio, verdict compare.Verdict, withInte
 // showsRatio reports whether a ratio is worth showing. It is not if a side ran without its technique,
 // or if the amount of work explains it.
 func showsRatio(r *compare.Ratio, v compare.Verdict) bool {
-	return r != nil && r.Bound != compare.Unknown && v != compare.NoVerdict && !v.IsUnequalWork()
+	return r != nil && r.Bound != compare.Unknown && v != compare.NoVerdict && v != compare.ByParts && !v.IsUnequalWork()
 }
 
 // hasInterval reports whether a ratio has a meaningful confidence interval.
 func hasInterval(r *compare.Ratio, v compare.Verdict) bool {
-	return showsRatio(r, v) && r.SampleCount >= compare.MinRuns && v != compare.UnequalSpeed
+	return showsRatio(r, v) && r.SampleCount >= compare.MinRuns && v != compare.UnequalSpeed && !r.OfZero
 }
 
 // whyNoVerdict explains why a ratio is shown only as an estimate.
@@ -124,6 +130,9 @@ func whyNoVerdict(v compare.Verdict) string {
 
 // formatEstimate formats a ratio with its bound, such as "at least 2.2× higher".
 func (s scale) formatEstimate(r *compare.Ratio) string {
+	if r.OfZero {
+		return strings.TrimSpace(s.direction(r.Value))
+	}
 	// A ratio below 1 is shown inverted, which also inverts its bound: a latency ratio of
 	// "below 0.5" becomes "at least 2.0× faster".
 	shownAsAtLeast := compare.AtLeast
@@ -153,13 +162,18 @@ func (s scale) formatInterval(r *compare.Ratio) string {
 
 // formatRatio formats 0.25 as "4.0× faster", 4 as "4.0× slower", and what would round to 1.00 as "equal".
 func (s scale) formatRatio(ratio float64) string {
-	switch {
-	case max(ratio, 1/ratio) < 1.005:
+	factor := max(ratio, 1/ratio)
+	if factor < 1.005 {
 		return "equal"
-	case ratio < 1:
-		return formatFactor(1/ratio) + "×" + s.below
 	}
-	return formatFactor(ratio) + "×" + s.above
+	return formatFactor(factor) + "×" + s.direction(ratio)
+}
+
+func (s scale) direction(ratio float64) string {
+	if ratio < 1 {
+		return s.below
+	}
+	return s.above
 }
 
 // formatFactor formats a number of at least 1 with two digits, or with three if two would give 1.0.

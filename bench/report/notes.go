@@ -134,6 +134,9 @@ func describeMissed(o result.Objective, missed []result.Criterion) string {
 // tooFewValuesNote returns a footnote if a side has too few values for the percentile of a row,
 // with advice on how to get more. Otherwise it returns "".
 func tooFewValuesNote(c *compare.Comparison, row compare.LatencyRow) string {
+	if row.IsPart() { // a side may well have no slow operations
+		return ""
+	}
 	neededCount := row.MinValues()
 	lowestCount := neededCount
 	for i, cell := range row.Cells {

@@ -19,10 +19,12 @@ var endToEndTerm = fact{"e2e", "end-to-end, from producer to consumer"}
 
 // inCostsGrid reports whether a row is shown in the costsGrid, because the overview has no room for it.
 func inCostsGrid(row compare.LatencyRow) bool {
-	return row.IsCost() || row.Metric.Operation() == result.ReadResponse
+	return row.IsCost() || row.IsPart() || row.Metric.Operation() == result.ReadResponse
 }
 
-func notInOverview(row compare.LatencyRow) bool { return row.IsSubset() || inCostsGrid(row) }
+func notInOverview(row compare.LatencyRow) bool {
+	return row.IsSubset() || inCostsGrid(row) || isDetail(row)
+}
 
 // overviewGrid has a row with the latencies of the baseline, and a row of factors for each other side.
 func overviewGrid(c *compare.Comparison) *grid {
@@ -70,7 +72,7 @@ func narrowLatencyCell(s compare.Statistic, v compare.Cell) cell {
 // costsGrid has a row for each side, with its reads and costs, its longest append and its counters.
 // Like the overview, it has the values of the baseline, and factors for the other sides.
 func costsGrid(c *compare.Comparison) *grid {
-	rows := slices.DeleteFunc(shownRows(c), func(row compare.LatencyRow) bool { return !inCostsGrid(row) })
+	rows := slices.DeleteFunc(shownRows(c), func(row compare.LatencyRow) bool { return !inCostsGrid(row) || isDetail(row) })
 	counters := counterRows(c, hideIntervals)
 	names := []string{unnamedColumn}
 	for _, row := range rows {

@@ -135,7 +135,7 @@ func percentilePlot(c *compare.Comparison, m result.Metric, colors map[string]st
 				point.Low, point.High = p.Lowest, p.Highest
 			}
 			for _, row := range c.Rows {
-				if row.Metric == m && row.Percentile == p.Percentile && p.Percentile < 100 {
+				if row.Metric == m && !row.IsPart() && row.Percentile == p.Percentile && p.Percentile < 100 {
 					point.Tip = fmt.Sprintf("%s: %s %s",
 						side.Name, statisticName(row.Statistic), formatLatency(row.Statistic, row.Cells[i]))
 				}
@@ -193,7 +193,7 @@ func factorCharts(c *compare.Comparison, colors map[string]string) (panels []cha
 				panel.Rows = append(panel.Rows, chart.Factor{Name: heading, IsHeading: true})
 			}
 			for _, row := range rows {
-				if !row.IsMax() {
+				if !row.IsMax() && !row.IsReplacedByParts() {
 					panel.Rows = append(panel.Rows, factorOf(rowName(c, row.Statistic), scaleOf(row.Statistic), row.Cells[side]))
 				}
 			}
@@ -208,6 +208,9 @@ func factorCharts(c *compare.Comparison, colors map[string]string) (panels []cha
 
 func factorOf(name string, s scale, v compare.Cell) chart.Factor {
 	f := chart.Factor{Name: name, Text: chart.NoData, Clear: v.Verdict.Clear()}
+	if v.Verdict == compare.ByParts {
+		f.Text = string(v.Verdict)
+	}
 	if showsRatio(v.Ratio, v.Verdict) {
 		f.Ratio = v.Ratio.Value
 		f.Text = outcome{scale: s, ratio: v.Ratio, verdict: v.Verdict}.text()

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/bench/compare"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 )
@@ -14,7 +15,7 @@ func TestPlots_MarkTheValuesOfTheTable(t *testing.T) {
 	addOperations(r.Runs[0], result.Lookup, time.Second, 1000) // would decide the p99 of the merged runs
 	for _, logs := range []string{"with logs", "without logs"} {
 		c := analyze(t, r)[0].Comparison
-		for _, row := range c.Rows {
+		for _, row := range slices.DeleteFunc(c.Rows, compare.LatencyRow.IsPart) {
 			for side, series := range percentilePlot(c, row.Metric, nil).Series {
 				isDot := func(p chart.Point) bool { return p.Tip != "" && time.Duration(p.Y) == row.Cells[side].Value }
 				if !slices.ContainsFunc(series.Points, isDot) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"flag"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -109,6 +110,15 @@ func TestCompare_NeverCallsALargeDifferenceNone(t *testing.T) {
 	misses := func(n int) string { return strings.Repeat("100\n", 5000-n) + strings.Repeat("5000\n", n) }
 	checkAnswer(t, "more-misses", sixRuns(always(misses(100)), always(misses(2000))), gated)
 	checkAnswer(t, "fewer-misses", sixRuns(always(misses(2000)), always(misses(150))), gated)
+	// The slow operations spread from 0.1 to 1 ms in one continuous tail, which begins earlier or later.
+	tail := func(n int) string {
+		text := strings.Repeat("100\n", 4900-n) + strings.Repeat("1000\n", 100)
+		for i := range n {
+			text += fmt.Sprintln(int(100 * math.Pow(10, float64(i)/float64(n))))
+		}
+		return text
+	}
+	checkAnswer(t, "wider-tail", sixRuns(always(tail(500)), always(tail(2000))), gated)
 
 	// Whole milliseconds hid a regression in github.com/apache/iggy/issues/4021.
 	zeros := always(strings.Repeat("0\n", 5000))

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"commitlab/bench/result/hist"
 )
@@ -60,6 +61,14 @@ type Distribution struct {
 	Class  string           // see [Class]
 	Values *hist.Dist       // not empty
 	Marks  []PercentileMark // up to three, in ascending order
+	Splits []Split
+}
+
+// A Split is the latency in nanoseconds above which a part of a distribution begins, and the share of the
+// values above it as text.
+type Split struct {
+	Value float64
+	Share string
 }
 
 // A PercentileMark is a percentile, such as 99.9, with its latency in nanoseconds.
@@ -112,7 +121,11 @@ func (h Histogram) Draw() Drawing {
 	for i, row := range h.Rows {
 		nameY := topY + histogramRowHeight*float64(i) + 16
 		baseY, total := nameY+marksHeight+barsHeight, float64(row.Values.Count())
+		latencyX := func(ns float64) float64 {
+			return toX(min(max(math.Log10(ns)-float64(axis.Low), 0), float64(axis.Len())))
+		}
 		c.text("strong name", 0, nameY, anchorStart, row.Name)
+		drawSplits(c, row, latencyX, nameY, baseY)
 		c.line("edge", histogramLeftX, baseY, histogramRightX, baseY)
 		drawMinorTicks(c, axis, toX, baseY)
 		for bar, count := range axis.Counts(row.Values, barsPerDecade) {
@@ -126,12 +139,25 @@ func (h Histogram) Draw() Drawing {
 				c.text("small", toX(float64(decade)+0.5), baseY+18, anchorMiddle, formatShare(count/total))
 			}
 		}
-		drawMarks(c, row.Marks, func(ns float64) float64 {
-			return toX(min(max(math.Log10(ns)-float64(axis.Low), 0), float64(axis.Len())))
-		}, baseY)
+		drawMarks(c, row.Marks, latencyX, baseY)
 		drawSharesBelow(c, axis, axis.Counts(row.Values, barsPerDecade), total, baseY)
 	}
 	return c.close()
+}
+
+// drawSplits shades the area above each split, and gives the shares on the line of the name if there is room.
+func drawSplits(c *canvas, row Distribution, toX func(ns float64) float64, nameY, baseY float64) {
+	var shares []string
+	for _, split := range row.Splits {
+		x := toX(split.Value)
+		c.rect("period", x, baseY-barsHeight, histogramRightX-x, barsHeight)
+		c.line("objective", x, baseY-barsHeight, x, baseY)
+		shares = append(shares, split.Share+" over "+RoundDuration(split.Value))
+	}
+	text := strings.Join(shares, ", ")
+	if text != "" && 1.2*smallTextWidth(row.Name)+smallTextWidth(text) < histogramRightX {
+		c.text("strong small", histogramRightX, nameY, anchorEnd, text)
+	}
 }
 
 // drawSharesBelow lays an invisible column over each bar. Its tooltip gives the share of the values up

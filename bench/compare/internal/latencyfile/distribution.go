@@ -61,6 +61,9 @@ func between(below, above point, rank int64) float64 {
 // percentile between them is still interpolated.
 const maxUncertainty = 0.25
 
+// shapePoints is the number of percentiles from which a table shows the humps of a distribution.
+const shapePoints = 25
+
 // addDistribution adds the values of a tag, spread evenly between the points. Those are rounded to stepNs.
 func (f *File) addDistribution(tag string, d *distribution, stepNs float64) {
 	resolution := hist.Resolution{Relative: 2 * hist.Rounding, SmallestNs: stepNs}
@@ -96,5 +99,6 @@ func (f *File) addDistribution(tag string, d *distribution, stepNs float64) {
 	}
 	f.Intervals[tag] = []result.Interval{{Values: values.Clone()}} // a clone uses less memory
 	f.Resolution[tag], f.Interpolated = resolution, true
+	f.ShapeUnknown = f.ShapeUnknown || len(d.points) < shapePoints
 	f.note("Between the percentiles that a file lists, its values are interpolated.")
 }

@@ -76,6 +76,8 @@ type File struct {
 	// Interpolated says that the file had only percentiles, between which the values were spread.
 	// Missing lists, by tag, the percentiles of a result.Summary that those do not determine.
 	Interpolated bool
+	// ShapeUnknown says that those percentiles were too few to show where the values gather.
+	ShapeUnknown bool
 	Missing      map[string][]float64
 	CountUnknown bool // the counts of the Intervals are only estimates
 
