@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"math"
 	"path/filepath"
-	"time"
 
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/backup"
@@ -62,10 +61,7 @@ func (s *Store) backUp(dir string) error {
 
 // copyFiles gives dest the files of a store that has crashed, and whose whole log was flushed.
 func (s *Store) copyFiles(dest *backup.Destination) error {
-	if err := s.log.Flush(); err != nil { // lets the positions be saved as they are now
-		return err
-	}
-	_, _ = s.positions.Step(time.Now()) // after a failure, the copy gets the earlier positions
+	_ = s.positions.SaveAll() // after a failure, the copy gets the earlier positions
 
 	var cut *backup.Cut
 	err := s.cleaner.Hold(func() (err error) {

@@ -40,7 +40,7 @@ type Positions struct {
 	file file
 }
 
-// add adds a position that is as the file has it. The caller holds mu.
+// add adds a position with the value that the file has. The caller holds mu.
 func (t *Positions) add(saved storedir.ConsumerPosition) *Position {
 	p := &Position{table: t, saved: saved, known: saved.Next != none}
 	p.next.Store(saved.Next)

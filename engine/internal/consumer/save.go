@@ -68,6 +68,14 @@ func (t *Positions) Finish() error {
 	return t.rewrite()
 }
 
+// SaveAll saves all positions as they are now, after a flush of the log if that is necessary.
+func (t *Positions) SaveAll() error {
+	t.file.mu.Lock()
+	defer t.file.mu.Unlock()
+	_, logEnd := t.sampleMoved()
+	return t.flushAndSave(logEnd)
+}
+
 // SavePassed saves the positions before the log is deleted up to an offset, if a consumer has moved
 // past a message there since it was last saved. After a crash, that message would count as missed.
 //
@@ -75,16 +83,7 @@ func (t *Positions) Finish() error {
 func (t *Positions) SavePassed(logOffset int64) {
 	t.file.mu.Lock()
 	defer t.file.mu.Unlock()
-	t.mu.Lock()
-	var moved []storedir.ConsumerPosition
-	var logEnd int64
-	for _, p := range t.unsaved {
-		if p.current() > p.saved.Next {
-			moved = append(moved, p.saved)
-			logEnd = max(logEnd, p.takeSample())
-		}
-	}
-	t.mu.Unlock()
+	moved, logEnd := t.sampleMoved()
 	resumesBelow := func(saved storedir.ConsumerPosition) bool {
 		q := t.cfg.Queues.Get(saved.Topic, saved.QueueID)
 		if q == nil {
@@ -98,7 +97,21 @@ func (t *Positions) SavePassed(logOffset int64) {
 	}
 }
 
-// flushAndSave is like save, but first flushes the log up to an offset.
+// sampleMoved samples the positions that are past their saved values. It returns those values, and
+// how far the log must be flushed to save the samples.
+func (t *Positions) sampleMoved() (saved []storedir.ConsumerPosition, logEnd int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, p := range t.unsaved {
+		if p.current() > p.saved.Next {
+			saved = append(saved, p.saved)
+			logEnd = max(logEnd, p.takeSample())
+		}
+	}
+	return saved, logEnd
+}
+
+// flushAndSave is like save, but first flushes the log up to an offset, and fails after Finish.
 func (t *Positions) flushAndSave(logEnd int64) error {
 	if t.file.closed {
 		return commitlog.ErrClosing

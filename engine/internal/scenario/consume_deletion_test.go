@@ -1,9 +1,11 @@
 package scenario
 
 import (
+	"context"
 	"errors"
 	"os"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -113,4 +115,37 @@ func TestDeleteTopic_LeavesAConsumerAtTheFirstNewMessageIfThatFails(t *testing.T
 		t.Fatal(err)
 	}
 	wantSaved(t, s, 20)
+}
+
+// A message that the consumer had already picked when DeleteTopic returned may still reach the handler.
+func TestDeleteTopic_RacesWithAConsumerWithoutHidingANewMessage(t *testing.T) {
+	t.Parallel()
+	s := openStore(t, scratch(t), small(Options{}))
+	var deletedBelow, last atomic.Int64
+	var lateFor int64
+	stop := runConsumer(t, s, billing, func(m *StoredMessage) error {
+		if end := deletedBelow.Load(); m.QueueOffset < end {
+			if lateFor == end {
+				t.Errorf("message %d is the second to reach the handler after the deletion up to %d", m.QueueOffset, end)
+			}
+			lateFor = end
+		}
+		if m.QueueOffset > last.Load()+1 && m.QueueOffset%30 != 0 {
+			t.Errorf("message %d follows %d", m.QueueOffset, last.Load())
+		}
+		last.Store(m.QueueOffset)
+		time.Sleep(20 * time.Microsecond)
+		return nil
+	})
+	for range 40 {
+		putMany(t, s, "t", 30)
+		noErrors(t, s.DeleteTopic("t"))
+		deletedBelow.Add(30)
+	}
+	putMany(t, s, "t", 30)
+	eventually(t, "the last message is handled", func() bool { return last.Load() == deletedBelow.Load()+29 })
+	if err := stop(); !errors.Is(err, context.Canceled) {
+		t.Error(err)
+	}
+	wantSaved(t, s, deletedBelow.Load()+30)
 }

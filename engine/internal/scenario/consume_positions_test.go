@@ -77,7 +77,7 @@ func TestPositions_AreNeverSavedAheadOfTheFlushedLog(t *testing.T) {
 		s := openStore(t, scratch(t), small(Options{FlushInterval: time.Hour, CommitLogFileBytes: 1 << 20}))
 		consumeInBackground(t, s, billing)
 		time.Sleep(time.Second) // the first flush interval ends at once
-		for range 70 { // the saved position must be a recent one, however rare the flushes are
+		for range 70 {          // the saved position must be a recent one, however rare the flushes are
 			put(t, s, newMessage("t", 0, ""))
 			time.Sleep(1100 * time.Millisecond)
 		}

@@ -191,6 +191,25 @@ func TestPositions_AreSavedBeforeAFileThatTheyHavePassedIsDeleted(t *testing.T) 
 	}
 }
 
+func TestBackup_HasThePositionsOfItsBeginningWhilePutsContinue(t *testing.T) {
+	t.Parallel()
+	m := newSeam(t)
+	s := openStore(t, scratch(t), m.options(enginetest.HoldLoops(rarelyFlushed(), "positions", "flush")))
+	putMany(t, s, "t", 10)
+	runConsumer(t, s, billing, putResult(s))
+	eventually(t, "the consumer has caught up", func() bool {
+		next, _ := s.Position(billing)
+		return next == 10
+	})
+	onLogSync(m, func() error { return putResult(s)(nil) })
+	defer m.SetRule(nil)
+	dir := scratch(t)
+	noErrors(t, s.Backup(dir))
+	if saved, err := storedir.Layout(dir).LoadConsumers(); err != nil || saved[0].Next != 10 {
+		t.Errorf("the backup has %+v, error %v", saved, err)
+	}
+}
+
 // blockPositionsFile makes each save of the positions fail until unblock is called.
 func blockPositionsFile(t *testing.T, s *Store) (unblock func()) {
 	path := layoutOf(s).ConsumersPath()
