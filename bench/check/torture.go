@@ -28,7 +28,7 @@ type tortureCommand struct {
 	Large    bool          `xor:"mode" help:"Write up to about 100 MiB to a new store in each round, to reach what a store does only with large files and at high rates. Ignores --acks."`
 	Expiry   bool          `xor:"mode" help:"Use a new store with many queues and a very short log in each round, so that records are deleted before their queue entries are synced."`
 	Commands bool          `xor:"mode" help:"Kill the command 'store repair' instead of a running store. Each round uses a new store."`
-	Fault    torture.Fault `hidden:"" default:"" enum:",lie,drop,force,unsaved,abandon" help:"Inject a fault that the checks must detect."`
+	Fault    torture.Fault `hidden:"" default:"" enum:",lie,drop,force,unsaved,early,config,abandon" help:"Inject a fault that the checks must detect."`
 }
 
 // Run repeatedly crashes and checks a store, and prints the report. It returns an error if data was

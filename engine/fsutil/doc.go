@@ -11,7 +11,7 @@
 //
 // Remove and ReplaceFile call SyncDir themselves.
 //
-// All functions are safe for concurrent use. The only state in the package is the table of pinned
-// directories; see [Pin]. Errors wrap the errno, and also errors.ErrUnsupported if the file system
-// or the operating system does not support the operation.
+// All functions are safe for concurrent use. The only state in the package is that of [Pin] and
+// [ObserveSyncs]. Errors wrap the errno, and also errors.ErrUnsupported if the file system or the
+// operating system does not support the operation.
 package fsutil

@@ -13,7 +13,7 @@ func SyncDir(dir string) error {
 	if err != nil {
 		return fmt.Errorf("fsutil: sync directory: %w", err)
 	}
-	if err := errors.Join(d.Sync(), d.Close()); err != nil {
+	if err := errors.Join(SyncFile(d), d.Close()); err != nil {
 		return fmt.Errorf("fsutil: sync directory %s: %w", dir, err)
 	}
 	return nil
@@ -58,7 +58,7 @@ func AppendFile(path string, data []byte) (err error) {
 		return fmt.Errorf("fsutil: append: %w", err)
 	}
 	if _, err = f.Write(data); err == nil {
-		err = f.Sync()
+		err = SyncFile(f)
 	}
 	if err != nil {
 		return errors.Join(fmt.Errorf("fsutil: append %d bytes: %w", len(data), err), f.Truncate(before.Size()))
@@ -76,7 +76,7 @@ func writeSynced(path string, data []byte) error {
 		return errors.Join(err, f.Close())
 	}
 	// Truncate only after the write, which can then reuse the file's blocks on a full disk.
-	return errors.Join(f.Truncate(int64(len(data))), f.Sync(), f.Close())
+	return errors.Join(f.Truncate(int64(len(data))), SyncFile(f), f.Close())
 }
 
 func unlinkIfExists(path string) error {

@@ -82,5 +82,5 @@ func (l Layout) SyncDeletedTopics() error {
 	if err != nil {
 		return fsutil.IgnoreMissing(err)
 	}
-	return errors.Join(f.Sync(), f.Close())
+	return errors.Join(fsutil.SyncFile(f), f.Close())
 }

@@ -30,9 +30,12 @@ type Checks struct {
 	ByKey   int64 // queries by key or unique key
 	Audits  int64
 
+	Backups, InterruptedBackups int64
+
 	// These count the messages that consumers have passed: by handling them, or by skipping them after
 	// an error.
 	Handled, Missed, Corrupt int64
+	Results                  int64 // results of handlers that were found, because a position had passed their message
 	SavedInTime              int64 // steps of consumers that had to be saved before a crash
 	Unsaved                  int64 // messages that were handled too shortly before a crash, or were not flushed
 }

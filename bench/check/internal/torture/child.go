@@ -3,6 +3,7 @@ package torture
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -34,6 +35,9 @@ type childSpec struct {
 	Image        image   `json:"image"` // includes the path of the store
 	CloneDir     string  `json:"clone"` // directory for the files that survive a power failure
 	ClockFile    string  `json:"clock"` // see tickInterval
+	BackupDir    string  `json:"backup"`
+	// ConfigImageDir is the directory of the configImage.
+	ConfigImageDir string `json:"configImage"`
 	// RecordSyncs makes the child process keep a separate copy of the data that it syncs. That copy
 	// is needed if a later process simulates a power failure.
 	RecordSyncs bool  `json:"record,omitempty"`
@@ -85,6 +89,7 @@ func Child(in io.Reader, out io.Writer) error {
 		crashDue:      make(chan struct{}),
 		extraAcksDone: make(chan struct{}),
 		shortageOver:  make(chan struct{}),
+		backupOver:    make(chan struct{}),
 		writersDone:   make(chan struct{}),
 	}
 	if !spec.Session.SlowStart {
@@ -106,8 +111,11 @@ type child struct {
 	content       *content
 	faults        *mmaptest.Faults // injects faults into the store's disk calls
 	simulatedDisk *mmaptest.Heap   // nil if the page cache survives the session
-	noSpaceErrors atomic.Int64     // disk calls that failed with ENOSPC
-	firstLogFile  *firstFile       // nil unless the round is large
+	config        *configImage     // nil unless a power failure may follow
+	faultRule     atomic.Pointer[mmaptest.Rule]
+	relays        map[consumerID]*relay
+	noSpaceErrors atomic.Int64 // disk calls that failed with ENOSPC
+	firstLogFile  *firstFile   // nil unless the round is large
 	batchKiller   *batchKiller
 
 	volumeFull     atomic.Bool // another program has filled the volume; see volumeUsage
@@ -117,6 +125,7 @@ type child struct {
 	crashDue       chan struct{} // closed after Session.AcksBeforeCrash acknowledged puts
 	extraAcksDone  chan struct{} // closed after Session.ExtraAcks further acknowledged puts
 	shortageOver   chan struct{} // closed when the store has recovered from Session.Shortage, if any
+	backupOver     chan struct{} // closed when the crash need not wait for Session.Backup
 	stopWriting    atomic.Bool   // tells the writers not to start another put
 	writers        sync.WaitGroup
 	writersDone    chan struct{} // closed when all writers have returned
@@ -143,6 +152,11 @@ func (c *child) setUpDisk() error {
 		c.faults = mmaptest.NewFaults(enginetest.OSDisk{}, mmap.OS)
 	}
 	c.setFaultRule(noFaults)
+	if c.simulatedDisk != nil || c.RecordSyncs {
+		if err := c.observeConfig(); err != nil {
+			return err
+		}
+	}
 	var disk enginetest.Disk = c.faults
 	if c.Large { // track how much of the first log file has disk blocks
 		c.firstLogFile = &firstFile{Disk: disk, reporter: c.reporter}
@@ -168,6 +182,7 @@ func (c *child) setUpDisk() error {
 // are also made to do nothing. Those of the queues still work, because the simulation shows mapped
 // writes to a reader of the file only after a sync, and a queue is read in both ways.
 func (c *child) setFaultRule(r mmaptest.Rule) {
+	c.faultRule.Store(&r)
 	c.faults.SetRule(func(op mmaptest.Op, path string) error {
 		if err := r(op, path); err != nil {
 			return err
@@ -197,12 +212,14 @@ func (c *child) runSession() {
 		c.fillDisk(c.Session.NoSpaceCalls)
 	}
 	go c.reportWatermarks(store)
+	c.relays = c.newRelays(store)
 	go c.runClock(store)
 	stopConsumers := c.startConsumers(store)
 	c.startReader(store)
 	c.startWriters(store)
 	<-c.slowStartOver
 	c.runShortage(store)
+	c.runBackup(store)
 	select {
 	case <-c.crashDue: // the planned number of puts is acknowledged
 	case <-c.writersDone:
@@ -331,7 +348,9 @@ func (c *child) failPower() {
 	// Block all other reports before copying. Otherwise a sync that is still running could be
 	// reported as complete although its data is missing from the copy.
 	c.reportLast(func() event {
-		if err := c.simulatedDisk.CrashClone(c.Image.StoreDir, c.CloneDir, rng); err != nil {
+		// config/ comes first, because such a sync could also let the store save a position.
+		config, err := c.config.failPower(rng)
+		if err := errors.Join(err, c.simulatedDisk.CrashClone(c.Image.StoreDir, c.CloneDir, rng), writeConfig(c.CloneDir, config)); err != nil {
 			return event{Kind: violationFound, Text: fmt.Sprintf("cannot simulate the power failure: %v", err)}
 		}
 		return event{Kind: crashCloneSaved}

@@ -19,6 +19,7 @@ const (
 	plainConsumer  = "all"
 	taggedConsumer = "tagged"
 	slowConsumer   = "slow"
+	relayConsumer  = "relay"
 
 	consumedTag      = "tag-1"
 	slowHandlerDelay = 100 * time.Millisecond
@@ -50,7 +51,8 @@ func (id consumerID) wants(properties message.Properties) bool {
 	return !id.hasFilter() || string(tag) == consumedTag
 }
 
-// allConsumers returns a plain consumer for each queue, and a tagged and a slow one for each topic.
+// allConsumers returns a plain consumer for each queue, a tagged and a slow one for each topic, and
+// the relays.
 func allConsumers() (ids []consumerID) {
 	for i := range topicCount {
 		queue := func(id int32) engine.QueueName { return engine.QueueName{Topic: topicName(i), ID: id} }
@@ -59,7 +61,7 @@ func allConsumers() (ids []consumerID) {
 		}
 		ids = append(ids, consumerID{taggedConsumer, queue(1)}, consumerID{slowConsumer, queue(2)})
 	}
-	return ids
+	return append(ids, relayIDs()...)
 }
 
 // A step moves a consumer past one message, or past those that an error has told it about.
@@ -69,6 +71,7 @@ type step struct {
 	From, Next int64     // the queue offsets [From, Next)
 	Message    messageID // if handled
 	RecordEnd  int64     // if handled, the log offset after the record
+	Result     put       `json:",omitzero"` // if a relay has put one
 	LogStart   int64     // if missed, where the log began after the error
 }
 
@@ -82,12 +85,12 @@ const (
 
 // consume runs a consumer as a program would that skips missed and corrupt messages. It calls report
 // before each step, so the consumer's position is never past what has been reported. It returns the
-// first error that it cannot skip.
+// first error that it cannot skip, or that of report.
 //
 // Of a record that overlaps corruption, only the body must be intact: without appendCRC, no checksum
 // covers the properties.
 func (c *content) consume(
-	ctx context.Context, s *engine.Store, id consumerID, corruption logRange, report func(step),
+	ctx context.Context, s *engine.Store, id consumerID, corruption logRange, report func(step) error,
 ) error {
 	consumer := id.consumer()
 	for {
@@ -106,8 +109,7 @@ func (c *content) consume(
 					next, r.ID, r.QueueOffset, r.Queue, m.Properties)
 			}
 			next = r.QueueOffset + 1
-			report(step{Consumer: id, Kind: handled, From: r.QueueOffset, Next: next, Message: r.ID, RecordEnd: r.end()})
-			return nil
+			return report(step{Consumer: id, Kind: handled, From: r.QueueOffset, Next: next, Message: r.ID, RecordEnd: r.end()})
 		})
 		next, _ = s.Position(consumer)
 		skip := step{Consumer: id, Kind: corrupt, From: next, Next: next + 1}
@@ -117,7 +119,9 @@ func (c *content) consume(
 		} else if !isCorruption(err) {
 			return err
 		}
-		report(skip)
+		if err := report(skip); err != nil {
+			return err
+		}
 		if err := s.SetPosition(consumer, skip.Next); err != nil {
 			return err
 		}
@@ -150,14 +154,20 @@ func (c *child) startConsumers(s *engine.Store) (stop func()) {
 // after an error that the injected faults explain.
 func (c *child) runConsumer(ctx context.Context, s *engine.Store, id consumerID) {
 	for {
-		err := c.content.consume(ctx, s, id, logRange{}, func(st step) {
+		err := c.content.consume(ctx, s, id, logRange{}, func(st step) error {
 			if st.Kind == corrupt {
 				c.reportViolation("%v was told that the intact message at offset %d is corrupt", id, st.From)
 			}
 			if id.Name == slowConsumer {
 				time.Sleep(slowHandlerDelay)
 			}
+			if relay := c.relays[id]; relay != nil {
+				if err := relay.putResult(ctx, &st); err != nil {
+					return err
+				}
+			}
 			c.report(event{Kind: consumerStepped, Step: st})
+			return nil
 		})
 		resource := c.Session.Shortage.Resource
 		lacksSpace := c.Session.Ending == endDiskFull || resource == diskSpace
@@ -165,7 +175,8 @@ func (c *child) runConsumer(ctx context.Context, s *engine.Store, id consumerID)
 		case errors.Is(err, context.Canceled):
 			return
 		case resource == descriptors && isShortageError(err, resource):
-		case lacksSpace && errors.Is(err, engine.ErrDispatchBehind):
+		case lacksSpace && (errors.Is(err, engine.ErrDispatchBehind) || errors.Is(err, engine.ErrDiskFull)):
+		case c.Session.Ending == endSyncFail && errors.Is(err, engine.ErrSyncFailed): // SetPosition flushes the log
 		default:
 			c.reportViolation("unexpected error: %v", err)
 			return

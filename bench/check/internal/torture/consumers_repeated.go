@@ -17,12 +17,14 @@ import (
 const (
 	tickInterval = 100 * time.Millisecond
 	// saveTicks is how long the store may take to save a position, once the consumer has handled the
-	// message and the log is flushed past it. The store saves once a second.
-	saveTicks = 15
+	// message. The store notes the position within a second, and saves it half a second later.
+	saveTicks = 20
+	// flushTicks is how far the flushed log may lag without delaying that.
+	flushTicks = 3
 	// retryTicks are added for a shortage of descriptors, in which a save fails and is repeated.
 	retryTicks = 6
 	// slowStartTicks is the length of Session.SlowStart.
-	slowStartTicks = saveTicks + 8
+	slowStartTicks = saveTicks + 6
 )
 
 // runClock reports each tick, checks the saved positions, and ends the slow start. It runs until the
@@ -38,7 +40,8 @@ func (c *child) runClock(s *engine.Store) {
 			c.reportViolation("cannot write the test's clock: %v", err)
 			return
 		}
-		c.report(event{Kind: clockTicked})
+		log := s.Snapshot().CommitLog
+		c.report(event{Kind: clockTicked, Appended: log.AppendedOffset, Flushed: log.FlushedOffset})
 		if ticks++; ticks == slowStartTicks && c.Session.SlowStart {
 			close(c.slowStartOver)
 		}
@@ -46,11 +49,14 @@ func (c *child) runClock(s *engine.Store) {
 	}
 }
 
-// checkSavedAreFlushed checks that no saved position is ahead of the flushed log. A power failure
-// would show that only if it came at the right moment.
+// checkSavedAreFlushed checks that no saved position is ahead of the flushed log, or of its
+// results. A power failure would show that only if it came at the right moment.
 func (c *child) checkSavedAreFlushed(s *engine.Store) {
 	saved, _ := savedPositions(c.Image.StoreDir) // fails in a shortage; the parent reads the file too
 	flushedEnd := s.Snapshot().CommitLog.FlushedOffset
+	for id, relay := range c.relays {
+		relay.checkResultsAreFlushed(saved[id], flushedEnd)
+	}
 	var got engine.GetResult
 	defer got.Release()
 	for id, next := range saved {
@@ -66,8 +72,8 @@ func (c *child) checkSavedAreFlushed(s *engine.Store) {
 
 // A tick holds how far a child had come at a tick of its clock.
 type tick struct {
-	steps      int // of all consumers
-	flushedEnd int64
+	steps                   int // of all consumers
+	appendedEnd, flushedEnd int64
 }
 
 // dueSteps returns the steps whose positions the store had to save before the process ended. After
@@ -83,17 +89,17 @@ func (h *history) dueSteps() (due []step) {
 	if len(h.ticks) <= allowed {
 		return nil
 	}
-	then := h.ticks[len(h.ticks)-1-allowed]
-	for _, s := range h.steps[:then.steps] {
-		if s.RecordEnd <= then.flushedEnd {
-			due = append(due, s)
+	recent := h.ticks[len(h.ticks)-1-allowed:]
+	for i, later := range recent[flushTicks:] {
+		if later.flushedEnd < recent[i].appendedEnd {
+			return nil
 		}
 	}
-	return due
+	return h.steps[:recent[0].steps]
 }
 
-// compareSaved checks that the consumers will repeat only recent messages after a session. before and
-// after are the saved positions at its start and at its end.
+// compareSaved checks that the consumers will repeat only recent messages after a session. before
+// holds positions that it cannot have lost, and after the saved positions at its end.
 func compareSaved(v *violations, counts *Checks, h *history, before, after positions) {
 	for id, want := range before {
 		if next := after[id]; next < want {
@@ -119,8 +125,8 @@ func compareSaved(v *violations, counts *Checks, h *history, before, after posit
 	}
 }
 
-// tearPositions makes the file of positions look as if power had failed in an append. The simulated
-// disk does not cover that file, and keeps all that was written to it.
+// tearPositions makes the file of positions look as if power had failed in an append, which
+// the simulated failures seldom do.
 func tearPositions(dir string) (torn bool, err error) {
 	path := enginetest.Layout(dir).ConsumersPath()
 	content, err := os.ReadFile(path)

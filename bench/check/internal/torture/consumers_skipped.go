@@ -1,6 +1,7 @@
 package torture
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -57,7 +58,10 @@ func (c *checker) consumeUpTo(ctx context.Context, id consumerID, end int64) (st
 			time.Sleep(shortPause)
 		}
 	}()
-	err := c.content.consume(ctx, c.store, id, c.corruption, func(s step) { steps = append(steps, s) })
+	err := c.content.consume(ctx, c.store, id, c.corruption, func(s step) error {
+		steps = append(steps, s)
+		return nil
+	})
 	if !errors.Is(err, context.Canceled) {
 		c.failf("%v has not reached offset %d: %v", id, end, err)
 	}
@@ -66,7 +70,8 @@ func (c *checker) consumeUpTo(ctx context.Context, id consumerID, end int64) (st
 
 // compareSteps checks that the steps account for each record that a consumer wants between the queue
 // offsets from and next. Messages are compared by ID, because after a power failure a new message
-// can have the offset of one that was handled and then lost.
+// can have the offset of one that was handled and then lost. A step counts only if its result, if any,
+// is among the records.
 func (c *checker) compareSteps(id consumerID, from, next int64, records []storedRecord, steps []step) {
 	stepsAt := make(map[int64][]step) // by queue offset
 	for _, s := range steps {
@@ -80,22 +85,34 @@ func (c *checker) compareSteps(id consumerID, from, next int64, records []stored
 			continue
 		}
 		i := slices.IndexFunc(stepsAt[r.QueueOffset], func(s step) bool {
-			return s.Kind == handled && s.Message == r.ID ||
+			return s.Kind == handled && s.Message == r.ID && s.hasResultIn(records) ||
 				s.Kind == missed && r.Offset < s.LogStart ||
 				s.Kind == corrupt && c.corruption.overlaps(r)
 		})
 		if i < 0 {
-			c.failf("%v has skipped %v at queue offset %d without a valid error; its steps there: %+v",
+			c.failf("%v has passed %v at queue offset %d without a valid error or a stored result; its steps there: %+v",
 				id, r.ID, r.QueueOffset, stepsAt[r.QueueOffset])
 			continue
 		}
-		switch stepsAt[r.QueueOffset][i].Kind {
+		switch s := stepsAt[r.QueueOffset][i]; s.Kind {
 		case handled:
 			c.counts.Handled++
+			if s.Result.Size > 0 {
+				c.counts.Results++
+			}
 		case missed:
 			c.counts.Missed++
 		case corrupt:
 			c.counts.Corrupt++
 		}
 	}
+}
+
+// hasResultIn reports whether the step has put no result, or one that is among the records. They must be
+// in log order.
+func (s step) hasResultIn(records []storedRecord) bool {
+	i, found := slices.BinarySearchFunc(records, s.Result.Offset, func(r storedRecord, offset int64) int {
+		return cmp.Compare(r.Offset, offset)
+	})
+	return s.Result.Size == 0 || found && records[i].ID == s.Result.ID
 }

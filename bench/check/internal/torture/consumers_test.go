@@ -18,6 +18,7 @@ func TestCompareSteps_AcceptsOnlyAValidReasonToPassAMessage(t *testing.T) {
 		valid      bool
 	}{
 		"handled":                {step: step{Consumer: id, Kind: handled, Next: 1, Message: record.ID}, valid: true},
+		"with a lost result":     {step: step{Consumer: id, Kind: handled, Next: 1, Message: record.ID, Result: put{ID: messageID{4, 0}, Offset: 100, Size: 9}}},
 		"by another consumer":    {step: step{Consumer: other, Kind: handled, Next: 1, Message: record.ID}},
 		"lost message at offset": {step: step{Consumer: id, Kind: handled, Next: 1, Message: messageID{2, 2}}},
 		"expired":                {step: step{Consumer: id, Kind: missed, Next: 5, LogStart: 150}, valid: true},
@@ -33,16 +34,41 @@ func TestCompareSteps_AcceptsOnlyAValidReasonToPassAMessage(t *testing.T) {
 	}
 }
 
-func TestRun_DetectsPositionsThatAreNotSaved(t *testing.T) {
+func TestRun_DetectsPositionsThatAreSavedTooLateOrTooEarly(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
-	round := 1
-	for s := (Session{}); !s.SlowStart || s.RareFlush; s = planRound(1, round, 20).Sessions[0] {
-		round++
-	}
-	r := torture(t, Options{Dir: dirtest.Scratch(t), Seed: 1, FirstRound: round, Rounds: 1, MaxAcks: 20, Fault: faultHoldPositions})
-	if report := text(t, r); !strings.Contains(report, "will repeat too much") {
-		t.Errorf("the fault was not detected:\n%s", report)
+	for _, c := range []struct {
+		fault Fault
+		shows func(r Round, s Session) bool // of the only session, with a slow start and no backup
+		want  string
+	}{
+		{
+			fault: faultHoldPositions,
+			shows: func(_ Round, s Session) bool { return !s.RareFlush },
+			want:  "will repeat too much",
+		},
+		{
+			fault: faultSkipConfigSyncs,
+			shows: func(_ Round, s Session) bool { return !s.RareFlush && s.Ending == endPowerFailure && s.LoseAllUnsynced },
+			want:  "will repeat too much",
+		},
+		{
+			fault: faultEarlyPositions,
+			shows: func(r Round, s Session) bool { return s.RareFlush && r.OptionSet == "async-msync" },
+			want:  "is ahead of its work",
+		},
+	} {
+		t.Run(string(c.fault), func(t *testing.T) {
+			t.Parallel()
+			round := planRound(1, 1, 20)
+			for s := round.Sessions[0]; !s.SlowStart || s.Backup != "" || len(round.Sessions) > 1 || !c.shows(round, s); s = round.Sessions[0] {
+				round = planRound(1, round.Number+1, 20)
+			}
+			r := torture(t, Options{Dir: dirtest.Scratch(t), Seed: 1, FirstRound: round.Number, Rounds: 1, MaxAcks: 20, Fault: c.fault})
+			if report := text(t, r); !strings.Contains(report, c.want) {
+				t.Errorf("the fault was not detected in round %d (%v):\n%s", round.Number, round, report)
+			}
+		})
 	}
 }
 

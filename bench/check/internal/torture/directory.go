@@ -12,9 +12,18 @@ import (
 // A directory is the working directory of the crash test. The package comment lists its contents.
 type directory string
 
-func (d directory) storePath() string { return filepath.Join(string(d), "store") }
-func (d directory) clonePath() string { return filepath.Join(string(d), "clone") }
-func (d directory) clockPath() string { return filepath.Join(string(d), "clock") }
+func (d directory) storePath() string       { return filepath.Join(string(d), "store") }
+func (d directory) clonePath() string       { return filepath.Join(string(d), "clone") }
+func (d directory) clockPath() string       { return filepath.Join(string(d), "clock") }
+func (d directory) configImagePath() string { return filepath.Join(string(d), "config-image") }
+
+// backupDirectory returns the directory whose store is the backup of the last session.
+func (d directory) backupDirectory() directory { return directory(filepath.Join(string(d), "backup")) }
+
+// removeImages removes the records of what is synced. All files of the store then count as durable.
+func (d directory) removeImages() error {
+	return errors.Join(os.RemoveAll(d.syncedImage().SyncedDir), os.RemoveAll(d.configImagePath()))
+}
 
 // syncedImage returns the copy of the store's synced data, which determines what survives a
 // simulated power failure.
@@ -127,7 +136,7 @@ func (d directory) saveSnapshot(round int, l *ledger) error {
 func (d directory) replaceWithClone() error {
 	return errors.Join(
 		os.RemoveAll(d.storePath()),
-		os.RemoveAll(d.syncedImage().SyncedDir),
+		d.removeImages(),
 		os.Rename(d.clonePath(), d.storePath()),
 	)
 }

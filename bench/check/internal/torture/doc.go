@@ -13,7 +13,8 @@
 //
 //	kill    The process receives SIGKILL. Its memory is lost, but the page cache survives.
 //	power   Power fails at a random disk call (simulated by package mmaptest). Any sector, file
-//	        length or directory entry that was not synced may or may not survive.
+//	        length or directory entry that was not synced may or may not survive. That includes
+//	        the files in config/.
 //	full    The disk is full for a while and then has space again. Then the process is killed.
 //	sync    A sync fails, after which the store must reject all puts. Then the process is killed
 //	        or power fails.
@@ -75,19 +76,30 @@
 //
 // Every session runs named consumers: one for each queue, some with a tag filter, and some so slow
 // that retention overtakes them. They skip the messages that an error reports as missed or corrupt.
+// The handlers of two consumers put a result for each message.
 //
 //   - No message is skipped. Each one before a consumer's position was handled, was rejected by the
 //     filter, or was reported by an error and had really expired or been corrupted.
 //   - A saved position never moves back, and is never ahead of the flushed log.
-//   - Little is repeated. A position must be saved 1.5 s after its message was both handled and
-//     flushed, or 2.1 s in a session that is short of descriptors. Time in which the machine stalls
-//     does not count. While the flush is late or has failed, all unflushed messages come again.
-//     After a clean shutdown, none does.
+//   - A position implies its work. The result of each message before it is flushed, and survives.
+//   - Little is repeated. A position must be saved 2 s after its message was handled, or 2.6 s in a
+//     session that is short of descriptors. Time in which the machine stalls does not count. While the
+//     flush is late or has failed, messages may come again. After a clean shutdown, none does.
 //
 // A third of the sessions that crash begin with over 2 s of slow puts, so that positions must be
-// saved. Half of those have no periodic flush. The simulated disk does not cover the files in config/,
-// so the test would not notice a missing sync of config/consumers.json. A power failure keeps all that
-// was written there, and half of the time adds the beginning of another line.
+// saved. Half of those have no periodic flush. Half of the power failures add the beginning of another
+// line to config/consumers.json.
+//
+// # Backups
+//
+// Nearly half of the sessions call Backup while the writers and the consumers run. In a third of those,
+// the crash or the shutdown does not wait for it. A backup that this interrupts must be missing or empty,
+// or Open must reject it. Any other must pass the audit before it is opened, and must open with the
+// default options. It then gets the same checks as the store, and must have every message that was
+// acknowledged before the call.
+//
+// The backup's own disk is not simulated, so it loses no data in a power failure. There are no backups
+// with Options.Force.
 //
 // # Large rounds
 //
@@ -118,6 +130,8 @@
 //	DIR/before-R      the store and the ledger before round R, for the last and the next round
 //	DIR/violation-R   the store in which round R found a violation
 //	DIR/image         the durable data of a killed session in the current round
+//	DIR/config-image  the same for config/
+//	DIR/backup        the backup of the last session
 //	DIR/clock         a file that the child syncs to measure its time
 //	DIR/clone         the files that survived a power failure in the current round
 //

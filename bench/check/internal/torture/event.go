@@ -21,6 +21,8 @@ const (
 	watermarkMoved   eventKind = "watermark" // the committed or flushed log offset advanced
 	consumerStepped  eventKind = "step"      // a consumer is about to move; see Step
 	clockTicked      eventKind = "tick"      // see tickInterval
+	backupStarted    eventKind = "backingUp"
+	backupFinished   eventKind = "backedUp"
 	storeClosed      eventKind = "closed"    // the store was closed without error
 	crashCloneSaved  eventKind = "cloned"    // power failed, and the surviving files are in the clone directory
 	killAnnounced    eventKind = "dying"     // the process is about to kill itself
@@ -34,6 +36,7 @@ type event struct {
 	Puts      []put     `json:"puts,omitempty"`
 	Step      step      `json:"step,omitzero"`
 	Committed int64     `json:"committed,omitempty"`
+	Appended  int64     `json:"appended,omitempty"`
 	Flushed   int64     `json:"flushed,omitempty"`
 	Text      string    `json:"text,omitempty"`
 }

@@ -1,6 +1,7 @@
 package torture
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -97,6 +98,7 @@ func (r *run) checkExpiry(ctx context.Context, v *violations, options engine.Opt
 			}
 			r.summary.addSession(session, possiblyLost)
 		}
+		slices.SortFunc(records, func(a, b storedRecord) int { return cmp.Compare(a.Offset, b.Offset) })
 		c.checkConsumers(ctx, records, sessions, true)
 		return nil
 	})

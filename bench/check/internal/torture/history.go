@@ -17,6 +17,12 @@ type history struct {
 	committedEnd, flushedEnd int64 // log offsets, as last reported
 	recoveredEnd             int64 // end of the commit log after recovery, or notRecovered
 
+	backup struct {
+		started, finished bool
+		ackedEnd          int64 // the log offset past the messages that were acknowledged before the call
+	}
+	isBackup bool // see untilBackup
+
 	finishedCleanly, savedCrashClone, announcedKill bool
 }
 
@@ -52,7 +58,11 @@ func (h *history) addEvent(e event, c *content) {
 	case consumerStepped:
 		h.steps = append(h.steps, e.Step)
 	case clockTicked:
-		h.ticks = append(h.ticks, tick{len(h.steps), h.flushedEnd})
+		h.ticks = append(h.ticks, tick{len(h.steps), e.Appended, e.Flushed})
+	case backupStarted:
+		h.backup.started, h.backup.ackedEnd = true, h.ackedEnd()
+	case backupFinished:
+		h.backup.finished = true
 	case conditionCovered:
 		h.coveredConditions = append(h.coveredConditions, e.Text)
 	case storeClosed:
@@ -84,6 +94,8 @@ func (h *history) durableEnd() int64 {
 // or shutdown of this child process.
 func (h *history) requiredEnd() int64 {
 	switch {
+	case h.isBackup:
+		return h.backup.ackedEnd
 	case !h.Session.keepsPageCache(): // a power failure loses the page cache
 		return h.durableEnd()
 	case h.usesBuffers && !h.finishedCleanly: // a kill loses the transient buffers

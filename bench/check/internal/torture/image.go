@@ -120,8 +120,8 @@ func (i image) loadFile(disk *mmaptest.Heap, f *os.File) error {
 }
 
 // eachFile calls the visit function for each store file that a simulated power failure can affect.
-// It skips the in-use marker and the files in the store's root and config directories, which are
-// synced as soon as they are written.
+// It skips the in-use marker and the files in the store's root directory, which are synced as soon as
+// they are written. It also skips config/; see configImage.
 func (i image) eachFile(visit func(path string, f *os.File) error) error {
 	return filepath.WalkDir(i.StoreDir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {

@@ -72,7 +72,7 @@ func planLargeRound(seed uint64, number int) Round {
 	if isBulkRound(number) {
 		// The store uses up its prefaulted pages before it changes to pwrite, so the crash comes late.
 		first.AcksBeforeCrash = maxLargeRoundAcks - first.AcksBeforeCrash/4
-		first.PauseUs, first.Shortage = 0, Shortage{}
+		first.PauseUs, first.Shortage, first.Backup = 0, Shortage{}, ""
 		first.CrashInOpen, first.CrashInClose = false, false
 		first.Seed |= 1 // see killsInBatch
 		return r

@@ -78,11 +78,15 @@ func readLedger(path string) (*ledger, error) {
 	if err := gob.NewDecoder(f).Decode(&saved); err != nil {
 		return nil, fmt.Errorf("torture: read %s: %w", path, err)
 	}
-	l := newLedger(saved.Seed)
-	l.Min = saved.Min
-	maps.Copy(l.Positions, saved.Positions)
-	l.add(saved.Records) // rebuilds the maps, which are not saved
-	return l, nil
+	return saved.clone(), nil // rebuilds the maps, which are not saved
+}
+
+func (l *ledger) clone() *ledger {
+	clone := newLedger(l.Seed)
+	clone.Min = l.Min
+	maps.Copy(clone.Positions, l.Positions)
+	clone.add(l.Records)
+	return clone
 }
 
 func (l *ledger) write(path string) error {

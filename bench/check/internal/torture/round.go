@@ -71,6 +71,8 @@ type Session struct {
 	RareFlush bool `json:"rareFlush,omitempty"`
 	// NoSlowConsumers leaves the slow consumers stopped, so that they fall behind at any rate of puts.
 	NoSlowConsumers bool `json:"noSlowConsumers,omitempty"`
+	// Backup, if not empty, makes the session take a backup.
+	Backup BackupPlan `json:"backup,omitempty"`
 	// TearsPositions makes a power failure interrupt an append to the file of positions.
 	TearsPositions bool `json:"tearsPositions,omitempty"`
 }
@@ -152,6 +154,9 @@ func planWith(seed uint64, number int, sets []optionSet, drawAcks func(rng *rand
 		s.RareFlush = rng.IntN(2) == 0 && s.SlowStart
 		s.TearsPositions = rng.IntN(2) == 0
 		s.NoSlowConsumers = s.Seed%8 < 4
+		if !s.CrashInOpen && !s.RareFlush { // a backup would flush the log
+			s.Backup = [...]BackupPlan{wholeBackup, wholeBackup, racingBackup, "", "", ""}[(s.Seed>>8)%6]
+		}
 	}
 	return r
 }
@@ -238,6 +243,9 @@ func (s Session) String() string {
 	if s.Ending == endSyncFail && !s.KillAfterSyncFail {
 		text += " and power failure"
 	}
+	if s.Backup != "" {
+		text = string(s.Backup) + ", " + text
+	}
 	if s.Shortage.Resource != "" {
 		text = "shortage of " + string(s.Shortage.Resource) + ", " + text
 	}
@@ -259,7 +267,7 @@ func (s Session) String() string {
 	return fmt.Sprintf("%s after %d puts by %d writers", text, s.AcksBeforeCrash, s.Writers)
 }
 
-// These constants give every writer goroutine in the crash test a unique worker number, so that no
+// These constants give every writer goroutine and relay in the crash test a unique worker number, so that no
 // two writers put the same message.
 const (
 	maxWriters        = 4

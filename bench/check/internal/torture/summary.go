@@ -39,6 +39,16 @@ type Summary struct {
 	Violations []Violation
 }
 
+func newSummary() *Summary {
+	return &Summary{
+		Sessions:     make(map[Ending]int),
+		FailedPuts:   make(map[Ending]int64),
+		Disturbances: make(map[string]int),
+		Kills:        make(map[string]int),
+		Lost:         make(map[string]int),
+	}
+}
+
 // A Violation describes a round of the crash test in which the store failed a check.
 type Violation struct {
 	Round Round
@@ -95,6 +105,8 @@ func (s *Summary) Text(out io.Writer) error {
 		fmt.Fprintf(w, "Compared byte for byte:\t%d records\n", s.Checks.Records)
 		fmt.Fprintf(w, "Passed by consumers:\t%d messages handled, %d reported as missed, %d as corrupt\n",
 			s.Checks.Handled, s.Checks.Missed, s.Checks.Corrupt)
+		fmt.Fprintf(w, "Results of handlers found:\t%d\n", s.Checks.Results)
+		fmt.Fprintf(w, "Backups checked:\t%d whole, %d interrupted\n", s.Checks.Backups, s.Checks.InterruptedBackups)
 		fmt.Fprintf(w, "Positions at a crash:\t%d checked as saved in time, %d too recent to be saved\n",
 			s.Checks.SavedInTime, s.Checks.Unsaved)
 	}

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"time"
 
 	"commitlab/engine"
@@ -55,11 +56,13 @@ type Options struct {
 type Fault string
 
 const (
-	faultSkipSyncs     Fault = "lie"     // log syncs before a power failure report success but do nothing
-	faultDropMessage   Fault = "drop"    // the last message that must survive is erased from the commit log
-	faultForceDeletion Fault = "force"   // the store deletes files by force, although Options.Force is not set
-	faultHoldPositions Fault = "unsaved" // the store does not save the positions of consumers in the background
-	faultAbandonRepair Fault = "abandon" // with Options.KillCommands, Open does not finish a killed repair
+	faultSkipSyncs       Fault = "lie"     // log syncs before a power failure report success but do nothing
+	faultDropMessage     Fault = "drop"    // the last message that must survive is erased from the commit log
+	faultForceDeletion   Fault = "force"   // the store deletes files by force, although Options.Force is not set
+	faultHoldPositions   Fault = "unsaved" // the store does not save the positions of consumers in the background
+	faultEarlyPositions  Fault = "early"   // a position is saved once its message is flushed, before the handler's result is
+	faultSkipConfigSyncs Fault = "config"  // the syncs of config/consumers.json do nothing
+	faultAbandonRepair   Fault = "abandon" // with Options.KillCommands, Open does not finish a killed repair
 )
 
 // Run repeatedly crashes the store in o.Dir and checks it after recovery. It stops after the
@@ -87,16 +90,8 @@ func Run(ctx context.Context, o Options) (*Summary, error) {
 	if err != nil {
 		return nil, err
 	}
-	summary := &Summary{
-		Seed:         o.Seed,
-		FirstRound:   firstRound,
-		NextRound:    firstRound,
-		Sessions:     make(map[Ending]int),
-		FailedPuts:   make(map[Ending]int64),
-		Disturbances: make(map[string]int),
-		Kills:        make(map[string]int),
-		Lost:         make(map[string]int),
-	}
+	summary := newSummary()
+	summary.Seed, summary.FirstRound, summary.NextRound = o.Seed, firstRound, firstRound
 	r := &run{Options: o, dir: dir, content: content, ledger: ledger, summary: summary}
 	start := time.Now()
 	// Even after an error, the summary describes the completed rounds.
@@ -169,7 +164,13 @@ func (r *run) plan(number int) Round {
 	case r.Expiry:
 		return planExpiryRound(r.Seed, number, r.MaxAcks)
 	}
-	return planRound(r.Seed, number, r.MaxAcks)
+	round := planRound(r.Seed, number, r.MaxAcks)
+	if r.Force || r.Fault == faultForceDeletion { // the store refuses a backup on a volume where it deletes by force
+		for i := range round.Sessions {
+			round.Sessions[i].Backup = ""
+		}
+	}
+	return round
 }
 
 // recordViolation adds a failed store check to the summary and keeps the store for inspection.
@@ -192,7 +193,7 @@ func (r *run) runRound(ctx context.Context, v *violations, round Round) error {
 	}
 	// Delete the previous round's copy of the synced data. Without that copy, a simulated power
 	// failure treats everything that is now in the store as durable.
-	if err := os.RemoveAll(r.dir.syncedImage().SyncedDir); err != nil {
+	if err := r.dir.removeImages(); err != nil {
 		return err
 	}
 	var sessions []*history
@@ -215,7 +216,14 @@ func (r *run) runRound(ctx context.Context, v *violations, round Round) error {
 			return nil
 		}
 		compareSaved(v, &r.summary.Checks, h, before, after)
-		before = after
+		// A kill may leave a save unsynced, which a power failure in a later session then undoes.
+		losesPower := func(s Session) bool { return !s.keepsPageCache() }
+		if !h.announcedKill || !slices.ContainsFunc(round.Sessions[i+1:], losesPower) {
+			before = after
+		}
+		if err := r.checkBackup(ctx, v, round, sessions); err != nil || v.failed() {
+			return err
+		}
 	}
 	if r.Fault == faultDropMessage {
 		if err := dropLastRequired(r.dir.storePath(), sessions, options.CommitLogFileBytes); err != nil {
@@ -241,18 +249,20 @@ func (r *run) childSpec(round Round, i int) childSpec {
 	session := round.Sessions[i]
 	isLast := i == len(round.Sessions)-1
 	return childSpec{
-		Round:        round.Number,
-		SessionIndex: i,
-		OptionSet:    round.OptionSet,
-		Session:      session,
-		Seed:         r.Seed,
-		MaxLogBytes:  r.MaxLogBytes,
-		Force:        r.Force,
-		Large:        r.Large,
-		Expiry:       r.Expiry,
-		Image:        r.dir.syncedImage(),
-		CloneDir:     r.dir.clonePath(),
-		ClockFile:    r.dir.clockPath(),
+		Round:          round.Number,
+		SessionIndex:   i,
+		OptionSet:      round.OptionSet,
+		Session:        session,
+		Seed:           r.Seed,
+		MaxLogBytes:    r.MaxLogBytes,
+		Force:          r.Force,
+		Large:          r.Large,
+		Expiry:         r.Expiry,
+		Image:          r.dir.syncedImage(),
+		CloneDir:       r.dir.clonePath(),
+		ClockFile:      r.dir.clockPath(),
+		BackupDir:      r.dir.backupDirectory().storePath(),
+		ConfigImageDir: r.dir.configImagePath(),
 		// A later process may simulate a power failure, and must then know what this one synced.
 		RecordSyncs: session.keepsPageCache() && !isLast,
 		Fault:       r.Fault,
@@ -273,7 +283,7 @@ func (r *run) runSession(ctx context.Context, v *violations, h *history) error {
 			h.coveredConditions = append(h.coveredConditions, string(loss))
 		}
 	}
-	if err := errors.Join(os.RemoveAll(h.CloneDir), writeFile(h.ClockFile, nil)); err != nil {
+	if err := errors.Join(os.RemoveAll(h.CloneDir), os.RemoveAll(h.BackupDir), writeFile(h.ClockFile, nil)); err != nil {
 		return err
 	}
 	if err := runChild(ctx, v, h, r.content, r.ChildCommand); err != nil {

@@ -124,6 +124,8 @@ func TestRun_FindsNoViolationInTwentyRounds(t *testing.T) {
 		"batches":                    int64(r.Batches),
 		"huge bodies":                int64(r.Huge),
 		"handled by consumers":       r.Checks.Handled,
+		"results of handlers":        r.Checks.Results,
+		"backups":                    r.Checks.Backups,
 		"reported as corrupt":        r.Checks.Corrupt,
 		"positions saved in time":    r.Checks.SavedInTime,
 		"delayed":                    int64(r.Delivered),
@@ -148,6 +150,8 @@ func addCounters(r, other *Summary) {
 	r.Batches += other.Batches
 	r.Huge += other.Huge
 	r.Checks.Handled += other.Checks.Handled
+	r.Checks.Results += other.Checks.Results
+	r.Checks.Backups += other.Checks.Backups
 	r.Checks.Corrupt += other.Checks.Corrupt
 	r.Checks.SavedInTime += other.Checks.SavedInTime
 	r.Stored += other.Stored

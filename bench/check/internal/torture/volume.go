@@ -34,6 +34,9 @@ func (c *child) shareVolume() {
 // deletes by force would lose messages at once.
 func (c *child) volumeUsage(string) (fsutil.DiskUsage, error) {
 	onePercent := max(c.MaxLogBytes, 16<<20)
+	if c.Session.Backup != "" { // which needs room on the same volume
+		onePercent = max(onePercent, 1<<40)
+	}
 	used := forcePercent*onePercent + 1
 	switch {
 	case c.volumeFull.Load():

@@ -40,14 +40,8 @@ const putsAfterSyncFailure = 3
 // run puts messages until the writer is stopped or the store keeps rejecting puts after a failed
 // sync.
 func (w *writer) run() {
-	for !w.stopWriting.Load() && w.syncFailures <= putsAfterSyncFailure {
-		for w.sentEarly[w.nextSequence] { // skip the messages that an earlier batch has sent
-			delete(w.sentEarly, w.nextSequence)
-			w.nextSequence++
-		}
-		id := messageID{w.worker, w.nextSequence}
-		w.nextSequence++
-		w.inShortage = w.shortagePending()
+	for w.mayPut() {
+		id := w.nextID()
 		// Every ninth message starts a batch, except that delayed messages are always put alone.
 		startsBatch := id.Sequence%9 == 4 && w.content.traits(id).delayLevel == 0
 		if startsBatch {
@@ -56,6 +50,21 @@ func (w *writer) run() {
 			w.put(id)
 		}
 	}
+}
+
+func (w *writer) mayPut() bool {
+	return !w.stopWriting.Load() && w.syncFailures <= putsAfterSyncFailure
+}
+
+// nextID begins a put, and returns its message.
+func (w *writer) nextID() messageID {
+	for w.sentEarly[w.nextSequence] { // skip the messages that an earlier batch has sent
+		delete(w.sentEarly, w.nextSequence)
+		w.nextSequence++
+	}
+	w.nextSequence++
+	w.inShortage = w.shortagePending()
+	return messageID{w.worker, w.nextSequence - 1}
 }
 
 func (w *writer) put(id messageID) {
@@ -121,10 +130,22 @@ func (w *writer) aimKill(first messageID, messages ...message.Message) {
 	}
 }
 
-// handleResult reports the outcome of a put or batch to the parent process. After a success, it
-// counts the messages and pauses the writer. An outcome that the injected faults and the store's
-// options cannot explain is a violation.
+// handleResult checks the outcome of a put or batch. After a success, it counts the messages and pauses
+// the writer.
 func (w *writer) handleResult(puts []put, results []engine.PutResult, err error) {
+	switch {
+	case !w.checkResult(puts, results, err):
+	case !isClosed(w.slowStartOver):
+		time.Sleep(slowStartPause * time.Duration(w.Session.Writers))
+	default:
+		w.countAcks(len(puts))
+		w.pause()
+	}
+}
+
+// checkResult reports the outcome of a put or batch to the parent process. An outcome that the injected
+// faults and the store's options cannot explain is a violation.
+func (w *writer) checkResult(puts []put, results []engine.PutResult, err error) (acked bool) {
 	if err == nil {
 		w.recordPositions(puts, results)
 	}
@@ -137,11 +158,8 @@ func (w *writer) handleResult(puts []put, results []engine.PutResult, err error)
 			puts[0].ID, w.Session.Overrides.MaxBodyBytes)
 	case err == nil && w.syncFailures > 0:
 		w.reportViolation("%v was accepted after an earlier put had reported a failed sync", puts[0].ID)
-	case err == nil && !isClosed(w.slowStartOver):
-		time.Sleep(slowStartPause * time.Duration(w.Session.Writers))
 	case err == nil:
-		w.countAcks(len(puts))
-		w.pause()
+		return true
 	case errors.Is(err, engine.ErrSyncFailed) && w.Session.Ending == endSyncFail:
 		w.syncFailures++
 	case w.isPlannedShortage(err):
@@ -151,6 +169,7 @@ func (w *writer) handleResult(puts []put, results []engine.PutResult, err error)
 		w.reportViolation("unexpected error from the put of %v: %v", puts[0].ID, err)
 		w.stopWriting.Store(true)
 	}
+	return false
 }
 
 // recordPositions copies the offsets and sizes of successful puts from their results. If the
@@ -225,6 +244,12 @@ func (w *writer) pause() {
 		// or descriptors. Then put slowly, so that the store grows little until the crash.
 		<-w.shortageOver
 		pause = max(pause, shortPause)
+		if w.Session.Backup != "" && !isClosed(w.backupOver) {
+			pause = backupPause
+		}
+	}
+	if w.ackCount.Load() >= int64(w.Session.AcksBeforeCrash+backupAcks) {
+		<-w.backupOver
 	}
 	time.Sleep(pause)
 }
