@@ -145,7 +145,11 @@ func (c *Comparison) newRow(statistic Statistic) LatencyRow {
 	noise := c.rowNoise(statistic)
 	for i, side := range c.Sides {
 		cell := side.newCell(c.Load, statistic)
-		if i > 0 && !statistic.IsMax() {
+		switch {
+		case i == 0 || statistic.IsMax():
+		case statistic.IsReadTime() && (side.timedByReply() || c.Sides[0].timedByReply()):
+			cell.Verdict = NotCompared
+		default:
 			cell.Ratio, cell.Verdict = c.compareLatency(side, statistic, noise)
 		}
 		if statistic.Share && cell.Ratio != nil {

@@ -164,6 +164,8 @@ func (f *Findings) checkLatencies(c *Comparison) {
 			name, baseline, cell := c.label(side)+", "+row.name(), row.Cells[0], row.Cells[i]
 			switch {
 			case row.IsMax() || cell.Verdict == ByParts:
+			case row.IsReadTime() && cell.Verdict == NotCompared:
+				f.Caveats = append(f.Caveats, name+": not compared, because version 0.8 timed replies of any size")
 			case row.Share && cell.Ratio != nil:
 				f.checkCell(fmt.Sprintf("%s (from %.3g to %.3g %%)", name, 100*baseline.Share(), 100*cell.Share()), baseline, cell)
 			case row.IsPart() && (cell.Ratio == nil || cell.Verdict == TooFewRuns):

@@ -35,6 +35,9 @@ func TestReads_AreComparedForTheSameMessages(t *testing.T) {
 	} {
 		for _, timedByReply := range []bool{false, true} {
 			table := analyze(t, repeated(9, reading(4000, ms, timedByReply), reading(c.replies, c.each, false)), "")
+			if timedByReply {
+				c.want, c.gate = NotCompared, nil
+			}
 			got := table.Comparison.Row(ReadTime).Cells[1].Verdict
 			if err := (Gate{50}).CheckStudy([]*Table{table}).Err(); got != c.want || !errors.Is(err, c.gate) {
 				t.Errorf("%s: got %s and %v, want %s and %v", name, got, err, c.want, c.gate)

@@ -69,6 +69,13 @@ func (s Side) unmeasured(m result.Metric) bool {
 	return false
 }
 
+// timedByReply reports whether s has a run whose reads depend on the size of the store's replies.
+func (s Side) timedByReply() bool {
+	return slices.ContainsFunc(s.runs, func(run *result.Run) bool {
+		return slices.ContainsFunc(run.Steps, func(step result.Step) bool { return step.Reading.TimedByReply })
+	})
+}
+
 // stepIndex returns the index of the run's first step with the append and catch-up rates of load,
 // or -1 if there is none. It skips holds (the steps that search for the highest rate), because
 // their rates differ from run to run.

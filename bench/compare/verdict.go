@@ -24,7 +24,7 @@ const (
 	LessWork     Verdict = "less work"      // the side looks faster, but has a Deficit
 	MoreWork     Verdict = "more work"      // the side used more CPU time, but reached a higher rate
 	ByParts      Verdict = "by parts"       // the latency has several humps, which other rows compare
-	NotCompared  Verdict = "not compared"   // the values of logs are 0, out of range or too coarse, and give no ratio
+	NotCompared  Verdict = "not compared"   // the values are 0, out of range, too coarse or of unlike reads
 )
 
 // Decided reports whether v is a conclusion, and not a reason why there is none.

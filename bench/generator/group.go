@@ -30,18 +30,19 @@ type group struct {
 	getsInFlight       int
 	expectedReplyBytes int // bytes of the replies to a tailing group's gets in flight
 	receivedMessages   int64
-	reads              []read // by queue: the incomplete read of a lagging group
+	reads              []read // by queue: the read in progress, for a lagging group
 
 	// These are used only with long polling.
 	catchUpOffsets    []int64 // by queue: the offset that the group must reach
 	queuesNotCaughtUp int     // number of queues in which it has not reached that offset
 
-	load           result.Load
-	stepStart      time.Duration
-	jitter         jitter
-	pacedGets      int64 // sent in this step
-	receivedBytes  int64 // of the bodies received in this step
-	lastReplyBytes int64 // of the bodies in the last reply
+	load          result.Load
+	stepStart     time.Duration
+	jitter        jitter
+	pacedReads    int64 // begun in this step
+	pacedBytes    int64 // of the bodies in the reads that were completed in this step
+	lastReadBytes int64 // of the bodies in the last read
+	receivedBytes int64 // of the bodies received in this step
 }
 
 const (
@@ -139,9 +140,9 @@ func (g *group) begin(load result.Load, start time.Duration) {
 	g.load = load
 	g.stepStart = start
 	g.jitter = g.jitterOf(firstGroupActor + g.number)
-	g.pacedGets = 0
+	g.pacedReads = 0
 	g.receivedBytes = 0
-	clear(g.reads)
+	g.pacedBytes = 0
 }
 
 // scheduleIfUnread schedules a get for a queue in which a message has arrived, if the group tails
@@ -175,7 +176,7 @@ func (g *group) sendDueGets(now time.Duration) (next time.Duration) {
 	return g.sendPacedGets(now)
 }
 
-// sendPacedGets sends a lagging group's gets, no faster than the step's catch-up rate in bytes per
+// sendPacedGets begins a lagging group's reads, no faster than the step's catch-up rate in bytes per
 // second. It returns the due time of the next get, or never if no get is waiting for its time.
 func (g *group) sendPacedGets(now time.Duration) (next time.Duration) {
 	if g.load.CatchUpOffered == 0 { // lagging groups pause in this step
@@ -185,17 +186,17 @@ func (g *group) sendPacedGets(now time.Duration) (next time.Duration) {
 		g.rewindToLag()
 	}
 	for g.getsInFlight < maxLagGets && g.readyQueues.len() > 0 {
-		// The next get is due when a reader at the catch-up rate would have read all bytes
-		// requested so far, and a random part of the next reply. Assume that each get returns as
+		// The next read is due when a reader at the catch-up rate would have read all bytes
+		// requested so far, and a random part of that read. Assume that each read returns as
 		// much as the last one.
-		replies := float64(g.getsInFlight) + g.jitter.at(g.pacedGets)
-		secondsToRead := (float64(g.receivedBytes) + replies*float64(g.lastReplyBytes)) / g.load.CatchUpOffered
+		reads := float64(g.getsInFlight) + g.jitter.at(g.pacedReads)
+		secondsToRead := (float64(g.pacedBytes) + reads*float64(g.lastReadBytes)) / g.load.CatchUpOffered
 		due := g.stepStart + time.Duration(secondsToRead*float64(time.Second))
 		if due > now {
 			return due
 		}
 		g.sendGets(g.getsInFlight + 1) // one more get
-		g.pacedGets++
+		g.pacedReads++
 	}
 	return never
 }
@@ -240,6 +241,7 @@ func (g *group) sendGet(queue int) {
 	if !g.tailing() {
 		// A lagging group reads old messages, and must skip those that have been deleted.
 		get.Flags = target.Old
+		get.Count = uint16(g.messagesPerRead() - g.reads[queue].messages)
 		g.nextOffsets[queue] = max(g.nextOffsets[queue], g.oldestToRead(queue))
 	} else if !g.longPolls() {
 		// Estimate the size of the reply, so that sendGets can limit the bytes in flight. A long
@@ -277,7 +279,7 @@ func (g *group) handleReply(r *request, reply *target.Frame, now time.Duration) 
 		return fmt.Errorf("%w: offset %d of queue %s cannot be read: %s",
 			errWrongResult, r.offset, g.queueName(r.queue), reply.Payload)
 	}
-	receivedBefore := g.receivedMessages
+	messagesBefore, bytesBefore := g.receivedMessages, g.receivedBytes
 	if reply.Failed() {
 		g.failedGets++
 		g.lastRefusal = string(reply.Payload)
@@ -285,13 +287,23 @@ func (g *group) handleReply(r *request, reply *target.Frame, now time.Duration) 
 		return fmt.Errorf("group %s: %w (a get at offset %d returned %d messages and the next offset %d)",
 			g.Name, err, r.offset, reply.Count, reply.Offset)
 	}
-	if !reply.Failed() && !g.tailing() && !g.readsAll {
-		g.recordGet(r, reply, g.receivedMessages-receivedBefore, now)
-	}
 	advanced := !reply.Failed() && reply.Offset > r.offset
 	if advanced {
 		g.advance(r.queue, r.offset, reply.Offset)
 		g.lastProgressAt = now
+	}
+	if !reply.Failed() && !g.tailing() && !g.readsAll {
+		g.extendRead(r.queue, read{
+			messages: g.receivedMessages - messagesBefore,
+			bytes:    g.receivedBytes - bytesBefore,
+			service:  time.Duration(reply.ServiceNs),
+			response: now - r.due,
+		})
+		if advanced && g.readNeedsMore(r.queue) {
+			g.sendGet(r.queue)
+			return nil
+		}
+		g.finishRead(r.queue)
 	}
 
 	var readAgain bool
@@ -335,7 +347,6 @@ func (g *group) consumeReply(r *request, reply *target.Frame, now time.Duration)
 		return err
 	}
 	nextOffset := r.offset
-	bytesBefore := g.receivedBytes
 	for payload := reply.Payload; len(payload) > 0; {
 		record, rest, err := target.CutRecord(payload)
 		if err != nil {
@@ -354,7 +365,6 @@ func (g *group) consumeReply(r *request, reply *target.Frame, now time.Duration)
 		nextOffset = record.Offset + 1
 		payload = rest
 	}
-	g.lastReplyBytes = g.receivedBytes - bytesBefore
 	return g.checkSkipped(r.queue, nextOffset, reply.Offset)
 }
 

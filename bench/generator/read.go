@@ -1,49 +1,47 @@
 package generator
 
-import (
-	"time"
+import "time"
 
-	"commitlab/bench/target"
-)
-
-// A read sums the time that a lagging group has spent on its next messagesPerGet messages of one queue.
-// A store may need several gets for them: RocketMQ returns only 8 messages from the disk.
+// A read is a lagging group's request for its next messages of one queue. A store may need several gets
+// for them: RocketMQ returns only 8 messages from the disk. The group then asks for the rest at once.
+// Every store thus reads the same messages at the same times, with as many reads in progress.
 type read struct {
-	messages          int64
-	service, response time.Duration
-}
-
-// recordGet adds a lagging group's get to the totals and to the read of its queue, and records that
-// read once it is complete. Such a group has no deadline for a single get, so the response time starts
-// when the get is sent. A delay before that lowers the catch-up rate.
-func (g *group) recordGet(r *request, reply *target.Frame, messages int64, now time.Duration) {
-	get := read{messages: messages, service: time.Duration(reply.ServiceNs), response: now - r.due}
-	g.reading.add(get)
-	current := &g.reads[r.queue]
-	for current.messages+get.messages >= messagesPerGet {
-		current.add(get.take(messagesPerGet - current.messages))
-		g.recorder.record(readResponse, current.response)
-		if !g.isBroker { // a broker reports no service time
-			g.recorder.record(readService, current.service)
-		}
-		*current = read{}
-	}
-	current.add(get)
+	messages, bytes   int64
+	service, response time.Duration // summed over the gets
 }
 
 func (r *read) add(other read) {
 	r.messages += other.messages
+	r.bytes += other.bytes
 	r.service += other.service
 	r.response += other.response
 }
 
-// take removes some of the messages of r and their share of its time, and returns them.
-func (r *read) take(messages int64) read {
-	part := read{
-		messages: messages,
-		service:  r.service * time.Duration(messages) / time.Duration(r.messages),
-		response: r.response * time.Duration(messages) / time.Duration(r.messages),
+// messagesPerRead returns the size of a read. Large messages make it smaller, to keep the load even.
+func (g *group) messagesPerRead() int64 {
+	return int64(min(max(maxReplyBytes/g.meanBodyBytes, 1), messagesPerGet))
+}
+
+// extendRead adds a get to the read of its queue. A lagging group has no deadline for a read, so the
+// response time starts when a get is sent. A delay before that lowers the catch-up rate.
+func (g *group) extendRead(queue int, get read) {
+	g.reading.add(get)
+	g.reads[queue].add(get)
+}
+
+// readNeedsMore reports whether the read of a queue lacks messages that the queue has.
+func (g *group) readNeedsMore(queue int) bool {
+	return g.reads[queue].messages < g.messagesPerRead() && g.nextOffsets[queue] < g.ledger.queues[queue].visibleEnd
+}
+
+// finishRead records the read of a queue, and counts it towards the group's pace.
+func (g *group) finishRead(queue int) {
+	current := &g.reads[queue]
+	g.recorder.record(readResponse, current.response)
+	if !g.isBroker { // a broker reports no service time
+		g.recorder.record(readService, current.service)
 	}
-	*r = read{r.messages - messages, r.service - part.service, r.response - part.response}
-	return part
+	g.pacedBytes += current.bytes
+	g.lastReadBytes = current.bytes
+	*current = read{}
 }

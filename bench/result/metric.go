@@ -22,7 +22,7 @@ const (
 	Lookup         Metric = "lookup"          // response time of a query by key
 	LookupService  Metric = "lookup.service"  // service time of a query by key
 	LookupDeleting Metric = "lookup.deleting" // response time of the lookups that overlapped a deletion
-	ReadResponse   Metric = "read"            // of the gets for 32 messages of a lagging group, from sending to answer
+	ReadResponse   Metric = "read"            // of the gets for a lagging group's next 32 messages, from sending to answer
 	ReadService    Metric = "read.service"    // service time of those gets
 	Destroy        Metric = "destroy"         // from the request to delete a file until its space is free
 	DestroyService Metric = "destroy.service" // the work of a deletion, without pauses or waits for readers

@@ -9,7 +9,8 @@ type Reading struct {
 	Service  time.Duration `json:"service_ns"` // 0 for a broker
 	Response time.Duration `json:"response_ns"`
 	// TimedByReply marks a result of version 0.8. Each value of its ReadResponse and ReadService is
-	// for one reply of any size.
+	// for one reply of any size. Even its sums cannot be compared, because a store with smaller replies
+	// had more gets waiting during a stall.
 	TimedByReply bool `json:"timed_by_reply,omitempty"`
 }
 
