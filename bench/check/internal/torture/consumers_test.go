@@ -39,7 +39,7 @@ func TestRun_DetectsPositionsThatAreSavedTooLateOrTooEarly(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		fault Fault
-		shows func(r Round, s Session) bool // of the only session, with a slow start and no backup
+		shows func(r Round, s Session) bool
 		want  string
 	}{
 		{
@@ -49,8 +49,10 @@ func TestRun_DetectsPositionsThatAreSavedTooLateOrTooEarly(t *testing.T) {
 		},
 		{
 			fault: faultSkipConfigSyncs,
-			shows: func(_ Round, s Session) bool { return !s.RareFlush && s.Ending == endPowerFailure && s.LoseAllUnsynced },
-			want:  "will repeat too much",
+			shows: func(_ Round, s Session) bool {
+				return !s.RareFlush && s.Ending == endPowerFailure && s.LoseAllUnsynced
+			},
+			want: "will repeat too much",
 		},
 		{
 			fault: faultEarlyPositions,
@@ -61,7 +63,7 @@ func TestRun_DetectsPositionsThatAreSavedTooLateOrTooEarly(t *testing.T) {
 		t.Run(string(c.fault), func(t *testing.T) {
 			t.Parallel()
 			round := planRound(1, 1, 20)
-			for s := round.Sessions[0]; !s.SlowStart || s.Backup != "" || len(round.Sessions) > 1 || !c.shows(round, s); s = round.Sessions[0] {
+			for s := round.Sessions[0]; !savesOnlyInBackground(round) || !c.shows(round, s); s = round.Sessions[0] {
 				round = planRound(1, round.Number+1, 20)
 			}
 			r := torture(t, Options{Dir: dirtest.Scratch(t), Seed: 1, FirstRound: round.Number, Rounds: 1, MaxAcks: 20, Fault: c.fault})
@@ -84,4 +86,11 @@ func TestRun_TellsConsumersOfExpiredMessages(t *testing.T) {
 	if r.Checks.Missed == 0 {
 		t.Errorf("no consumer has missed a message:\n%s", text(t, r))
 	}
+}
+
+// savesOnlyInBackground reports whether a round has one long session, in which neither Backup nor Close
+// saves the positions.
+func savesOnlyInBackground(r Round) bool {
+	s := r.Sessions[0]
+	return len(r.Sessions) == 1 && s.SlowStart && s.Backup == "" && !s.CrashInClose
 }
