@@ -39,8 +39,8 @@ var configFormats = map[string]configFormat{
 		save: func(l Layout) error {
 			a, b := ConsumerKey{"a", "t", 3}, ConsumerKey{"b", "t", 3}
 			return errors.Join(
-				l.SaveConsumers([]ConsumerPosition{{a, 7, 4096}, {b, 1, 90}}),
-				l.AppendConsumers([]ConsumerPosition{{b, NoPosition, 4096}}))
+				l.SaveConsumers([]ConsumerPosition{{a, 7, 4096, 0}, {b, 1, 90, 0}}),
+				l.AppendConsumers([]ConsumerPosition{{b, NoPosition, 4096, 0}}))
 		},
 		load: func(l Layout) (any, error) { return l.LoadConsumers() },
 		golden: `{"crc32":"f799de5b","positions":[{"name":"a","topic":"t","queue":3,"next":7,"logEnd":4096},{"name":"b","topic":"t","queue":3,"next":1,"logEnd":90}]}` + "\n" +
