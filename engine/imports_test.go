@@ -81,7 +81,7 @@ func mayImport(pkg, imported string) bool {
 	switch {
 	case imported == "unsafe":
 		return slices.Contains(mayUseUnsafe, pkg)
-	case within(imported, "golang.org/x/sys"):
+	case within(imported, "golang.org/x/sys") && imported != "golang.org/x/sys/cpu":
 		return slices.Contains(mayUseSys, pkg)
 	case benchFolder(pkg) != "" && benchFolder(imported) != "":
 		return slices.Index(benchLayers, benchFolder(imported)) <= slices.Index(benchLayers, benchFolder(pkg))

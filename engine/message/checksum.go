@@ -148,5 +148,5 @@ func parseEightDigits(characters uint64) (n uint32, ok bool) {
 // headerCRC returns the CRC-32 of a record's size and magic fields, which Encode writes last.
 func headerCRC(size, magic uint32) uint32 {
 	const initialState = 0xFFFFFFFF
-	return ^sumWord(initialState ^ bits.ReverseBytes64(uint64(size)<<32|uint64(magic)))
+	return ^sumBytes(initialState, bits.ReverseBytes64(uint64(size)<<32|uint64(magic)), 8)
 }

@@ -1,63 +1,20 @@
 package message
 
-import (
-	"encoding/binary"
-	"hash/crc32"
-)
+import "hash/crc32"
 
-// This file has the arithmetic of CRC-32 (IEEE) that hash/crc32 is too slow for, or does not offer.
+// This file has the arithmetic of CRC-32 (IEEE) that hash/crc32 does not offer. The function updateCRC
+// depends on the architecture.
 
-// updateCRC is crc32.Update with the IEEE table. That function sums the bytes after the last
-// multiple of 16 one at a time, which can take as long as the whole rest of a record.
-func updateCRC(crc uint32, b []byte) uint32 {
-	const vectorBytes, leastVectorizedBytes = 16, 64
-	whole := b
-	if len(b) >= leastVectorizedBytes {
-		n := len(b) &^ (vectorBytes - 1)
-		if crc == 0 {
-			crc = crc32.ChecksumIEEE(b[:n]) // which has less overhead than Update
-		} else {
-			crc = crc32.Update(crc, crc32.IEEETable, b[:n])
-		}
-		b = b[n:]
+// sumBytes returns the state of a CRC after the lowest n bytes of word, lowest first. Unlike hash/crc32, it
+// needs no slice on the heap.
+func sumBytes(state uint32, word uint64, n int) uint32 {
+	table := crc32.IEEETable
+	for range n {
+		state = table[byte(state)^byte(word)] ^ state>>8
+		word >>= 8
 	}
-	if len(b) == 0 {
-		return crc
-	}
-	state := ^crc
-	for ; len(b) >= 8; b = b[8:] {
-		state = sumWord(uint64(state) ^ binary.LittleEndian.Uint64(b))
-	}
-	// Zeros at the start of a word do not change its sum, so a short rest goes to the end of one.
-	var rest uint64
-	restBits := uint(8 * len(b))
-	if len(whole) >= 8 {
-		rest = binary.LittleEndian.Uint64(whole[len(whole)-8:]) >> (64 - restBits)
-	} else {
-		for i, c := range b {
-			rest |= uint64(c) << (8 * i & 63)
-		}
-	}
-	return ^(state>>restBits ^ sumWord((uint64(state)^rest)<<(64-restBits)))
+	return state
 }
-
-// sumWord returns the state of a CRC after the 8 bytes of word, lowest first, from a state of 0.
-func sumWord(word uint64) uint32 {
-	t := &byteSums
-	return (t[7][byte(word)] ^ t[6][byte(word>>8)]) ^ (t[5][byte(word>>16)] ^ t[4][byte(word>>24)]) ^
-		(t[3][byte(word>>32)] ^ t[2][byte(word>>40)]) ^ (t[1][byte(word>>48)] ^ t[0][byte(word>>56)])
-}
-
-// byteSums[n][c] is the state after the byte c and n zeros, from a state of 0.
-var byteSums = func() (sums [8]crc32.Table) {
-	sums[0] = *crc32.IEEETable
-	for n := 1; n < len(sums); n++ {
-		for c, state := range sums[n-1] {
-			sums[n][c] = sums[0][byte(state)] ^ state>>8
-		}
-	}
-	return sums
-}()
 
 // A CRC is a polynomial over GF(2), whose top bit is the coefficient of x^0. The CRC of joined bytes
 // follows from those of the parts, so the record CRC need not read the body again:
@@ -106,5 +63,5 @@ func crcMultiply(a, b uint32) uint32 {
 	product <<= 1 // the top bit is now x^0
 
 	// The low half has the coefficients of x^32 to x^63, which four steps of the CRC reduce.
-	return uint32(product>>32) ^ sumWord(product<<32)
+	return uint32(product>>32) ^ sumBytes(0, product, 4)
 }

@@ -1,8 +1,12 @@
 package message
 
 import (
+	"errors"
+	"fmt"
 	"hash/crc32"
 	"math/rand/v2"
+	"os"
+	"syscall"
 	"testing"
 )
 
@@ -14,10 +18,56 @@ func randomBytes(n int) []byte {
 
 func TestUpdateCRC_AgreesWithTheStandardLibrary(t *testing.T) {
 	const start = 0x12345678
-	b := randomBytes(1100)
+	b := randomBytes(2200)
 	for n := range b {
-		if got, want := updateCRC(start, b[:n]), crc32.Update(start, crc32.IEEETable, b[:n]); got != want {
-			t.Errorf("%d bytes: got %#x, want %#x", n, got, want)
+		checkCRC(t, start, b[:n])
+	}
+}
+
+func checkCRC(t *testing.T, start uint32, b []byte) {
+	t.Helper()
+	if got, want := updateCRC(start, b), crc32.Update(start, crc32.IEEETable, b); got != want {
+		t.Errorf("%d bytes after the CRC %#x: got %#x, want %#x", len(b), start, got, want)
+	}
+}
+
+// The bytes lie at both ends of a page whose neighbors cannot be read, so one byte too many crashes.
+func FuzzUpdateCRC(f *testing.F) {
+	pageBytes := os.Getpagesize()
+	pages, err := syscall.Mmap(-1, 0, 3*pageBytes, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_ANON|syscall.MAP_PRIVATE)
+	if err != nil {
+		f.Fatal(err)
+	}
+	defer syscall.Munmap(pages)
+	err = errors.Join(syscall.Mprotect(pages[:pageBytes], syscall.PROT_NONE), syscall.Mprotect(pages[2*pageBytes:], syscall.PROT_NONE))
+	if err != nil {
+		f.Fatal(err)
+	}
+	for n := range 50 {
+		f.Add(uint32(n)<<26, randomBytes(n))
+		f.Add(uint32(n), randomBytes(1000+2*n+n/25))
+	}
+	page := pages[pageBytes : 2*pageBytes]
+	f.Fuzz(func(t *testing.T, start uint32, b []byte) {
+		n := copy(page, b)
+		checkCRC(t, start, page[:n])
+		copy(page[pageBytes-n:], b)
+		checkCRC(t, start, page[pageBytes-n:])
+	})
+}
+
+func BenchmarkChecksum(b *testing.B) {
+	for _, n := range []int{24, 100, 215, 600, 1139, 4000} {
+		data := randomBytes(n)
+		for _, c := range []struct {
+			name string
+			sum  func([]byte) uint32
+		}{{"library", crc32.ChecksumIEEE}, {"store", Checksum32}} {
+			b.Run(fmt.Sprintf("size=%d/by=%s", n, c.name), func(b *testing.B) {
+				for b.Loop() {
+					c.sum(data)
+				}
+			})
 		}
 	}
 }

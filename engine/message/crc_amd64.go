@@ -1,0 +1,48 @@
+package message
+
+import (
+	"hash/crc32"
+
+	"golang.org/x/sys/cpu"
+)
+
+// foldCRC works on blocks of 16 bytes, and needs at least one.
+const (
+	foldBlockBytes = 16
+	maxFoldBytes   = 1024 + 2*foldBlockBytes - 1 // above this, hash/crc32 can use wider registers
+)
+
+var canFold = cpu.X86.HasAVX && cpu.X86.HasPCLMULQDQ
+
+// updateCRC returns the CRC-32 of some bytes whose own is crc, followed by b.
+//
+// hash/crc32 sums the bytes after the last whole block one at a time, which can take as long as the whole
+// rest of a record. It therefore gets only the blocks of a long input.
+func updateCRC(crc uint32, b []byte) uint32 {
+	if len(b) < foldBlockBytes || !canFold {
+		return crc32.Update(crc, crc32.IEEETable, b)
+	}
+	if len(b) > maxFoldBytes {
+		n := len(b)&^(foldBlockBytes-1) - foldBlockBytes
+		crc, b = crc32.Update(crc, crc32.IEEETable, b[:n]), b[n:]
+	}
+	return ^foldCRC(^crc, b, &foldFactors)
+}
+
+// foldCRC returns the state of a CRC after b, which has foldBlockBytes to maxFoldBytes.
+//
+//go:noescape
+func foldCRC(state uint32, b []byte, factors *factorTable) uint32
+
+// A factorTable has, at index i, the factors for the two halves of a block that i blocks follow.
+type factorTable [maxFoldBytes/foldBlockBytes + 1][2]uint64
+
+var foldFactors = func() (factors factorTable) {
+	const stateBytes, halfBytes = 4, foldBlockBytes / 2
+	for i := range factors {
+		after := i*foldBlockBytes + stateBytes
+		// The shift aligns a product of 95 bits with the end of a value of 96.
+		factors[i] = [2]uint64{uint64(crcShift(after+halfBytes)) << 1, uint64(crcShift(after)) << 1}
+	}
+	return factors
+}()

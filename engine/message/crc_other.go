@@ -1,0 +1,8 @@
+//go:build !amd64
+
+package message
+
+import "hash/crc32"
+
+// updateCRC returns the CRC-32 of some bytes whose own is crc, followed by b.
+func updateCRC(crc uint32, b []byte) uint32 { return crc32.Update(crc, crc32.IEEETable, b) }
