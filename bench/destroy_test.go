@@ -3,7 +3,6 @@ package bench
 import (
 	"errors"
 	"flag"
-	"fmt"
 	"path/filepath"
 	"testing"
 	"time"
@@ -29,21 +28,19 @@ func init() {
 }
 
 // BenchmarkDestroy measures the deletion of a commit log file, from the first attempt until it is
-// unlinked, unmapped and closed. Readers hold the file during the first attempt, and release it
-// right after that. The store is idle meanwhile; loadgen measures how a deletion delays puts.
+// unlinked, unmapped and closed. The store is idle meanwhile; loadgen measures how a deletion delays puts.
 func BenchmarkDestroy(b *testing.B) {
 	eachConfig(b, func(b *testing.B, options engine.Options) {
-		for _, readers := range []int{0, 4} {
-			name := fmt.Sprintf("readers=%d", readers)
-			if destroyFileBytes != defaultDestroyFileBytes { // so that benchstat does not mix sizes
-				name += "/file=" + workload.Bytes(destroyFileBytes).String()
-			}
-			b.Run(name, func(b *testing.B) { benchmarkDestroy(b, options, readers) })
+		if destroyFileBytes == defaultDestroyFileBytes {
+			benchmarkDestroy(b, options)
+			return
 		}
+		name := "file=" + workload.Bytes(destroyFileBytes).String() // so that benchstat does not mix sizes
+		b.Run(name, func(b *testing.B) { benchmarkDestroy(b, options) })
 	})
 }
 
-func benchmarkDestroy(b *testing.B, options engine.Options, readers int) {
+func benchmarkDestroy(b *testing.B, options engine.Options) {
 	options.CommitLogFileBytes = destroyFileBytes
 	destroyed := make(chan time.Duration, 16)
 	options.OnDestroy = func(step engine.DestroyPhase) {
@@ -59,7 +56,8 @@ func benchmarkDestroy(b *testing.B, options engine.Options, readers int) {
 		for store.Dispatched() < fileStart+destroyFileBytes {
 			time.Sleep(time.Millisecond)
 		}
-		deleteHeldFile(b, store, fileStart, readers)
+		_, err := store.DeleteOldest(fileStart + destroyFileBytes)
+		benchtest.Check(b, err)
 		select {
 		case took := <-destroyed:
 			timer.Record(took)
@@ -68,24 +66,4 @@ func benchmarkDestroy(b *testing.B, options engine.Options, readers int) {
 		}
 	}
 	timer.Report()
-}
-
-// deleteHeldFile requests the deletion of the oldest file at a commit log offset, while the given
-// number of readers hold it. It repeats the request once they have released the file, because
-// DestroyBlocking gives up on a file that is held.
-func deleteHeldFile(b *testing.B, store *store, fileStart int64, readers int) {
-	var releases []func()
-	for range readers {
-		view, err := store.At(fileStart)
-		benchtest.Check(b, err)
-		releases = append(releases, view.Release)
-	}
-	fileEnd := fileStart + destroyFileBytes
-	_, err := store.DeleteOldest(fileEnd)
-	benchtest.Check(b, err)
-	for _, release := range releases {
-		release()
-	}
-	_, err = store.DeleteOldest(fileEnd)
-	benchtest.Check(b, err)
 }

@@ -59,7 +59,7 @@ func benchmarkLookup(b *testing.B, store *store, keys []string, want int, prepar
 }
 
 // BenchmarkGet measures reading a batch of messages from a random position in a queue. The data is
-// in the page cache, and Get returns the bodies without copying them.
+// in the page cache.
 func BenchmarkGet(b *testing.B) {
 	eachConfig(b, func(b *testing.B, options engine.Options) {
 		store := newStore(b, options)

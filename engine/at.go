@@ -2,44 +2,22 @@ package engine
 
 import "fmt"
 
-// A View holds the single message that [Store.At] returns. Its bytes are valid until the view is
-// released. The rules of [Result] for copies and concurrent use apply to a View too.
-type View struct {
-	StoredMessage
-	lease lease
-}
+// A View holds the single message that [Store.At] returns, which belongs to the caller.
+type View struct{ StoredMessage }
 
-// Release invalidates the message's bytes and sets the byte slices of v to nil. Later calls do
-// nothing, whether on v or on a copy of it.
-func (v *View) Release() {
-	if h := v.lease.takeHolder(); h != nil { // nil if v or a copy was already released
-		v.dropBytes()
-		h.free()
-	}
-}
+// Release does nothing, because a view holds no file.
+func (v *View) Release() {}
 
-// CopyAndRelease copies the message to ordinary Go memory and releases v. It can fail in the same
-// ways as [Result.CopyAndRelease].
-func (v *View) CopyAndRelease() (StoredMessage, error) {
-	h := v.lease.takeHolder()
-	if h == nil {
-		return StoredMessage{}, errReleased
-	}
-	defer h.free()
-	defer v.dropBytes()
-	copies, err := h.copyMessages([]StoredMessage{v.StoredMessage})
-	if err != nil {
-		return StoredMessage{}, err
-	}
-	return copies[0], nil
-}
+// CopyAndRelease returns a clone of the message. The error is always nil.
+func (v *View) CopyAndRelease() (StoredMessage, error) { return *v.Clone(), nil }
 
-// Revoked reports whether the message's bytes were replaced by zeros; see [Result.Revoked].
-func (v *View) Revoked() bool { return v.lease.revoked() }
+// Revoked returns false.
+//
+// Deprecated: The store cannot take a message away from its reader.
+func (v *View) Revoked() bool { return false }
 
-// At returns the message whose record starts at the given byte offset in the commit log, such as
-// the PhysicalOffset of a [PutResult]. It does not need the message to be dispatched. The caller
-// must release the view.
+// At returns a copy of the message whose record starts at the given byte offset in the commit log, such as
+// the PhysicalOffset of a [PutResult]. It does not need the message to be dispatched.
 //
 // The error is [ErrNotFound] if no record starts at the offset, or it was deleted or lies in a
 // range that Open has skipped. It is a [*CorruptionError] if the log is corrupt at the offset,
@@ -49,7 +27,7 @@ func (s *Store) At(offset int64) (v View, err error) {
 	if s.reader.IsClosing() {
 		return View{}, fmt.Errorf("read commit log: %w", ErrClosing)
 	}
-	view, err := s.reader.ReadRecord(&v.Record, offset, unknownSize)
+	v.bytes, err = s.reader.ReadRecord(&v.Record, nil, offset, unknownSize)
 	if err != nil {
 		// Reading from the middle of an intact record also looks like corruption.
 		if isCorruption(err) && s.log.IsInterior(offset) {
@@ -58,9 +36,5 @@ func (s *Store) At(offset int64) (v View, err error) {
 		}
 		return View{}, err
 	}
-	v.setBytes(&view)
-	// The lease keeps the bytes valid until the caller releases v.
-	v.lease = newLease()
-	v.lease.holder.views = append(v.lease.holder.views, view)
 	return v, nil
 }

@@ -11,8 +11,8 @@ import (
 // It starts where the last call for c has stopped, even in an earlier process. A new consumer starts
 // at the oldest message. The queue need not exist yet.
 //
-// The message is lent: it and its byte slices are valid only until handle returns. Use
-// [StoredMessage.Clone] to keep it.
+// The message is a copy, which handle may change. The consumer reuses it and its byte slices after handle
+// has returned, so use [StoredMessage.Clone] to keep it. A handler holds no file, however long it takes.
 //
 // The position moves past a message when handle returns nil. The store saves it within a second or
 // two, and only when everything that was put until then is on disk. After a crash, the messages since
@@ -24,16 +24,19 @@ import (
 //
 // Consume always returns an error, which wraps one of these:
 //
-//   - The error of handle. That message comes again in the next call.
+//   - A [*HandlerError] with the error of handle. That message comes again in the next call.
 //   - ctx.Err() or [ErrClosing].
 //   - A [*MissedError] if unread messages have expired or are lost, or a [*CorruptionError] if the
 //     next one is corrupt. Every call returns it until you skip them with [Store.SetPosition]: move
 //     to the MissedError's Next, or to [Store.Position] plus 1 for a corrupt message.
 //   - [ErrConsumerRunning] if another call for c has not returned yet.
-//   - [ErrInvalidArgument] if c is invalid.
+//   - [ErrInvalidArgument] if c is invalid. That includes a filter that looks like a mistake; see [Tags].
 //   - [ErrUnreadable] or [ErrDispatchStopped]; see [Store.Get].
 func (s *Store) Consume(ctx context.Context, c Consumer, handle func(*StoredMessage) error) error {
 	return s.withPosition(c, func(p *consumer.Position) (err error) {
+		if err := checkFilter(c.Filter); err != nil {
+			return err
+		}
 		if _, known := p.Next(); !known {
 			first, _ := s.QueueBounds(c.Topic, c.QueueID)
 			p.Start(first)
@@ -54,41 +57,37 @@ func (s *Store) Consume(ctx context.Context, c Consumer, handle func(*StoredMess
 }
 
 func (s *Store) consume(ctx context.Context, c Consumer, p *consumer.Position, handle func(*StoredMessage) error) error {
-	reader := cursor{store: s, topic: c.Topic, queueID: c.QueueID, filter: c.Filter}
-	defer reader.batch.Release()
+	reader := s.newWaitingCursor(c.Topic, c.QueueID)
+	reader.filter = c.Filter
 	for {
-		reader.next, _ = p.Next()
-		err := reader.await(ctx)
+		next, _ := p.Next()
+		err := reader.await(ctx, next)
 		if isSkippable(err) {
-			p.Advance(reader.next)
+			p.Advance(reader.stoppedAt) // the filter has rejected the messages before a corrupt one
 			return fmt.Errorf("%w; the consumer stays at offset %d until SetPosition moves it to %d",
-				err, reader.next, reader.batch.Next)
+				err, reader.stoppedAt, reader.batch.Next)
 		}
 		if err != nil {
 			return err
 		}
-		if err := reader.lend(ctx, p, handle); err != nil {
+		if err := reader.deliver(ctx, p, handle); err != nil {
 			return err
 		}
 	}
 }
 
-// lend passes the messages of c.batch to handle, and moves p past each that it has handled. It stops
+// deliver passes the messages of c.batch to handle, and moves p past each that it has handled. It stops
 // early without an error if the next read will report one.
-func (c *cursor) lend(ctx context.Context, p *consumer.Position, handle func(*StoredMessage) error) error {
-	// With DestroyForceAfter, the store may replace the bytes of a deleted file by zeros at any time.
-	revocable := c.store.opt.DestroyForceAfter > 0
-	for i := range c.batch.Messages {
-		if c.interrupted(ctx) || revocable && c.batch.Revoked() {
+func (c *waitingCursor) deliver(ctx context.Context, p *consumer.Position, handle func(*StoredMessage) error) error {
+	messages := c.batch.Messages
+	for i := range messages {
+		if c.interrupted(ctx) {
 			return nil
 		}
-		m := &c.batch.Messages[i]
+		m := &messages[i]
 		offset := m.QueueOffset // the handler could change it
 		if err := handle(m); err != nil {
-			return fmt.Errorf("message %d: %w", offset, err)
-		}
-		if revocable && c.batch.Revoked() {
-			return nil
+			return &HandlerError{QueueOffset: offset, Err: err, closing: c.store.reader.IsClosing()}
 		}
 		if !p.Advance(offset + 1) {
 			return nil // the topic was deleted

@@ -62,11 +62,10 @@
 //   - [Store.At] reads the message at an offset in the commit log.
 //   - [Store.OffsetByTime] finds the queue offset for a point in time.
 //
-// Consume, Get, Query and At lend their messages, which usually point into the mapped files. A
-// message is valid only until its handler returns or its result is released; see [Result].
+// Every read returns copies, which the caller may change. Consume reuses their memory when the handler has
+// returned, and Get and Query when the result is passed to another read; see [StoredMessage].
 //
 //	var found engine.QueryResult
-//	defer found.Release()
 //	err = store.Query(&found, engine.Query{Topic: "orders", Key: "order-7", Limit: 10})
 //	// found.Messages now holds the matches, newest first
 //

@@ -58,9 +58,10 @@ var (
 	// ErrUnreadable means that a record or queue entry cannot be read from the disk at the moment.
 	// A retry may succeed.
 	ErrUnreadable = commitlog.ErrUnreadable
-	// ErrRevoked means that the file of a message was deleted and reclaimed before the message was
-	// copied; see [Result.Revoked].
-	ErrRevoked = errors.New("the commit log file was deleted, and the result was held for longer than destroyForceAfter")
+	// ErrRevoked is never returned.
+	//
+	// Deprecated: The store cannot take a message away from its reader.
+	ErrRevoked = errors.New("the message was revoked")
 	// ErrNoIndex means that a query needs the index, and Options.DisableIndex has turned it off.
 	ErrNoIndex = errors.New("the index is disabled (option index is off, now or in an earlier Open; see the option forgetOptions)")
 )

@@ -82,7 +82,6 @@ func ExampleStore_Query() {
 	check(store.Wait(context.Background(), "orders", 0, put.QueueOffset)) // until the key is indexed
 
 	var found engine.QueryResult
-	defer found.Release() // the bodies are valid until then
 	check(store.Query(&found, engine.Query{Topic: "orders", Key: "order-7", Limit: 10}))
 	for _, m := range found.Messages {
 		fmt.Printf("%s\n", m.Body)

@@ -1,7 +1,9 @@
 package engine
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/message"
@@ -11,7 +13,7 @@ import (
 //
 // Get first calls MatchEntry with the tags code from the queue entry, which is the hash of the
 // message's tags. This avoids reading the message. If MatchEntry returns true, Get reads the
-// message and calls MatchRecord, which must not modify or keep rec. MatchEntry may be called more
+// message and calls MatchRecord, which must not keep rec. MatchEntry may be called more
 // than once for an entry, and for entries that follow the result.
 type Filter interface {
 	MatchEntry(tagsCode int64) bool
@@ -53,14 +55,45 @@ type TagFilter struct {
 	codes []int64
 }
 
-// Tags returns a [Filter] that accepts the messages whose TAGS property equals one of tags. It
-// keeps no reference to the slice.
+// Tags returns a [Filter] that accepts the messages whose TAGS property equals one of tags. The tag ""
+// matches a message without one. Tags keeps no reference to the slice.
+//
+// A consumer's position passes the rejected messages for good. [Store.Consume] therefore refuses a list that
+// is probably a mistake: one with no tag other than "", a tag with spaces around it, and RocketMQ's
+// expressions "*" and "a || b".
 func Tags(tags ...string) TagFilter {
 	f := TagFilter{tags: slices.Clone(tags)}
 	for _, t := range tags {
 		f.codes = append(f.codes, int64(message.StringHash(t)))
 	}
 	return f
+}
+
+// checkFilter returns ErrInvalidArgument if filter is a TagFilter that Consume refuses.
+func checkFilter(filter Filter) error {
+	if pointer, ok := filter.(*TagFilter); ok && pointer != nil {
+		filter = *pointer
+	}
+	f, ok := filter.(TagFilter)
+	if !ok {
+		return nil
+	}
+	const allMessages = "to get all messages, leave Filter nil"
+	if strings.Join(f.tags, "") == "" {
+		return fmt.Errorf("%w: the filter has no tag; %s", ErrInvalidArgument, allMessages)
+	}
+	for _, tag := range f.tags {
+		switch trimmed := strings.TrimSpace(tag); {
+		case trimmed == "*":
+			return fmt.Errorf("%w: the tag %q is no wildcard; %s", ErrInvalidArgument, tag, allMessages)
+		case strings.Contains(tag, "||"):
+			return fmt.Errorf(`%w: the tag %q is no expression; pass each tag by itself, as in Tags("paid", "sent")`,
+				ErrInvalidArgument, tag)
+		case trimmed != tag:
+			return fmt.Errorf("%w: the tag %q has spaces around it; remove them", ErrInvalidArgument, tag)
+		}
+	}
+	return nil
 }
 
 // MatchEntry implements [Filter]. It reports whether tagsCode is the hash of one of the tags. If

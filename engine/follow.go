@@ -2,7 +2,6 @@ package engine
 
 import (
 	"context"
-	"errors"
 	"iter"
 )
 
@@ -36,9 +35,10 @@ func (s *Store) Follow(ctx context.Context, topic string, queueID int32, from in
 			yield(StoredMessage{}, err)
 			return
 		}
-		c := cursor{store: s, topic: topic, queueID: queueID, zeroMeansOldest: true}
-		for c.next = from; ; c.next = c.batch.Next {
-			messages, err := c.awaitCopies(ctx)
+		c := s.newWaitingCursor(topic, queueID)
+		c.zeroMeansOldest, c.keepsMessages = true, true
+		for next := from; ; next = c.batch.Next {
+			err := c.await(ctx, next)
 			if isSkippable(err) {
 				var last StoredMessage
 				last.QueueOffset = c.batch.Next - 1
@@ -49,70 +49,14 @@ func (s *Store) Follow(ctx context.Context, topic string, queueID int32, from in
 				yield(StoredMessage{}, err)
 				return
 			}
-			for _, m := range messages {
+			for i := range c.batch.Messages {
 				if c.interrupted(ctx) {
-					break // the next awaitCopies returns the error
+					break // the next await returns the error
 				}
-				if !yield(m, nil) {
+				if !yield(c.batch.Messages[i], nil) {
 					return
 				}
 			}
-		}
-	}
-}
-
-// isSkippable reports whether a reader can continue after an error of Get, at the result's Next.
-func isSkippable(err error) bool {
-	_, missed := errors.AsType[*MissedError](err)
-	return missed || isCorruption(err)
-}
-
-// A cursor reads one queue in batches, for Follow and Consume.
-type cursor struct {
-	store           *Store
-	topic           string
-	queueID         int32
-	filter          Filter // may be nil
-	zeroMeansOldest bool   // a read at offset 0 misses no message
-
-	next  int64     // queue offset of the next batch, which the caller advances
-	batch GetResult // the last batch
-}
-
-// interrupted reports whether ctx is done or the store is closing.
-func (c *cursor) interrupted(ctx context.Context) bool {
-	return ctx.Err() != nil || c.store.closeBegun.Load()
-}
-
-// await waits until the queue has a message at c.next, and reads c.batch from there. The batch is
-// empty if the messages were deleted or filtered out. The caller must release it.
-func (c *cursor) await(ctx context.Context) error {
-	c.batch.Release() // a waiting reader holds no file
-	if caughtUp := c.next >= c.batch.Max; caughtUp || c.interrupted(ctx) {
-		if err := c.store.Wait(ctx, c.topic, c.queueID, c.next); err != nil {
-			return err
-		}
-	}
-	req := getRequest{
-		startOffset:     c.next,
-		maxMessages:     c.store.readLimits.cached.messages,
-		filter:          c.filter,
-		zeroMeansOldest: c.zeroMeansOldest,
-	}
-	err := c.store.get(&c.batch, c.topic, c.queueID, &req)
-	c.next = max(c.next, req.corruptAt) // the filter has rejected the messages before a corrupt one
-	return err
-}
-
-// awaitCopies is like await, but returns copies of the messages and releases the batch.
-func (c *cursor) awaitCopies(ctx context.Context) ([]StoredMessage, error) {
-	for {
-		if err := c.await(ctx); err != nil {
-			return nil, err
-		}
-		messages, err := c.batch.CopyAndRelease()
-		if !errors.Is(err, ErrRevoked) { // otherwise the file was deleted, and the next read reports it
-			return messages, err
 		}
 	}
 }

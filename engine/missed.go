@@ -2,11 +2,7 @@ package engine
 
 import (
 	"context"
-	"errors"
 	"fmt"
-
-	"commitlab/engine/internal/consumequeue"
-	"commitlab/engine/message"
 )
 
 // A MissedError reports, as a pointer, that messages are gone before a consumer has read them.
@@ -63,29 +59,4 @@ func (s *Store) checkAssigned(ctx context.Context, topic string, queueID int32, 
 		return fmt.Errorf("read queue %s/%d: %w", topic, queueID, s.reader.OrClosing(err))
 	}
 	return nil
-}
-
-// endAtGap ends a Get because the messages from r.Next up to at least the queue offset end are
-// gone. If they are the first of the Get, it moves r.Next past them and past the adjoining ones.
-// Otherwise it leaves them to the next Get, so that a result has either messages or a gap.
-func (s *Store) endAtGap(r *GetResult, req *getRequest, end int64) {
-	if r.Next > req.startOffset || s.skipDeleted(r, req.queue.Queue) {
-		return
-	}
-	for s.isGone(req.queue, end) {
-		end++
-	}
-	r.Status, r.Next = MessageWasRemoving, end
-}
-
-// isGone reports whether a queue has an entry at an offset whose record was deleted or skipped.
-func (s *Store) isGone(q consumequeue.NamedQueue, offset int64) bool {
-	entry, ok := q.Read(offset)
-	if !ok || s.reader.IsSkipped(entry.PhysicalOffset) {
-		return ok
-	}
-	var rec message.Record
-	view, err := s.reader.ReadQueued(&rec, q, offset, entry.PhysicalOffset, entry.Size)
-	view.Release()
-	return errors.Is(err, ErrNotFound)
 }

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"sync"
 
+	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/message"
 )
@@ -53,7 +55,9 @@ func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bo
 		return s.deleted.NextOffset(topic, queueID), s.reader.OrClosing(incompleteErr)
 	}
 	_, queueEnd := s.reader.Bounds(q)
-	times := storeTimes{reader: &s.reader, queue: consumequeue.NamedQueue{Topic: topic, ID: queueID, Queue: q}}
+	buffer := searchBuffers.Get().(*commitlog.Buffer)
+	defer searchBuffers.Put(buffer)
+	times := storeTimes{reader: &s.reader, queue: consumequeue.NamedQueue{Topic: topic, ID: queueID, Queue: q}, buffer: buffer}
 	offset, err := s.searchByTime(&times, timeMs, bound)
 	if err != nil {
 		return 0, wrapErr(err)
@@ -101,15 +105,18 @@ func (s *Store) searchByTime(times *storeTimes, timeMs int64, bound Bound) (int6
 type storeTimes struct {
 	reader       *recordReader
 	queue        consumequeue.NamedQueue
+	buffer       *commitlog.Buffer
 	corruptionAt map[int64]error // the corrupt messages that the search has met, by queue offset
 }
+
+var searchBuffers = sync.Pool{New: func() any { return new(commitlog.Buffer) }}
 
 // readStoreTime returns the store time of the message with the given queue offset and entry. For a
 // deleted or corrupt message it returns consumequeue.ErrNotFound, which makes the search skip the
 // message. Corruption is also recorded in t.corruptionAt.
 func (t *storeTimes) readStoreTime(offset int64, entry consumequeue.Entry) (ms int64, err error) {
 	var rec message.Record
-	view, err := t.reader.ReadQueued(&rec, t.queue, offset, entry.PhysicalOffset, entry.Size)
+	_, err = t.reader.ReadQueued(&rec, t.buffer, t.queue, offset, entry)
 	switch {
 	case isCorruption(err):
 		if t.corruptionAt == nil {
@@ -122,7 +129,6 @@ func (t *storeTimes) readStoreTime(offset int64, entry consumequeue.Entry) (ms i
 	case err != nil:
 		return 0, err
 	}
-	defer view.Release()
 	return rec.StoreTimestamp, nil
 }
 

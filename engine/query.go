@@ -29,7 +29,7 @@ type Query struct {
 }
 
 // A QueryResult receives the result of [Store.Query]. The zero value is ready for use. The embedded
-// [Result] holds the messages and must be released. They are grouped in the order of the queries,
+// [Result] holds the messages. They are grouped in the order of the queries,
 // newest first within each query.
 type QueryResult struct {
 	Result
@@ -42,9 +42,8 @@ type QueryResult struct {
 // queryGroupSize is the number of queries that are interleaved so that their cache misses overlap.
 const queryGroupSize = 16
 
-// Query finds messages by key and stores them in r. It first releases the previous contents of r.
-// The caller must release r after the last use; see [Result] for how long the messages' bytes are
-// valid. Finding nothing is not an error. A message can be found only after it has been dispatched;
+// Query finds messages by key and stores them in r. It overwrites the previous messages of r; see
+// [Result]. Finding nothing is not an error. A message can be found only after it has been dispatched;
 // see [Store.Wait]. A delayed message is not found before it is due.
 //
 // Passing several queries to one call is faster than making one call for each, because their CPU
@@ -92,7 +91,6 @@ func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 
 	var firstCorruption error // does not end the search
 	if len(queries) == 1 {    // a single query gains nothing from interleaving
-		r.ensureLease()
 		cursor.PrefetchItem()
 		err = s.addMatches(&r.Result, &cursor, &queries[0], 0, &firstCorruption)
 		cursor.Release()
@@ -181,7 +179,7 @@ func (s *Store) addMatches(r *Result, cursor *index.Cursor, q *Query, queryIndex
 	lowestOffset := int64(math.MaxInt64) // lowest log offset among the matches
 	for len(r.Messages)-firstMatch < q.Limit && cursor.Next() {
 		m := r.nextSlot()
-		view, err := s.reader.ReadRecord(&m.Record, cursor.Physical(), cursor.SizeHint())
+		record, err := s.reader.ReadRecord(&m.Record, &r.records, cursor.Physical(), cursor.SizeHint())
 		if err != nil {
 			if errors.Is(err, ErrUnreadable) {
 				return q.wrapErr(err)
@@ -190,26 +188,22 @@ func (s *Store) addMatches(r *Result, cursor *index.Cursor, q *Query, queryIndex
 			continue
 		}
 		if !q.matches(m) || s.deleted.Hides(&m.Record) {
-			// A mismatch is normal if the record has a key with the same hash, or if its file was
-			// deleted and now reads as zeros (revoked). Otherwise the index item is wrong.
-			hasHash := index.HasHash(&m.Record, message.KeyHash(q.Topic, q.Key))
-			if !hasHash && !view.Revoked() {
+			// A mismatch is normal if the record has a key with the same hash. Otherwise the index item is wrong.
+			if !index.HasHash(&m.Record, message.KeyHash(q.Topic, q.Key)) {
 				cursor.ReportCorruptItem("but that record has no such key")
 			}
-			discard(m, view)
 			continue
 		}
 		// The index normally yields decreasing offsets. Only a record that breaks this order can be
 		// a duplicate.
 		outOfOrder := m.PhysicalOffset >= lowestOffset
 		if outOfOrder && containsRecord(r.Messages[firstMatch:], m.PhysicalOffset) {
-			discard(m, view)
 			continue
 		}
 		lowestOffset = min(lowestOffset, m.PhysicalOffset)
-		m.QueryIndex = queryIndex
-		m.setBytes(&view)
-		r.keepSlotAndView(view)
+		m.QueryIndex, m.bytes = queryIndex, record
+		r.records.Keep(len(record))
+		r.keepSlot()
 	}
 	return s.checkSearch(cursor, q, firstCorruption)
 }

@@ -13,7 +13,6 @@ import (
 type recordReader struct {
 	log     *commitlog.Log
 	closing <-chan struct{} // closed when Store.Close begins
-	cached  bool            // the records are known to be in the page cache
 }
 
 // IsClosing reports whether Close has begun. From then on, a read can fail even though the message
@@ -38,26 +37,18 @@ func (r *recordReader) OrClosing(err error) error {
 // unknownSize tells recordReader.ReadRecord that the caller has no estimate of the record's size.
 const unknownSize = 0
 
-// ReadRecord reads the record at a log offset into rec. It returns a view that starts with the
-// record's bytes, which the caller must release. likelyBytes is the expected size, or unknownSize.
-func (r *recordReader) ReadRecord(rec *message.Record, offset, likelyBytes int64) (view segment.View, err error) {
-	if r.cached {
-		view, err = r.log.ReadCached(rec, offset, likelyBytes)
-	} else {
-		view, err = r.log.ReadRecord(rec, offset, likelyBytes)
-	}
+// ReadRecord copies the record at a log offset to a buffer, decodes it into rec, and returns the copy.
+// likelyBytes is the expected size, or unknownSize.
+func (r *recordReader) ReadRecord(rec *message.Record, to *commitlog.Buffer, offset, likelyBytes int64) ([]byte, error) {
+	record, err := r.log.ReadRecord(rec, to, offset, likelyBytes)
 	if err == nil {
-		return view, nil
+		return record, nil
 	}
-	clearLogSlices(rec)
 	if errors.Is(err, segment.ErrClosed) && !r.IsClosing() { // retention has just deleted the file
-		return segment.View{}, fmt.Errorf("read commit log: %w: %w", commitlog.ErrNotFound, err)
+		return nil, fmt.Errorf("read commit log: %w: %w", commitlog.ErrNotFound, err)
 	}
-	return segment.View{}, fmt.Errorf("read commit log: %w", classify(err))
+	return nil, fmt.Errorf("read commit log: %w", classify(err))
 }
-
-// clearLogSlices clears every slice of rec that points into the commit log.
-func clearLogSlices(rec *message.Record) { rec.Topic, rec.Body, rec.Properties = nil, nil, nil }
 
 // IsSkipped reports whether a log offset lies in a corrupt range that recovery has skipped.
 func (r *recordReader) IsSkipped(offset int64) bool {

@@ -6,7 +6,6 @@ import (
 
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
-	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 )
 
@@ -18,31 +17,29 @@ func (r *recordReader) Bounds(q *consumequeue.Queue) (first, next int64) {
 	return q.MinUnexpired(r.log.MinOffset()), q.Max()
 }
 
-// ReadQueued reads the message at queueOffset of q into rec, and returns a view that the caller
-// must release. logOffset and size come from the message's queue entry. If another record or no
-// record starts there, it reports corruption. The error is ErrNotFound only if the message was deleted or
-// lies in a range that recovery skipped.
+// ReadQueued is like ReadRecord, for the message at queueOffset of q, whose queue entry is e. If another
+// record or no record starts there, it reports corruption. The error is ErrNotFound only if the message was
+// deleted or lies in a range that recovery skipped.
 func (r *recordReader) ReadQueued(
-	rec *message.Record, q consumequeue.NamedQueue, queueOffset, logOffset int64, size int32,
-) (segment.View, error) {
-	view, err := r.ReadRecord(rec, logOffset, int64(size))
+	rec *message.Record, to *commitlog.Buffer, q consumequeue.NamedQueue, queueOffset int64, e consumequeue.Entry,
+) ([]byte, error) {
+	logOffset := e.PhysicalOffset
+	record, err := r.ReadRecord(rec, to, logOffset, int64(e.Size))
 	if err == nil && isMessageAt(rec, q.Topic, q.ID, queueOffset) {
-		return view, nil
+		return record, nil
 	}
 	if err == nil { // a valid record, but of another message
 		mismatch := fmt.Errorf("entry %d of queue %s/%d points here, but the record is message %d of queue %s/%d",
 			queueOffset, q.Topic, q.ID, rec.QueueOffset, rec.Topic, rec.QueueID)
 		err = r.log.Corruption(logOffset, mismatch) // ErrNotFound if the file is being deleted
-		clearLogSlices(rec)
-		view.Release()
 	}
 	if errors.Is(err, commitlog.ErrNotFound) {
 		// Unless the record was deleted or skipped, the queue entry is corrupt.
 		if entryErr := r.checkAbsence(q, queueOffset, logOffset); entryErr != nil {
-			return segment.View{}, entryErr
+			return nil, entryErr
 		}
 	}
-	return segment.View{}, err
+	return nil, err
 }
 
 // checkAbsence checks why a queue entry has no record at logOffset. It returns nil if retention

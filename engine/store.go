@@ -101,8 +101,7 @@ func (s *Store) Flush() error {
 }
 
 // Close stops accepting puts, flushes all data to disk and unlocks the directory. Waiting readers
-// fail with [ErrClosing]. A [Result] or [View] that is still held remains valid until it is
-// released.
+// fail with [ErrClosing]. Messages that have been read remain valid.
 //
 // If some data cannot be flushed or dispatched, Close returns an error, and the next Open recovers
 // as it would after a crash. If only the flush of the index fails, Close logs a warning instead.

@@ -44,22 +44,22 @@ func (k *knownCodes) add(code int64) {
 }
 
 // checkRejectedCode returns a CorruptionError if code, for which the filter has rejected the entry at
-// a queue offset, is not the tags code of the entry's record.
-func (s *Store) checkRejectedCode(req *getRequest, offset int64, entry consumequeue.Entry, code int64) error {
-	if s.knownCodes.count.Load() > maxCheckedCodes && !isSuspicious(code, req.filter) {
+// the batch's Next, is not the tags code of the entry's record.
+func (c *cursor) checkRejectedCode(entry consumequeue.Entry, code int64) error {
+	s, offset := c.store, c.batch.Next
+	if s.knownCodes.count.Load() > maxCheckedCodes && !isSuspicious(code, c.filter) {
 		return nil
 	}
 	var rec message.Record
-	view, err := s.reader.ReadQueued(&rec, req.queue, offset, entry.PhysicalOffset, entry.Size)
+	_, err := s.reader.ReadQueued(&rec, c.buffer(), c.queue, offset, entry)
 	if errors.Is(err, ErrNotFound) { // the message is gone, so the code hides nothing
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	defer view.Release()
 	if !rec.IsTagsCode(code) {
-		file, position := req.queue.FilePosition(offset)
+		file, position := c.queue.FilePosition(offset)
 		reason := fmt.Errorf("queue entry %d has the tags code %d, which does not match its record", offset, code)
 		return commitlog.Corruption(file, position, reason)
 	}

@@ -49,31 +49,34 @@ func (r *Record) verifyChecksum(b []byte, checksum Checksum) *CheckError {
 	switch checksum {
 	case ChecksumNone:
 		return nil
-	case ChecksumRecord:
-		return r.verifyRecordCRC(b)
-	case ChecksumStrongest:
-		if !r.CRCRequired {
-			if _, ok := parseRecordCRC(r.Properties); !ok {
-				break
-			}
-		}
-		fault := r.verifyRecordCRC(b)
-		if fault == nil {
+	case ChecksumRecord, ChecksumStrongest:
+	default:
+		return r.verifyBodyCRC()
+	}
+	got, stored := int64(-1), int64(0) // -1: the record has no CRC
+	// The CRC must be at the very end of the record.
+	if crc, ok := parseRecordCRC(b); ok && len(b) == r.Size {
+		if got, stored = int64(Checksum32(b[:len(b)-crcPropertyBytes])), crc; got == stored {
 			return nil // it covers the body too
 		}
-		if bodyFault := r.verifyBodyCRC(); bodyFault != nil || r.mayHaveCopiedCRC() {
+	}
+	if checksum == ChecksumStrongest {
+		if bodyFault := r.verifyBodyCRC(); bodyFault != nil || !r.ownsRecordCRC() {
 			return bodyFault
 		}
-		return fault
 	}
-	return r.verifyBodyCRC()
+	return newCheckError(DefectRecordCRC, got, stored)
 }
 
-// mayHaveCopiedCRC reports whether the CRC at the end of r may belong to another record. A broker
-// that adds no record CRCs copies them like any other property. Its copies of delayed and forwarded
-// messages end with other properties, but that of a retried message may end with the old CRC.
-func (r *Record) mayHaveCopiedCRC() bool {
-	return !r.CRCRequired && r.Properties.has(propertyRetryTopic)
+// ownsRecordCRC reports whether r must have a valid record CRC. The one at its end may belong to another
+// record: a broker that adds no record CRCs copies them like any other property. Its copies of delayed and
+// forwarded messages end with other properties, but that of a retried message may end with the old CRC.
+func (r *Record) ownsRecordCRC() bool {
+	if r.CRCRequired {
+		return true
+	}
+	_, hasCRC := parseRecordCRC(r.Properties)
+	return hasCRC && !r.Properties.has(propertyRetryTopic)
 }
 
 func (r *Record) verifyBodyCRC() *CheckError {
@@ -82,17 +85,6 @@ func (r *Record) verifyBodyCRC() *CheckError {
 	}
 	if got := Checksum32(r.Body); got != r.BodyCRC {
 		return newCheckError(DefectBodyCRC, int64(got), int64(r.BodyCRC))
-	}
-	return nil
-}
-
-func (r *Record) verifyRecordCRC(b []byte) *CheckError {
-	stored, ok := parseRecordCRC(b)
-	if !ok || len(b) != r.Size { // the CRC must be at the very end of the record
-		return newCheckError(DefectRecordCRC, -1, 0) // -1: the record has no CRC
-	}
-	if got := int64(Checksum32(b[:len(b)-crcPropertyBytes])); got != stored {
-		return newCheckError(DefectRecordCRC, got, stored)
 	}
 	return nil
 }
@@ -123,7 +115,7 @@ func parseRecordCRC(b []byte) (crc int64, ok bool) {
 	if len(b) < crcPropertyBytes {
 		return 0, false
 	}
-	tail := b[len(b)-crcPropertyBytes:]
+	tail := (*[crcPropertyBytes]byte)(b[len(b)-crcPropertyBytes:])
 	if string(tail[:crcNameBytes]) != crcPropertyPrefix || tail[crcPropertyBytes-1] != propertySeparator {
 		return 0, false
 	}

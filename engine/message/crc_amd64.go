@@ -9,10 +9,18 @@ import (
 // foldCRC works on blocks of 16 bytes, and needs at least one.
 const (
 	foldBlockBytes = 16
-	maxFoldBytes   = 1024 + 2*foldBlockBytes - 1 // above this, hash/crc32 can use wider registers
+	maxFoldBytes   = 2047
 )
 
 var canFold = cpu.X86.HasAVX && cpu.X86.HasPCLMULQDQ
+
+// shortBytes is the size above which hash/crc32 is faster. From 1 KiB on, it uses wider registers if it can.
+var shortBytes = func() int {
+	if cpu.X86.HasAVX512VPCLMULQDQ {
+		return 1024 + 2*foldBlockBytes - 1
+	}
+	return maxFoldBytes
+}()
 
 // updateCRC returns the CRC-32 of some bytes whose own is crc, followed by b.
 //
@@ -22,7 +30,7 @@ func updateCRC(crc uint32, b []byte) uint32 {
 	if len(b) < foldBlockBytes || !canFold {
 		return crc32.Update(crc, crc32.IEEETable, b)
 	}
-	if len(b) > maxFoldBytes {
+	if len(b) > shortBytes {
 		n := len(b)&^(foldBlockBytes-1) - foldBlockBytes
 		crc, b = crc32.Update(crc, crc32.IEEETable, b[:n]), b[n:]
 	}

@@ -93,69 +93,69 @@ func hostV4(b *[hostBytes4]byte) netip.AddrPort {
 	return netip.AddrPortFrom(netip.AddrFrom4([4]byte(b[:])), binary.BigEndian.Uint16(b[6:]))
 }
 
+// These describe a record with two IPv4 hosts, which is the shortest kind.
+const (
+	offStoreTimestamp4 = offBornHost + hostBytes4
+	offStoreHost4      = offStoreTimestamp4 + timestampBytes
+	offBody4           = offStoreHost4 + hostBytes4 + afterHostsBytes
+)
+
 // parse decodes the record at the start of b into r. The caller must already have checked the
 // header with RecordSize. parse returns the offset in b at which the last field ends. If that
 // differs from r.Size, the record is corrupt.
+//
+// As in RocketMQ, every field must lie within b, and the body may not exceed the record size.
 func (r *Record) parse(b []byte) (end int, fault *CheckError) {
 	be := binary.BigEndian
-	sizeField, magic := PeekHeader(b)
-	size := int(sizeField)
-	r.Size = size
-	var known bool
-	r.Version, known = versionOf(magic)
-	if !known {
-		if magic == 0 && size == 0 {
-			return 0, newCheckError(DefectUnwritten, 0, 0)
-		}
-		return 0, newCheckError(DefectMagic, int64(magic), int64(MagicV1))
+	if len(b) < offBody4 {
+		return 0, headFault(b)
 	}
-	// As in RocketMQ, every field must lie within b, and the body may not exceed the record size.
-	if len(b) < offBornHost { // b ends within the fields that have fixed offsets
-		return 0, newFieldError("head", len(b), offBornHost)
+	head := (*[offBody4]byte)(b) // which needs no bounds checks
+	size := int(int32(be.Uint32(head[offSize:])))
+	version, known := versionOf(be.Uint32(head[offMagic:]))
+	sysFlag := int32(be.Uint32(head[offSysFlag:]))
+	if !known || size < offBody4 {
+		return 0, headFault(b)
 	}
-	r.SysFlag = int32(be.Uint32(b[offSysFlag:]))
-	bodyStart := bytesBeforeBody(r.SysFlag) // depends on whether the hosts are IPv4 or IPv6
-	if len(b) < bodyStart {
-		return 0, newFieldError("head", len(b), bodyStart)
-	}
-	if size < bodyStart {
-		return 0, newFieldError("total size", size, bodyStart)
-	}
-	r.BodyCRC = be.Uint32(b[offBodyCRC:])
-	r.QueueID = int32(be.Uint32(b[offQueueID:]))
-	r.Flag = int32(be.Uint32(b[offFlag:]))
-	r.QueueOffset = int64(be.Uint64(b[offQueueOffset:]))
-	r.PhysicalOffset = int64(be.Uint64(b[offPhysicalOffset:]))
-	r.BornTimestamp = int64(be.Uint64(b[offBornTimestamp:]))
-	if r.SysFlag&(FlagBornHostV6|FlagStoreHostV6) == 0 { // the usual case, in which all offsets are constant
-		const offStoreTimestamp = offBornHost + hostBytes4
-		r.BornHost = hostV4((*[hostBytes4]byte)(b[offBornHost:]))
-		r.StoreTimestamp = int64(be.Uint64(b[offStoreTimestamp:]))
-		r.StoreHost = hostV4((*[hostBytes4]byte)(b[offStoreTimestamp+timestampBytes:]))
+	r.Size, r.Version, r.SysFlag = size, version, sysFlag
+	r.BodyCRC = be.Uint32(head[offBodyCRC:])
+	r.QueueID = int32(be.Uint32(head[offQueueID:]))
+	r.Flag = int32(be.Uint32(head[offFlag:]))
+	r.QueueOffset = int64(be.Uint64(head[offQueueOffset:]))
+	r.PhysicalOffset = int64(be.Uint64(head[offPhysicalOffset:]))
+	r.BornTimestamp = int64(be.Uint64(head[offBornTimestamp:]))
+	bodyStart := offBody4
+	afterHosts := (*[afterHostsBytes]byte)(head[offBody4-afterHostsBytes:])
+	if sysFlag&(FlagBornHostV6|FlagStoreHostV6) == 0 {
+		r.BornHost = hostV4((*[hostBytes4]byte)(head[offBornHost:]))
+		r.StoreTimestamp = int64(be.Uint64(head[offStoreTimestamp4:]))
+		r.StoreHost = hostV4((*[hostBytes4]byte)(head[offStoreHost4:]))
 	} else {
-		var rest []byte
-		r.BornHost, rest = readHost(b[offBornHost:], r.SysFlag&FlagBornHostV6 != 0)
-		r.StoreTimestamp = int64(be.Uint64(rest))
-		r.StoreHost, _ = readHost(rest[timestampBytes:], r.SysFlag&FlagStoreHostV6 != 0)
+		if bodyStart = bytesBeforeBody(sysFlag); min(len(b), size) < bodyStart {
+			return 0, headFault(b)
+		}
+		afterHosts = (*[afterHostsBytes]byte)(r.parseHosts(b[offBornHost:]))
 	}
-	afterHosts := (*[afterHostsBytes]byte)(b[bodyStart-afterHostsBytes:])
 	r.ReconsumeTimes = int32(be.Uint32(afterHosts[:]))
 	r.PreparedOffset = int64(be.Uint64(afterHosts[reconsumeTimesBytes:]))
 
 	// The body, the topic and the properties follow, each preceded by its length.
 	bodyBytes := int(int32(be.Uint32(afterHosts[afterHostsBytes-bodyLenBytes:])))
-	if room := min(len(b)-bodyStart, size); bodyBytes < 0 || bodyBytes > room {
+	if room := min(len(b)-bodyStart, size); uint(bodyBytes) > uint(room) {
 		return 0, newFieldError("body length", bodyBytes, room)
 	}
 	end = bodyStart + bodyBytes
 	r.Body = b[bodyStart:end:end]
-	topicLenBytes := r.Version.topicLenBytes()
+	topicLenBytes := version.topicLenBytes()
 	if len(b)-end < topicLenBytes {
 		return 0, newFieldError("topic length", len(b)-end, topicLenBytes)
 	}
-	topicBytes := signedLength(b[end:], topicLenBytes)
+	topicBytes := int(int8(b[end])) // the lengths are signed
+	if topicLenBytes == 2 {
+		topicBytes = topicBytes<<8 | int(b[end+1])
+	}
 	topicStart := end + topicLenBytes
-	if room := len(b) - topicStart; topicBytes < 0 || topicBytes > room {
+	if room := len(b) - topicStart; uint(topicBytes) > uint(room) {
 		return 0, newFieldError("topic length", topicBytes, room)
 	}
 	end = topicStart + topicBytes
@@ -164,9 +164,9 @@ func (r *Record) parse(b []byte) (end int, fault *CheckError) {
 	if len(b)-end < propertiesLenBytes {
 		return 0, newFieldError("properties length", len(b)-end, propertiesLenBytes)
 	}
-	propertiesBytes := signedLength(b[end:], propertiesLenBytes)
+	propertiesBytes := int(int8(b[end]))<<8 | int(b[end+1])
 	propertiesStart := end + propertiesLenBytes
-	if room := len(b) - propertiesStart; propertiesBytes < 0 || propertiesBytes > room {
+	if room := len(b) - propertiesStart; uint(propertiesBytes) > uint(room) {
 		return 0, newFieldError("properties length", propertiesBytes, room)
 	}
 	end = propertiesStart + propertiesBytes
@@ -174,12 +174,32 @@ func (r *Record) parse(b []byte) (end int, fault *CheckError) {
 	return end, nil
 }
 
-// signedLength decodes the length of 1 or 2 bytes at the start of b.
-func signedLength(b []byte, width int) int {
-	if width == 1 {
-		return int(int8(b[0]))
+// parseHosts decodes the born host, the store time and the store host, whose widths depend on r.SysFlag. It
+// returns the bytes after them.
+func (r *Record) parseHosts(b []byte) (rest []byte) {
+	r.BornHost, rest = readHost(b, r.SysFlag&FlagBornHostV6 != 0)
+	r.StoreTimestamp = int64(binary.BigEndian.Uint64(rest))
+	r.StoreHost, rest = readHost(rest[timestampBytes:], r.SysFlag&FlagStoreHostV6 != 0)
+	return rest
+}
+
+// headFault says what is wrong with the fields before the body, which parse has rejected.
+func headFault(b []byte) *CheckError {
+	size, magic := PeekHeader(b)
+	if _, known := versionOf(magic); !known {
+		if magic == 0 && size == 0 {
+			return newCheckError(DefectUnwritten, 0, 0)
+		}
+		return newCheckError(DefectMagic, int64(magic), int64(MagicV1))
 	}
-	return int(int16(binary.BigEndian.Uint16(b)))
+	if len(b) < offBornHost { // b ends within the fields that have fixed offsets
+		return newFieldError("head", len(b), offBornHost)
+	}
+	bodyStart := bytesBeforeBody(int32(binary.BigEndian.Uint32(b[offSysFlag:])))
+	if len(b) < bodyStart {
+		return newFieldError("head", len(b), bodyStart)
+	}
+	return newFieldError("total size", int(size), bodyStart)
 }
 
 func newFieldError(field string, got, want int) *CheckError {

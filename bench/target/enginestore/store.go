@@ -32,7 +32,6 @@ type store struct {
 	evictor        *machine.Evictor // nil unless Setup.Evict is set
 
 	mu             sync.Mutex
-	heldViews      map[uint32]engine.View      // guarded by mu; by the ID of the request
 	lastTechniques map[string]engine.Technique // guarded by mu; as of the last OpStatus, or nil before it
 }
 
@@ -41,7 +40,7 @@ const forever = 10 * 365 * 24 * time.Hour
 
 // open opens the engine for a setup, and prepares to record profiles on request.
 func open(setup target.Setup, events *target.Events) (target.Store, target.Opened, error) {
-	s := &store{queuesPerTopic: uint32(setup.Queues), heldViews: make(map[uint32]engine.View)}
+	s := &store{queuesPerTopic: uint32(setup.Queues)}
 	s.requested = techniquesIn(setup.Settings)
 	for i := range setup.Topics {
 		s.topics = append(s.topics, "topic-"+strconv.Itoa(i))
@@ -188,39 +187,11 @@ func (s *store) unusedTechniques(now map[string]engine.Technique) (unused []resu
 	return unused
 }
 
-// Close writes the profiles, releases the held records and closes the engine, even if the profiles
-// could not be written.
+// Close writes the profiles and closes the engine, even if the profiles could not be written.
 func (s *store) Close() error {
 	if s.evictor != nil {
 		s.evictor.Stop()
 	}
 	err := s.finishProfiles()
-	for _, view := range s.heldViews {
-		view.Release()
-	}
 	return errors.Join(err, s.engine.Close())
-}
-
-// hold keeps a view of the record at a log position, until release is called with the same ID.
-func (s *store) hold(id uint32, position int64) error {
-	view, err := s.engine.At(position)
-	if err != nil {
-		return err
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.heldViews[id] = view
-	return nil
-}
-
-func (s *store) release(id uint32) error {
-	s.mu.Lock()
-	view, ok := s.heldViews[id]
-	delete(s.heldViews, id)
-	s.mu.Unlock()
-	if !ok {
-		return fmt.Errorf("no record is held with the ID %d", id)
-	}
-	view.Release()
-	return nil
 }

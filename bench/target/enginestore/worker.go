@@ -50,10 +50,7 @@ func (w *worker) handle(request, reply *target.Frame) (err error) {
 	case target.OpQuery:
 		err = w.engine.Query(&w.queryResult, engine.Query{Topic: topic, Key: unsafeString(request.Payload), Limit: 1})
 		moveRecords(reply, &w.queryResult.Result)
-	case target.OpHold:
-		err = w.hold(request.ID, request.Position)
-	case target.OpRelease:
-		err = w.release(request.ID)
+	case target.OpHold, target.OpRelease: // a reader has copies, and holds no file
 	case target.OpDelete:
 		reply.Position, err = w.engine.DeleteOldest(request.Position)
 	case target.OpBacklog:

@@ -69,7 +69,7 @@ func New(
 // reset empties the cache and frees its memory. The cache must have no users.
 func (c *Cache) reset() {
 	c.memory.reset()
-	c.streams = streams{memory: &c.memory, byQueue: make(map[any][]*stream)}
+	c.streams = streams{memory: &c.memory, byReader: make(map[any][]*stream)}
 	c.readCosts = tally{}
 	c.idleTimer = nil
 }

@@ -75,7 +75,7 @@ func TestGather_ForgetsAbandonedStreams(t *testing.T) {
 	defer c.mu.Unlock()
 	for place := c.streams.lru.Front(); place != nil; place = place.Next() {
 		if s := place.Value.(*stream); s.upcoming[0].offset() > l.logBytes*9/20 {
-			t.Fatalf("the abandoned stream of queue %d is still open", s.queue)
+			t.Fatalf("the abandoned stream of queue %d is still open", s.reader)
 		}
 	}
 }

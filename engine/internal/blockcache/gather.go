@@ -18,14 +18,15 @@ type Consumer interface {
 
 // Gather reads items, which are consecutive records of one queue, in few disk requests. It appends
 // the records to the buffer copies, and points each item's Bytes at its copy. It also asks consumer
-// for its next records, to read ahead. queue is any comparable value that identifies the queue.
+// for its next records, to read ahead. reader is any comparable value that identifies the
+// consumer or, if that is unknown, its queue.
 //
 // Gather returns the extended buffer and a count n. The caller should consume only items[:n] now.
 // At most maxFromDisk of them need a new disk read. maxFromDisk must be between 1 and len(items).
 //
 // Gather is only an optimization. Bytes stays nil for an item that cannot be read. The caller
 // then reads such items one by one.
-func (c *Cache) Gather(queue any, consumer Consumer, items []Item, maxFromDisk int, copies []byte) (_ []byte, n int) {
+func (c *Cache) Gather(reader any, consumer Consumer, items []Item, maxFromDisk int, copies []byte) (_ []byte, n int) {
 	if len(items) == 0 {
 		return copies, 0
 	}
@@ -39,7 +40,7 @@ func (c *Cache) Gather(queue any, consumer Consumer, items []Item, maxFromDisk i
 	n = itemsToServe(cachedItems, maxFromDisk, c.memory.reservedFrames, c.memory.maxFrames)
 	items, extents = items[:n], extents[:n]
 
-	s := c.streams.take(queue, items[0].Offset) // this consumer's state from its previous call
+	s := c.streams.take(reader, items[0].Offset) // this consumer's state from its previous call
 	lastOffset := items[len(items)-1].Offset
 	readBytes := c.startReads(s, extents, lastOffset)
 	// The consumer may panic in refillUpcoming, so the cleanup is deferred. Without a panic,

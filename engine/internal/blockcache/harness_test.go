@@ -133,7 +133,7 @@ func audit(t *testing.T, c *Cache) {
 	for c.streams.lru.Len() > 0 {
 		c.streams.close(c.streams.lru.Front().Value.(*stream))
 	}
-	if n := len(c.streams.byQueue); n > 0 {
+	if n := len(c.streams.byReader); n > 0 {
 		t.Errorf("%d queues are remembered without a stream", n)
 	}
 	m, present := &c.memory, 0

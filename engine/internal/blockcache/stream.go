@@ -18,17 +18,17 @@ const (
 	// maxUsage is the multiple of those limits at which all announcements stop. It is needed
 	// because the windows adapt to new streams with a delay.
 	maxUsage = 1.5
-	// maxStreamsPerQueue is the most streams of one queue. Random reads would leave any number.
-	maxStreamsPerQueue = 8
+	// maxStreamsPerReader is the most streams of one reader. Random reads would leave any number.
+	maxStreamsPerReader = 8
 	// A stream counts as abandoned once the others have been used maxMissedReads times each without
 	// it, and either memory is short or idleTime has passed.
 	maxMissedReads = 4
 )
 
-// A stream is one consumer's progress through one queue. Consumers have no identity, so a read
-// belongs to the stream that has announced its first record.
+// A stream is one consumer's progress through one queue. A reader can be a whole queue, so
+// a read belongs to that stream of its reader which has announced its first record.
 type stream struct {
-	queue              any
+	reader             any
 	upcoming           []announcement // announced and not yet read, in log order; never empty between calls
 	upcomingBytes      int64          // their total size
 	readAheadCount     int            // how many of the records have been read ahead
@@ -61,22 +61,22 @@ func (a announcement) extent(m *memory) extent {
 // streams holds the open streams, whose records are wanted in memory.
 type streams struct {
 	memory        *memory
-	byQueue       map[any][]*stream
+	byReader      map[any][]*stream
 	lru           list.List // least recently used first
 	upcomingCount int       // announced by all
 	upcomingBytes int64     // their total size
 	readCount     int64     // number of uses
 }
 
-// take finds the stream (the read-ahead state) of the consumer that is reading a queue at a log
+// take finds the stream (the read-ahead state) of the consumer that is reading at a log
 // offset. It removes the stream from the set until the caller returns it with put.
 //
-// Consumers have no identity, so take looks for a stream whose upcoming records span the offset. Of
+// It looks for a stream whose upcoming records span the offset. Of
 // several, it picks the one that starts closest to the offset. If there is none, it returns a new
 // stream.
-func (set *streams) take(queue any, offset int64) *stream {
+func (set *streams) take(reader any, offset int64) *stream {
 	var closest *stream
-	for _, s := range set.byQueue[queue] {
+	for _, s := range set.byReader[reader] {
 		firstOffset, lastOffset := s.upcoming[0].offset(), s.upcoming[len(s.upcoming)-1].offset()
 		if offset < firstOffset || offset > lastOffset {
 			continue
@@ -86,7 +86,7 @@ func (set *streams) take(queue any, offset int64) *stream {
 		}
 	}
 	if closest == nil {
-		return &stream{queue: queue}
+		return &stream{reader: reader}
 	}
 	set.remove(closest)
 	return closest
@@ -95,25 +95,25 @@ func (set *streams) take(queue any, offset int64) *stream {
 // remove takes an open stream out of the set, without releasing its records.
 func (set *streams) remove(s *stream) {
 	set.lru.Remove(s.lruElement)
-	set.byQueue[s.queue] = slices.DeleteFunc(set.byQueue[s.queue], func(other *stream) bool { return other == s })
-	if len(set.byQueue[s.queue]) == 0 { // the key would keep a deleted queue in memory
-		delete(set.byQueue, s.queue)
+	set.byReader[s.reader] = slices.DeleteFunc(set.byReader[s.reader], func(other *stream) bool { return other == s })
+	if len(set.byReader[s.reader]) == 0 { // the key would keep a deleted queue in memory
+		delete(set.byReader, s.reader)
 	}
 }
 
 // put returns a stream to the set after take, as the most recently used one. A stream with no
 // upcoming records to read ahead is dropped instead. put also closes abandoned streams, and the
-// queue's oldest stream if the queue has too many.
+// reader's oldest stream if it has too many.
 func (set *streams) put(s *stream, now time.Time) {
 	set.readCount++
 	if len(s.upcoming) > 0 {
-		if sameQueue := set.byQueue[s.queue]; len(sameQueue) == maxStreamsPerQueue {
-			set.close(sameQueue[0])
+		if sameReader := set.byReader[s.reader]; len(sameReader) == maxStreamsPerReader {
+			set.close(sameReader[0])
 		}
 		s.lruElement = set.lru.PushBack(s)
 		s.readCountAtUse = set.readCount
 		s.usedAt = now
-		set.byQueue[s.queue] = append(set.byQueue[s.queue], s)
+		set.byReader[s.reader] = append(set.byReader[s.reader], s)
 	}
 	for set.lru.Len() > 0 && set.abandoned(set.leastRecentlyUsed(), now) {
 		set.close(set.leastRecentlyUsed())

@@ -3,6 +3,7 @@ package commitlog
 import (
 	"math/bits"
 	"sync/atomic"
+	"time"
 )
 
 // cacheGuesses decides when a reader asks the kernel whether its records are cached. Asking costs
@@ -10,13 +11,15 @@ import (
 // goroutines.
 //
 // The log is divided into zones. After the answer "cached", readers may read trustedPages of that zone
-// before the next question. A miss puts the zone in doubt, and every reader then asks.
+// before the next question. Pages that were read too fast to have come from a disk do not count. A miss puts the zone in doubt, and every reader then asks.
 //
 // It is safe for concurrent use. Concurrent updates can overwrite each other, which only moves a
 // question.
 type cacheGuesses struct {
-	zoneShift int
-	zones     [4096]atomic.Uint64 // by the zone's number modulo the length; see load
+	// shortestFault is the least time that a page fault waits for a disk.
+	shortestFault time.Duration
+	zoneShift     int
+	zones         [4096]atomic.Uint64 // by the zone's number modulo the length; see load
 }
 
 const (
@@ -32,7 +35,7 @@ const (
 func newCacheGuesses(cachedBytes int64) *cacheGuesses {
 	// Only a few zones should be partly cached, but each must be read often enough to gain trust.
 	zoneBytes := min(max(cachedBytes/8, 1<<20), 64<<20)
-	return &cacheGuesses{zoneShift: bits.Len64(uint64(zoneBytes)) - 1}
+	return &cacheGuesses{shortestFault: 10 * time.Microsecond, zoneShift: bits.Len64(uint64(zoneBytes)) - 1}
 }
 
 // load returns the credit of a zone: the number of pages that may be read without asking, or if
@@ -82,4 +85,40 @@ func (c *cacheGuesses) noteMiss(offset int64) {
 	zone := offset >> c.zoneShift
 	c.store(zone, -doubtedReads)
 	c.store(zone+1, -doubtedReads)
+}
+
+// A Guess is a read of some records, in the order of the log, about which the kernel was not asked.
+type Guess struct {
+	offset          int64         // of the first record
+	began           time.Duration // since clockStart
+	pages, nextPage int64
+}
+
+// clockStart lets a reader take the time with time.Since, which is twice as fast as time.Now.
+var clockStart = time.Now()
+
+// AssumeCached reports whether about n bytes of records, between the log offsets first and last,
+// should be read from the mapping without asking the kernel. A caller that does so must add each record
+// to the guess, and call CountAssumed afterwards. The log must have Options.ManagePageCache.
+func (l *Log) AssumeCached(first, last, n int64) (Guess, bool) {
+	if l.guesses.inDoubt(last) || !l.guesses.trusts(first, n) {
+		return Guess{}, false
+	}
+	return Guess{offset: first, began: time.Since(clockStart)}, true
+}
+
+// Add counts the pages of a record, except one that it shares with the previous record.
+func (g *Guess) Add(offset, size int64) {
+	endPage := int64(uint64(offset+size-1)/pageBytes) + 1
+	g.pages += max(endPage-max(int64(uint64(offset)/pageBytes), g.nextPage), 0)
+	g.nextPage = endPage
+}
+
+// CountAssumed notes the most page faults that a finished guess can have cost. That is one for each
+// page, as far as they fit in the time that it took.
+func (l *Log) CountAssumed(g Guess) {
+	elapsed := time.Since(clockStart) - g.began
+	if faults := min(g.pages, int64(elapsed/l.guesses.shortestFault)); faults > 0 {
+		l.guesses.spend(g.offset, faults)
+	}
 }

@@ -18,27 +18,6 @@ func (l *Log) Fits(offset int64) bool {
 	return !l.IsOld(offset) || (l.Committed()-l.MinOffset())/2 <= l.opt.ColdAfterBytes
 }
 
-// AssumeCached reports whether about n bytes of records, between the log offsets first and last,
-// should be read from the mapping without asking the kernel. A caller that does so must call
-// CountAssumed afterwards. The log must have Options.ManagePageCache.
-func (l *Log) AssumeCached(first, last, n int64) bool {
-	return !l.guesses.inDoubt(last) && l.guesses.trusts(first, n)
-}
-
-// CountAssumed notes the pages that were read after AssumeCached had allowed it for a log offset.
-func (l *Log) CountAssumed(offset int64, read PageCount) { l.guesses.spend(offset, read.pages) }
-
-// A PageCount counts the pages of records that are read in the order of the log. Each of these pages
-// could have cost a page fault. The zero value is ready for use.
-type PageCount struct{ pages, nextPage int64 }
-
-// Add counts the pages of a record, except one that it shares with the previous record.
-func (c *PageCount) Add(offset, size int64) {
-	endPage := (offset+size-1)/pageBytes + 1
-	c.pages += max(endPage-max(offset/pageBytes, c.nextPage), 0)
-	c.nextPage = endPage
-}
-
 // ask asks the kernel whether all of r is in the page cache. If it cannot say, both results are
 // false.
 func (l *Log) ask(r fileRange) (cached, known bool) {
@@ -151,9 +130,9 @@ func (l *Log) ReadsDirectly() bool { return l.readsDirectly.Load() }
 // The copies are not verified. The caller must leave out the records in ranges that recovery
 // skipped.
 func (l *Log) Gather(
-	queue any, consumer blockcache.Consumer, records []blockcache.Item, maxFromDisk int, copies []byte,
+	reader any, consumer blockcache.Consumer, records []blockcache.Item, maxFromDisk int, copies []byte,
 ) (_ []byte, n int) {
-	return l.blockCache.Gather(queue, consumer, records, maxFromDisk, copies)
+	return l.blockCache.Gather(reader, consumer, records, maxFromDisk, copies)
 }
 
 // directReadFailed notes that the block cache could not read. The records are then read through the

@@ -19,11 +19,9 @@ func TestReadRecord_KeepsTheUsersAdviceAfterAMiss(t *testing.T) {
 			mustAppend(t, l, 1000)
 		}
 		before := len(heap.Trace())
-		view, err := l.ReadRecord(new(message.Record), 0, 0)
-		if err != nil {
+		if _, err := l.ReadRecord(new(message.Record), nil, 0, 0); err != nil {
 			t.Fatal(err)
 		}
-		view.Release()
 		calls := 0
 		for _, e := range heap.Trace()[before:] {
 			if e.Op == mmaptest.OpAdvise && e.N == testFileBytes {

@@ -69,7 +69,7 @@ func TestCommit_WaitsForPagesOrTime(t *testing.T) {
 	if n, err := c.Step(start.Add(199 * time.Millisecond)); n != 0 || err != nil || l.Committed() != 0 {
 		t.Errorf("too early: %d, %v, committed %d", n, err, l.Committed())
 	}
-	if _, err := l.ReadRecord(&message.Record{}, 0, 0); !errors.Is(err, ErrNotFound) {
+	if _, err := l.ReadRecord(&message.Record{}, nil, 0, 0); !errors.Is(err, ErrNotFound) {
 		t.Errorf("record in a buffer: got %v, want ErrNotFound", err)
 	}
 	n, err := c.Step(start.Add(200 * time.Millisecond))

@@ -1,21 +1,17 @@
 package commitlog
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"math"
 
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 )
 
-// ReadRecord decodes and verifies the record at a log offset. It fills rec, which points into the
-// returned view and is valid until the view is released. sizeHint is the expected record size in
-// bytes, or 0 if unknown.
-//
-// The view starts with the record. It also covers following records, which the caller can pass to
-// Decode if they are in memory.
+// ReadRecord copies the record at a log offset to a buffer, and returns the copy. It verifies the copy
+// and decodes it into rec. sizeHint is the expected record size in bytes, or 0 if unknown.
 //
 // After an error, the contents of rec are undefined. The errors are:
 //
@@ -24,66 +20,69 @@ import (
 //   - ErrUnreadable: an I/O error occurred.
 //   - *CorruptionError: the bytes are not a record.
 //
-// Options.ManagePageCache says how to read a record that is not in the page cache. A successful call does
-// not allocate.
-func (l *Log) ReadRecord(rec *message.Record, offset, sizeHint int64) (segment.View, error) {
-	return l.readRecord(rec, offset, sizeHint, l.guesses != nil)
+// Options.ManagePageCache says how to read a record that is not in the page cache.
+func (l *Log) ReadRecord(rec *message.Record, to *Buffer, offset, sizeHint int64) ([]byte, error) {
+	f, view, err := l.viewFrom(offset, sizeHint)
+	if err != nil {
+		return nil, err
+	}
+	defer view.Release()
+	pos := offset - f.Base()
+	if l.guesses != nil {
+		l.loadRecord(f, pos, sizeHint, view.Bytes())
+	}
+	record, err := copyAndDecode(rec, to, view.Bytes(), offset, f.Size()-pos)
+	if err != nil {
+		rec.Topic, rec.Body, rec.Properties = nil, nil, nil // they may point into the mapping
+		return nil, l.decodeFailure(offset, f, err)
+	}
+	return record, nil
 }
 
-// ReadCached is like ReadRecord, for a record that the caller has found or put in the page cache.
-func (l *Log) ReadCached(rec *message.Record, offset, sizeHint int64) (segment.View, error) {
-	return l.readRecord(rec, offset, sizeHint, false)
+// ViewFrom returns a view of the log from an offset on, which the caller must release. The view ends with
+// the file, or before a range that recovery has skipped. The errors are those of ReadRecord.
+func (l *Log) ViewFrom(offset int64) (segment.View, error) {
+	_, view, err := l.viewFrom(offset, 0)
+	if skipped, ok := l.skippedRanges.AtOrAfter(offset); ok && err == nil {
+		view.Clip(int(min(skipped.From-offset, int64(len(view.Bytes())))))
+	}
+	return view, err
 }
 
-func (l *Log) readRecord(rec *message.Record, offset, sizeHint int64, load bool) (segment.View, error) {
-	maxViewBytes := int64(math.MaxInt64) // no limit so far
+// viewFrom returns the file that holds a log offset, and a view of all its data from there on. The caller
+// is about to read sizeHint bytes.
+func (l *Log) viewFrom(offset, sizeHint int64) (*segment.File, segment.View, error) {
 	if len(l.skippedRanges) > 0 {
-		skippedRange, ok := l.skippedRanges.AtOrAfter(offset)
-		if ok && skippedRange.Contains(offset) {
-			return segment.View{}, fmt.Errorf("%w: offset %d is in the corrupt range [%d, %d), which recovery skipped",
-				ErrNotFound, offset, skippedRange.From, skippedRange.To)
-		}
-		if ok { // end the view before the next skipped range
-			maxViewBytes = skippedRange.From - offset
+		if skipped, ok := l.skippedRanges.AtOrAfter(offset); ok && skipped.Contains(offset) {
+			return nil, segment.View{}, fmt.Errorf("%w: offset %d is in the corrupt range [%d, %d), which recovery skipped",
+				ErrNotFound, offset, skipped.From, skipped.To)
 		}
 	}
 	f := l.files.Find(offset)
 	if f == nil {
-		return segment.View{}, l.outOfRangeError(offset)
+		return nil, segment.View{}, l.outOfRangeError(offset)
 	}
 	if f.Destroying() { // no longer part of the log, even if it could still be read
-		return segment.View{}, fmt.Errorf("read offset %d: %w", offset, segment.ErrClosed)
+		return nil, segment.View{}, fmt.Errorf("read offset %d: %w", offset, segment.ErrClosed)
 	}
 	pos := offset - f.Base()
 	prefetchRecord(f, pos, sizeHint)
 	readableBytes := f.WritePosition() - pos
 	if readableBytes <= 0 {
-		return segment.View{}, l.outOfRangeError(offset)
+		return nil, segment.View{}, l.outOfRangeError(offset)
 	}
 
 	view, err := f.View(pos, readableBytes)
 	if errors.Is(err, segment.ErrClosed) {
-		return segment.View{}, fmt.Errorf("read offset %d: %w", offset, err)
+		return nil, segment.View{}, fmt.Errorf("read offset %d: %w", offset, err)
 	}
 	if err != nil {
-		return segment.View{}, l.countFailedRead(offset, f, err)
+		return nil, segment.View{}, l.countFailedRead(offset, f, err)
 	}
-
-	if load {
-		l.loadRecord(f, pos, sizeHint, view.Bytes())
-	}
-	bytesToFileEnd := f.Size() - pos
-	if err := decodeGuarded(rec, view.Bytes(), offset, bytesToFileEnd); err != nil {
-		view.Release()
-		return segment.View{}, l.decodeFailure(offset, f, err)
-	}
-	if maxViewBytes < int64(len(view.Bytes())) {
-		view.Clip(max(int(maxViewBytes), rec.Size)) // the view always covers the whole record
-	}
-	return view, nil
+	return f, view, nil
 }
 
-// decodeFailure converts an error of decodeGuarded to the error that ReadRecord returns.
+// decodeFailure converts an error of copyAndDecode to the error that ReadRecord returns.
 func (l *Log) decodeFailure(offset int64, f *segment.File, err error) error {
 	var fault *mmap.FaultError
 	if errors.As(err, &fault) {
@@ -128,39 +127,48 @@ func prefetchRecord(f *segment.File, pos, sizeHint int64) {
 	}
 }
 
-// countFailedRead counts a failed read and wraps err in ErrUnreadable.
+// countFailedRead is like Unreadable, and adds the place to the error.
 func (l *Log) countFailedRead(offset int64, f *segment.File, err error) error {
+	return l.Unreadable(fmt.Errorf("log offset %d (file %s, byte %d): %w", offset, f.Path(), offset-f.Base(), err))
+}
+
+// Unreadable counts a read that has failed with err, and wraps err in ErrUnreadable.
+func (l *Log) Unreadable(err error) error {
 	l.failedReads.Add(1)
-	return fmt.Errorf("%w: log offset %d (file %s, byte %d): %w", ErrUnreadable, offset, f.Path(), offset-f.Base(), err)
+	return fmt.Errorf("%w: %w", ErrUnreadable, err)
 }
 
 // Decode decodes the record at the start of b, and verifies its size, magic number, field lengths,
-// log offset and checksum. It reads every page of the record, so that an unreadable one causes a
-// memory fault now rather than later. The caller must guard against that fault.
+// log offset and checksum. If b is mapped, the caller must guard against memory faults.
 func Decode(rec *message.Record, b []byte, offset int64) error {
 	checks := message.CheckOptions{Checksum: message.ChecksumStrongest, Position: true, PhysicalOffset: offset}
 	kind, err := message.CheckRecord(rec, b, checks)
 	if kind == message.KindBlank {
 		return errBlank
 	}
-	if err == nil && !rec.CRCRequired { // the checksum may have covered only the body
-		segment.Touch(b[:rec.Size])
-	}
 	return err
 }
 
 var errBlank = &message.CheckError{Defect: message.DefectMagic, Got: int64(message.MagicBlank), Want: int64(message.MagicV1)}
 
-// decodeGuarded is like Decode, but returns a memory fault as an error. It returns errPadding if b
-// starts with a blank record that extends to the end of the file.
-func decodeGuarded(rec *message.Record, b []byte, offset, bytesToFileEnd int64) (err error) {
+// copyAndDecode copies the record at the start of mapped to a buffer, and passes the copy to Decode. It
+// returns a memory fault as an error, and errPadding for a blank record that extends to the end of the file.
+func copyAndDecode(rec *message.Record, to *Buffer, mapped []byte, offset, bytesToFileEnd int64) (_ []byte, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	err = Decode(rec, b, offset)
-	if err != nil && isPadding(b, bytesToFileEnd) {
-		return errPadding
+	if size := recordSize(mapped); 0 < size && size <= int64(len(mapped)) {
+		record := to.Copy(mapped[:size])
+		if Decode(rec, record, offset) == nil {
+			return record, nil
+		}
 	}
-	return err
+	if isPadding(mapped, bytesToFileEnd) {
+		return nil, errPadding
+	}
+	// The reason is more exact with the following bytes, because the size itself may be wrong.
+	return nil, cmp.Or(Decode(rec, mapped, offset), errChanged)
 }
+
+var errChanged = errors.New("the record has changed while it was read")
 
 // ReadAhead reads ahead for a reader that scans the log from offset up to limit. It returns the log
 // offset at which the reader should call ReadAhead again. The reader must hold a view that

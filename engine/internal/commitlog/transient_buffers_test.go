@@ -30,11 +30,10 @@ func commitAndRead(t *testing.T, l *Log, records ...Position) {
 	}
 	for _, p := range records {
 		var rec message.Record
-		view, err := l.ReadRecord(&rec, p.PhysicalOffset, 0)
+		_, err := l.ReadRecord(&rec, nil, p.PhysicalOffset, 0)
 		if err != nil || rec.QueueOffset != p.QueueOffset {
 			t.Errorf("the record %+v has queue offset %d, error %v", p, rec.QueueOffset, err)
 		}
-		view.Release()
 	}
 }
 
@@ -60,7 +59,7 @@ func TestTransient_ReadersSeeOnlyCommittedData(t *testing.T) {
 	if l.Committed() != 0 || l.Appended() != records[7].End() {
 		t.Errorf("before the commit: committed to %d, appended to %d", l.Committed(), l.Appended())
 	}
-	if _, err := l.ReadRecord(new(message.Record), 0, 0); !errors.Is(err, ErrNotFound) {
+	if _, err := l.ReadRecord(new(message.Record), nil, 0, 0); !errors.Is(err, ErrNotFound) {
 		t.Errorf("a record that is only in a buffer: %v", err)
 	}
 	commitAndRead(t, l, records...)

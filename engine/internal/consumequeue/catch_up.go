@@ -9,7 +9,7 @@ import (
 const maxCatchUps = 64
 
 // A CatchUp is the state of a consumer whose last read needed the disk. All fields are queue offsets.
-// Consumers have no identity, so the read that starts at Next is taken to be by the same one.
+// A Get has no identity, so the one that starts at Next is taken to be by the same consumer.
 type CatchUp struct {
 	Next        int64
 	RequestedTo int64 // the records before it have been requested from the disk

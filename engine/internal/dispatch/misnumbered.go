@@ -43,8 +43,7 @@ const minRecordBytes = 64
 // An unreadable record gives false.
 func (d *Dispatcher) hasSamePosition(offset int64, rec *message.Record) bool {
 	var other message.Record
-	view, err := d.log.ReadRecord(&other, offset, 0)
-	defer view.Release()
+	_, err := d.log.ReadRecord(&other, nil, offset, 0)
 	return err == nil && sameQueue(&other, rec) && other.QueueOffset == rec.QueueOffset
 }
 

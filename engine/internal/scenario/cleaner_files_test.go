@@ -242,7 +242,7 @@ func TestRetention_BoundsFilesWaitingToBeUnmapped(t *testing.T) {
 	expire(t)
 	disk.set(99, nil)
 	for range files {
-		v, err := s.At(logOf(s).MinOffset()) // a reader leaves the file to the reaper
+		v, err := holdRecord(s, logOf(s).MinOffset()) // a reader leaves the file to the reaper
 		if err != nil {
 			t.Fatal(err)
 		}

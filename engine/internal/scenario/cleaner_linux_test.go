@@ -211,7 +211,7 @@ func TestForcedDeletion_FreesSpaceImmediately(t *testing.T) {
 			CleanInterval:      5 * time.Millisecond,
 			DeleteFileInterval: time.Millisecond,
 		}))
-		view, err := s.At(put(t, s, newMessage("t", 0, "held")).PhysicalOffset)
+		view, err := holdRecord(s, put(t, s, newMessage("t", 0, "held")).PhysicalOffset)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -593,7 +593,7 @@ func checkNames(t testing.TB, s *Store) {
 func TestRetention_IsNotBlockedByAHeldFile(t *testing.T) {
 	t.Parallel()
 	s, all := storeForRetention(t, Options{DestroyForceAfter: time.Second}, 6)
-	held, err := s.At(0)
+	held, err := holdRecord(s, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -638,7 +638,7 @@ func TestDestroyBlocking_WaitsForReaders(t *testing.T) {
 	t.Parallel()
 	for _, patient := range []bool{true, false} {
 		s, all := storeForRetention(t, Options{DestroyForceAfter: 2 * time.Minute, Destroy: DestroyBlocking}, 6)
-		held, err := s.At(0)
+		held, err := holdRecord(s, 0)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -681,7 +681,7 @@ func TestClose_DeletesAFileHeldByReaders(t *testing.T) {
 	t.Parallel()
 	o := Options{ConsumeQueueFileBytes: 20, DestroyForceAfter: 2 * time.Minute, Destroy: DestroyBlocking}
 	s, _ := storeForRetention(t, o, 6)
-	held, err := s.At(0)
+	held, err := holdRecord(s, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -721,7 +721,7 @@ func TestRetention_ReportsDelayedMessagesInAHeldFile(t *testing.T) {
 	expire(t)
 	disk.shrinkTo(s)
 	disk.set(86, nil)
-	held, err := s.At(waits.PhysicalOffset)
+	held, err := holdRecord(s, waits.PhysicalOffset)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -118,7 +118,7 @@ func TestColdRead_WaitsForTheDiskInASystemCall(t *testing.T) {
 					v, err := s.At(p.PhysicalOffset)
 					noErrors(t, err)
 					defer v.Release()
-					cache.use(&v.StoredMessage)
+					cache.use(&v.Record)
 				})
 				if how == ColdFault {
 					c.calls = 0

@@ -117,7 +117,7 @@ func TestConsume_LendsAMessageThatCloneKeeps(t *testing.T) {
 		t.Fatal(err)
 	}
 	noErrors(t, s.Close())
-	wantNoBytes(t, *lent)
+	clear(lent.Bytes())
 	if tags, _ := kept.Properties.Get("TAGS"); string(kept.Body) != "two books" || !kept.Topic.Is("t") || string(tags) != "paid" {
 		t.Errorf("the clone is %+v", kept)
 	}
@@ -222,20 +222,6 @@ func TestConsume_WithAFilterStopsExactlyAtACorruptMessage(t *testing.T) {
 	wantPosition(t, s, c, 7)
 }
 
-func TestConsume_DoesNotPassOverAMessageThatWasRevokedInItsHandler(t *testing.T) {
-	t.Parallel()
-	s := openStore(t, scratch(t), small(Options{DestroyForceAfter: time.Millisecond, CleanInterval: time.Millisecond}))
-	putMany(t, s, "t", 5)
-	err := s.Consume(t.Context(), billing, func(m *StoredMessage) error {
-		expireAll(t, s)
-		eventually(t, "the message is revoked", func() bool { return m.Body[0] == 0 })
-		return nil
-	})
-	if missedBy(err) != 5 {
-		t.Errorf("got %v, want 5 missed messages", err)
-	}
-}
-
 func TestWaitingReaders_HoldNoFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := openStore(t, scratch(t), small(Options{CleanInterval: time.Second}))
@@ -262,7 +248,7 @@ func TestPut_OnAFullDiskNamesTheFilesThatReadersHold(t *testing.T) {
 	o := small(Options{DiskMaxUsedPercent: 75, CleanInterval: 10 * time.Millisecond})
 	s := openStore(t, scratch(t), withDiskUsage(o, disk.usage))
 	putMany(t, s, "t", 5)
-	held, err := tryGet(s, "t", 0, 0, 1, nil)
+	held, err := holdRecord(s, 0)
 	noErrors(t, err)
 	defer held.Release()
 	expireAll(t, s)

@@ -51,7 +51,7 @@ func TestDeleteOldest_WaitsForReadersIfBlocking(t *testing.T) {
 	if err := s.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	held, err := s.At(0)
+	held, err := holdRecord(s, 0)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -171,16 +171,11 @@ func (c *churn) delete() {
 	}
 }
 
-// read gets messages of all ages, checks them, and holds some of them.
+// read gets messages of all ages, checks them, and holds some of their files.
 func (c *churn) read(seed uint64) {
 	rng := rand.New(rand.NewPCG(seed, 9))
-	var held []GetResult
-	defer func() {
-		for i := range held {
-			held[i].Release()
-			held[i].Release() // releasing a revoked result does nothing
-		}
-	}()
+	var held heldRecord
+	defer held.Release()
 	for !c.stopped() {
 		topic := []string{"churn", "kept"}[rng.IntN(2)]
 		id := int32(rng.IntN(3))
@@ -194,31 +189,18 @@ func (c *churn) read(seed uint64) {
 			return
 		}
 		c.checkBodies(&r)
-		holdsFiles := len(r.Messages) > 0 && r.Next < r.Max // the end of a queue is copied
-		if len(held) < 200 && holdsFiles && rng.IntN(12) == 0 {
-			held = append(held, r)
-		} else {
-			r.Release()
-		}
-		if len(held) == 200 || rng.IntN(500) == 0 {
-			for i := range held {
-				c.checkBodies(&held[i])
-			}
-		}
-		if len(held) == 200 && held[0].Revoked() {
-			for i := range held {
-				held[i].Release()
-			}
-			held = held[:0]
+		if len(r.Messages) > 0 && (held.Bytes() == nil || held.Revoked()) {
+			held.Release()
+			held.View, _ = logOf(c.s).ViewFrom(r.Messages[0].PhysicalOffset) // unless its file is deleted by now
 		}
 	}
 }
 
-// checkBodies checks that each body belongs to one message, or is zeros if its file was revoked.
+// checkBodies checks that each body belongs to one message.
 func (c *churn) checkBodies(r *GetResult) {
 	for _, m := range r.Messages {
 		for word := range slices.Chunk(m.Body, 16) {
-			if same := bytes.Equal(word, m.Body[:16]); (!same || word[0] == 0) && !r.Revoked() {
+			if same := bytes.Equal(word, m.Body[:16]); !same || word[0] == 0 {
 				c.t.Errorf("body of a message at %d holds %q and %q", m.PhysicalOffset, m.Body[:16], word)
 				return
 			}

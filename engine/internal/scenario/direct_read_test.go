@@ -154,7 +154,6 @@ func TestDirectRead_HeldMessagesOutliveTheirFileAndTheStore(t *testing.T) {
 			})
 			all := putMiB(t, s, 6)
 			dispatched(t, s)
-			// The first Get and the end of the log use the mapping, and would hold its files.
 			first, _ := get(t, s, "t", 0, 0, 1, nil)
 			var held []*GetResult
 			for next := first.Next; all[next].offset < 5<<20; next = held[len(held)-1].Next {
@@ -179,7 +178,7 @@ func TestDirectRead_HeldMessagesOutliveTheirFileAndTheStore(t *testing.T) {
 			}
 			want := all[first.Next:]
 			for _, r := range held {
-				if !sameBodies(r.Messages, want) || r.Revoked() {
+				if !sameBodies(r.Messages, want) {
 					t.Fatalf("the held messages at %d have changed", want[0].queueOffset)
 				}
 				want = want[len(r.Messages):]

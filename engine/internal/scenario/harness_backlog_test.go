@@ -80,7 +80,7 @@ func (b *backlog) check(messages []StoredMessage) {
 		if string(m.Body) != b.all[m.QueueOffset].body {
 			b.t.Fatalf("message %d differs from what was put", m.QueueOffset)
 		}
-		b.use(m)
+		b.use(&m.Record)
 	}
 }
 
@@ -100,6 +100,22 @@ func (b *backlog) replay() {
 	if n := b.replayWith(nil); n != len(b.all) {
 		b.t.Fatalf("got %d messages, want %d", n, len(b.all))
 	}
+}
+
+// replaySlowly is like replay, but page faults take time, which the store can notice.
+func (b *backlog) replaySlowly() {
+	b.t.Helper()
+	if n := b.replayWith(b.pageCache); n != len(b.all) {
+		b.t.Fatalf("got %d messages, want %d", n, len(b.all))
+	}
+}
+
+// consume is like replaySlowly, but uses Consume.
+func (b *backlog) consume() {
+	b.t.Helper()
+	c := Consumer{Name: "replay", Topic: "t", Filter: b.pageCache}
+	noErrors(b.t, b.SetPosition(c, 0))
+	wantConsumed(b.t, b.Store, c, 0, int64(len(b.all)))
 }
 
 func (b *backlog) replayWith(filter Filter) (messages int) {

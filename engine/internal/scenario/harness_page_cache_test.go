@@ -5,10 +5,13 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"sync"
+	"time"
 
 	. "commitlab/engine"
+	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
 )
@@ -20,9 +23,9 @@ type pageCache struct {
 	mincoreErr, populateErr, directErr error // returned by these calls; immutable
 
 	mu          sync.Mutex
-	files       map[int64]mmap.Region // by log offset
-	evictedFrom int64                 // log offset; the pages from there on are absent unless in arrival
-	arrival     map[int64]int64       // for each requested page, the count of waits at which it is cached
+	gathered    map[int64]bool  // the pages that were read with direct I/O
+	evictedFrom int64           // log offset; the pages from there on are absent unless in arrival
+	arrival     map[int64]int64 // for each requested page, the count of waits at which it is cached
 	waits       int64
 	cost        readCost
 }
@@ -40,7 +43,7 @@ type readCost struct {
 const modelPageBytes = 4096
 
 func newPageCache() *pageCache {
-	return &pageCache{files: make(map[int64]mmap.Region), evictedFrom: math.MaxInt64}
+	return &pageCache{gathered: make(map[int64]bool), evictedFrom: math.MaxInt64}
 }
 
 // neverCached returns options for a store that finds none of its pages in memory, not even those that
@@ -52,6 +55,7 @@ func (c *pageCache) evict(from int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.evictedFrom, c.arrival = from, make(map[int64]int64)
+	clear(c.gathered)
 }
 
 // withoutEffect calls work, and then drops the pages that it has loaded.
@@ -76,18 +80,30 @@ func (c *pageCache) costOf(work func()) readCost {
 	return c.cost
 }
 
-// use accounts for the page faults with which m was read, unless it is a copy. A mapper cannot see
-// them, so a test calls it for each message that it gets.
-func (c *pageCache) use(m *StoredMessage) {
+// use accounts for the page faults with which a record was read, unless it came from the block cache, and
+// returns their number. A mapper cannot see them, so a test calls it for each message that it gets.
+func (c *pageCache) use(rec *message.Record) (faults int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for base, file := range c.files {
-		mapped, pos := file.Bytes(), m.PhysicalOffset-base
-		if 0 <= pos && pos < int64(len(mapped)) && &mapped[pos] == &m.Bytes()[0] {
-			c.cost.faults += c.load(m.PhysicalOffset, int64(m.Size))
+	for page := range pagesIn(rec.PhysicalOffset, int64(rec.Size)) {
+		if !c.gathered[page] {
+			faults += c.load(page, 1)
 		}
 	}
+	c.cost.faults += faults
+	return faults
 }
+
+// MatchRecord makes c a filter that accepts all messages, and lets their page faults take time.
+func (c *pageCache) MatchRecord(rec *message.Record) bool {
+	const faultTime = 15 * time.Microsecond // of a very fast disk
+	for began, faults := time.Now(), c.use(rec); time.Since(began) < time.Duration(faults)*faultTime; {
+		runtime.Gosched() // a sleep would take far longer
+	}
+	return true
+}
+
+func (c *pageCache) MatchEntry(int64) bool { return true }
 
 // pagesIn yields the log offset of each page of a range.
 func pagesIn(offset, n int64) func(yield func(int64) bool) {
@@ -145,9 +161,6 @@ func (c *pageCache) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, err
 	if err != nil { // not a file of the log
 		return region, nil
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.files[base] = region
 	return &modelledFile{region, c, base}, nil
 }
 
@@ -205,6 +218,7 @@ func (f *modelledFile) Gather(_ string, reads []mmap.Read) error {
 		f.cost.requests++
 		for _, p := range read.Buffers {
 			n := int64(copy(p, f.Bytes()[read.Off:]))
+			f.gathered[f.base+read.Off] = true
 			read.Off += n
 			f.cost.bytes += n
 			f.cost.directBytes += n

@@ -587,3 +587,16 @@ func delayLevels(t testing.TB, s *Store) message.DelayLevels {
 	noErrors(t, err)
 	return levels
 }
+
+// A heldRecord is a record in the mapping. It keeps its file, as a read does while it is in progress.
+type heldRecord struct {
+	message.Record
+	segment.View
+}
+
+func holdRecord(s *Store, offset int64) (r heldRecord, err error) {
+	if r.View, err = logOf(s).ViewFrom(offset); err != nil {
+		return r, err
+	}
+	return r, message.DecodeInto(&r.Record, r.Bytes())
+}

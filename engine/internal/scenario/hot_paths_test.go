@@ -6,6 +6,7 @@ package scenario
 
 import (
 	"fmt"
+	"iter"
 	"log/slog"
 	"os"
 	"os/exec"
@@ -39,6 +40,7 @@ var maxHotSystemCalls = map[string]int{
 	"put":        16,      // only to wake a service
 	"dispatch":   16 + 2,  // mincore and madvise for the whole backlog
 	"get":        16 + 4,  // mincore for every 64 pages
+	"consume":    16 + 4,  // the same, at most
 	"lookup":     16 + 16, // mincore for every 64 messages
 	"one-by-one": 48 + 16, // as above, but the scheduler interrupts this longer round more often
 }
@@ -72,6 +74,12 @@ func runHotPaths(t *testing.T, measure func(path string, round func())) {
 		next[queueID] += int64(want)
 		got.Release()
 	}
+	var consumers [hotQueues]func()
+	for queueID := range consumers {
+		next, stop := pullConsumer(t, s, Consumer{Name: "hot", Topic: "topic", QueueID: int32(queueID)})
+		defer stop()
+		consumers[queueID] = next
+	}
 
 	for round := range hotRounds {
 		messages, keys := hotPathMessages(round)
@@ -88,6 +96,11 @@ func runHotPaths(t *testing.T, measure func(path string, round func())) {
 				get(int32(i%hotQueues), hotBatch)
 			}
 		})
+		measure("consume", func() {
+			for i := range hotMessages {
+				consumers[i/(hotMessages/hotQueues)]()
+			}
+		})
 		measure("lookup", func() {
 			for _, key := range keys {
 				if err := s.Query(&found, Query{Topic: "topic", Key: key, Limit: 1}); err != nil || len(found.Messages) != 1 {
@@ -95,7 +108,7 @@ func runHotPaths(t *testing.T, measure func(path string, round func())) {
 				}
 			}
 		})
-		// At a low rate, each message pays for a whole step of the dispatcher and a whole Get.
+		// At a low rate, each message pays for a whole step of the dispatcher and a whole batch of each reader.
 		measure("one-by-one", func() {
 			for _, m := range messages {
 				if _, err := s.Put(m); err != nil {
@@ -103,9 +116,29 @@ func runHotPaths(t *testing.T, measure func(path string, round func())) {
 				}
 				dispatch()
 				get(m.QueueID, 1)
+				consumers[m.QueueID]()
 			}
 		})
 	}
+}
+
+// pullConsumer runs a consumer as a coroutine, on the caller's thread. Each call of next lets it handle one
+// more message.
+func pullConsumer(t *testing.T, s *Store, c Consumer) (next, stop func()) {
+	var err error
+	pull, stop := iter.Pull(func(yield func(*StoredMessage) bool) {
+		err = s.Consume(t.Context(), c, func(m *StoredMessage) error {
+			if !yield(m) {
+				return errHandler
+			}
+			return nil
+		})
+	})
+	return func() {
+		if _, ok := pull(); !ok {
+			t.Fatal(err)
+		}
+	}, stop
 }
 
 // hotPathMessages returns the messages of a round, and the unique key of each.

@@ -241,7 +241,7 @@ func TestClosedStore_RejectsCallsAndKeepsHeldViews(t *testing.T) {
 		if err := s.Flush(); err != nil {
 			t.Fatal(err)
 		}
-		held, err := s.At(p.PhysicalOffset)
+		held, err := holdRecord(s, p.PhysicalOffset)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,9 +8,8 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// A query releases the candidates that it skips and holds the messages that it returns. The 40 keys
-// have the same hash, and the log file of a closed store is unmapped with its last reference.
-func TestQuery_HoldsOnlyWhatItReturns(t *testing.T) {
+// The 40 keys have the same hash, so each query skips many candidates. Close unmaps only the files that nobody holds.
+func TestQuery_HoldsNoFile(t *testing.T) {
 	t.Parallel()
 	heap := newHeap(t)
 	s := openStore(t, scratch(t), small(withSystem(Options{CommitLogFileBytes: 1 << 20}, heap)))
@@ -44,10 +43,9 @@ func TestQuery_HoldsOnlyWhatItReturns(t *testing.T) {
 			t.Errorf("answer %d: record at %d with body %q in %d bytes", i, v.PhysicalOffset, v.Body, len(v.Bytes()))
 		}
 	}
-	before := calls(heap, mmaptest.OpUnmap, layoutOf(s).CommitLogDir()) // the preallocated file
-	found.Release()
-	if n := calls(heap, mmaptest.OpUnmap, layoutOf(s).CommitLogDir()); n != before+1 {
-		t.Errorf("%d log files unmapped after the last release, want 1: a skipped candidate is still held", n-before)
+	logDir := layoutOf(s).CommitLogDir()
+	if mapped, unmapped := calls(heap, mmaptest.OpMap, logDir), calls(heap, mmaptest.OpUnmap, logDir); mapped != unmapped {
+		t.Errorf("%d of %d log files are unmapped: a candidate is still held", unmapped, mapped)
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 // What is read after a reboot is cached for the next reader, if it fits (risingwave issue 27114).
 func TestReadCost_RepeatedReadsNeedTheDiskOnce(t *testing.T) {
 	t.Parallel()
-	for name, read := range map[string]func(*backlog){"lookups": (*backlog).lookUp, "replays": (*backlog).replay} {
+	for name, read := range map[string]func(*backlog){"lookups": (*backlog).lookUp, "replays": (*backlog).replay, "Consume": (*backlog).consume} {
 		t.Run(name, func(t *testing.T) {
 			b := newBacklog(t, newPageCache(), Options{ColdAfterBytes: backlogFits}, denseLog)
 			b.reboot()
@@ -61,7 +61,7 @@ func TestReadCost_AConsumerMakesLargeRequestsAfterAPartialEviction(t *testing.T)
 	b := newBacklog(t, newPageCache(), Options{ColdAfterBytes: backlogFits}, layout{messages: 2000, bodyBytes: 4000})
 	b.evict(cachedBytes)
 	// The consumer may take page faults until it notices the eviction.
-	cost := b.costOf(b.replay)
+	cost := b.costOf(b.replaySlowly)
 	uncachedBytes := b.logBytes() - cachedBytes
 	if cost.bytes < uncachedBytes || cost.faults > maxWrongGuessFaults || cost.requests-cost.faults > uncachedBytes/(32<<10) {
 		t.Errorf("%d uncached bytes cost %+v, want few faults, and 32 KiB for each other request", uncachedBytes, cost)
@@ -179,8 +179,10 @@ func TestReadCost_AWrongGuessCostsFewPageFaults(t *testing.T) {
 		read func(*backlog)
 	}{
 		"lookups":                      {denseLog, (*backlog).lookUp},
-		"adjacent records":             {layout{messages: 480, bodyBytes: 4000}, (*backlog).replay},
-		"a page for each small record": {layout{messages: 600, bodyBytes: 10, gapBytes: 4000}, (*backlog).replay},
+		"adjacent records":             {layout{messages: 480, bodyBytes: 4000}, (*backlog).replaySlowly},
+		"a page for each small record": {layout{messages: 600, bodyBytes: 10, gapBytes: 4000}, (*backlog).replaySlowly},
+		"Consume, adjacent records":    {layout{messages: 480, bodyBytes: 4000}, (*backlog).consume},
+		"Consume, small records":       {layout{messages: 600, bodyBytes: 10, gapBytes: 4000}, (*backlog).consume},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBacklog(t, newPageCache(), Options{ColdAfterBytes: backlogFits}, c.layout)
@@ -205,10 +207,12 @@ func TestReadCost_AWrongGuessCostsFewPageFaults(t *testing.T) {
 func TestReadCost_ABacklogThatDoesNotFitStaysOutOfThePageCache(t *testing.T) {
 	t.Parallel()
 	b := newBacklog(t, newPageCache(), Options{ColdAfterBytes: 1 << 20}, layout{messages: 2000, bodyBytes: 4000})
-	b.reboot()
-	cost := b.checkLargeRequests(b.logBytes()-modelPageBytes, b.replay)
-	if cachedBytes := cost.bytes - cost.directBytes; cachedBytes > b.Options().ColdAfterBytes+512<<10 {
-		t.Errorf("%d of %d bytes were read into the page cache", cachedBytes, b.logBytes())
+	for _, read := range []func(){b.replay, b.consume} {
+		b.reboot()
+		cost := b.checkLargeRequests(b.logBytes()-modelPageBytes, read)
+		if cachedBytes := cost.bytes - cost.directBytes; cachedBytes > b.Options().ColdAfterBytes+512<<10 {
+			t.Errorf("%d of %d bytes were read into the page cache", cachedBytes, b.logBytes())
+		}
 	}
 }
 

@@ -1,83 +1,133 @@
 package scenario
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
-	"slices"
 	"sync"
 	"testing"
 	"time"
 
 	. "commitlab/engine"
 	"commitlab/engine/internal/segment"
+	"commitlab/engine/message"
 )
-
-// A heldRead is a result of any kind that holds the first message of a store made by
-// storeForRetention.
-type heldRead struct {
-	message        *StoredMessage
-	release        func()
-	releaseCopy    func() // releases a copy that was made right after the read
-	copyAndRelease func() (StoredMessage, error)
-}
-
-func heldResult(r *Result) heldRead {
-	c := *r
-	return heldRead{&r.Messages[0], r.Release, c.Release, func() (StoredMessage, error) {
-		messages, err := r.CopyAndRelease()
-		if len(messages) == 0 {
-			return StoredMessage{}, err
-		}
-		return messages[0], err
-	}}
-}
-
-// forEachRead runs a test for Get, Query and At. Each call of read returns a new result.
-func forEachRead(t *testing.T, test func(t *testing.T, read func(*Store) heldRead)) {
-	for name, read := range map[string]func(*testing.T, *Store) heldRead{
-		"Get": func(t *testing.T, s *Store) heldRead {
-			var r GetResult
-			if err := s.Get(&r, "t", 0, 0, 5, nil); err != nil || len(r.Messages) != 5 {
-				t.Fatalf("get: %d messages, %v", len(r.Messages), err)
-			}
-			return heldResult(&r.Result)
-		},
-		"Query": func(t *testing.T, s *Store) heldRead {
-			var r QueryResult
-			err := s.Query(&r, Query{Topic: "t", Key: "k0", Limit: 1}, Query{Topic: "t", Key: "k1", Limit: 1})
-			if err != nil || len(r.Messages) != 2 {
-				t.Fatalf("query: %d messages, %v", len(r.Messages), err)
-			}
-			return heldResult(&r.Result)
-		},
-		"At": func(t *testing.T, s *Store) heldRead {
-			v, err := s.At(0)
-			if err != nil {
-				t.Fatal(err)
-			}
-			c := v
-			return heldRead{&v.StoredMessage, v.Release, c.Release, v.CopyAndRelease}
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			test(t, func(s *Store) heldRead { return read(t, s) })
-		})
-	}
-}
 
 // firstBody is the body of the first message of a store made by storeForRetention.
 var firstBody = text(body(0), 500)
 
-// deleteOldFiles deletes all log files but the last one and returns the time of that pass.
-func deleteOldFiles(t *testing.T, s *Store) time.Time {
-	t.Helper()
-	now := at(4, 4)
-	pass(t, s, now)
-	if logOf(s).MinOffset() == 0 {
-		t.Fatal("the first log file was not deleted")
+// forEachRead runs a test for each way to read the first message of a store made by storeForRetention.
+// The message is valid during the call of use.
+func forEachRead(t *testing.T, test func(t *testing.T, read func(s *Store, use func(*StoredMessage)))) {
+	for name, read := range map[string]func(*Store, func(*StoredMessage)) error{
+		"Get": func(s *Store, use func(*StoredMessage)) error {
+			var r GetResult
+			defer r.Release()
+			return errors.Join(s.Get(&r, "t", 0, 0, 2, nil), useFirst(r.Messages, use))
+		},
+		"Query": func(s *Store, use func(*StoredMessage)) error {
+			var r QueryResult
+			defer r.Release()
+			return errors.Join(s.Query(&r, Query{Topic: "t", Key: "k0", Limit: 1}), useFirst(r.Messages, use))
+		},
+		"At": func(s *Store, use func(*StoredMessage)) error {
+			v, err := s.At(0)
+			defer v.Release()
+			return errors.Join(err, useFirst([]StoredMessage{v.StoredMessage}, use))
+		},
+		"Follow": func(s *Store, use func(*StoredMessage)) (err error) {
+			for m, err := range s.Follow(t.Context(), "t", 0, 0) {
+				return errors.Join(err, useFirst([]StoredMessage{m}, use))
+			}
+			return errors.New("no message")
+		},
+		"Consume": func(s *Store, use func(*StoredMessage)) error {
+			err := s.Consume(t.Context(), billing, func(m *StoredMessage) error {
+				use(m)
+				return errHandler
+			})
+			if errors.Is(err, errHandler) {
+				return nil
+			}
+			return err
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			test(t, func(s *Store, use func(*StoredMessage)) { noErrors(t, read(s, use)) })
+		})
 	}
-	return now
+}
+
+func useFirst(messages []StoredMessage, use func(*StoredMessage)) error {
+	if len(messages) == 0 || string(messages[0].Body) != firstBody {
+		return errors.New("the first message is missing or has changed")
+	}
+	use(&messages[0])
+	return nil
+}
+
+func firstLogFile(t *testing.T, s *Store) []byte {
+	t.Helper()
+	contents, err := os.ReadFile(filepath.Join(layoutOf(s).CommitLogDir(), segment.FileName(0)))
+	noErrors(t, err)
+	return contents
+}
+
+func TestReads_CannotChangeTheLog(t *testing.T) {
+	t.Parallel()
+	forEachRead(t, func(t *testing.T, read func(*Store, func(*StoredMessage))) {
+		s, _ := storeForRetention(t, Options{}, 2)
+		before := firstLogFile(t, s)
+		for range 2 { // the second read checks the message again
+			read(s, func(m *StoredMessage) {
+				for _, b := range [][]byte{m.Topic, m.Body, m.Properties, m.Bytes()} {
+					clear(b[:cap(b)])
+				}
+			})
+		}
+		if !bytes.Equal(firstLogFile(t, s), before) {
+			t.Error("the log file has changed")
+		}
+	})
+}
+
+// A carelessFilter overwrites each record that it is shown, and rejects it.
+type carelessFilter struct{}
+
+func (carelessFilter) MatchEntry(int64) bool { return true }
+
+func (carelessFilter) MatchRecord(rec *message.Record) bool {
+	clear(rec.Body)
+	return false
+}
+
+func TestFilter_CannotChangeTheLog(t *testing.T) {
+	t.Parallel()
+	s, _ := storeForRetention(t, Options{}, 2)
+	before := firstLogFile(t, s)
+	var r GetResult
+	noErrors(t, s.Get(&r, "t", 0, 0, 32, carelessFilter{}))
+	if r.Next == 0 || !bytes.Equal(firstLogFile(t, s), before) {
+		t.Errorf("the filter has seen %d messages, and the log must not change", r.Next)
+	}
+}
+
+func TestReads_HoldNoFile(t *testing.T) {
+	t.Parallel()
+	forEachRead(t, func(t *testing.T, read func(*Store, func(*StoredMessage))) {
+		s, _ := storeForRetention(t, Options{}, 2)
+		read(s, func(m *StoredMessage) {
+			wantHeldFiles(t, s, at(4, 4), 0)
+			if logOf(s).MinOffset() == 0 {
+				t.Error("the first log file was not deleted")
+			}
+			if string(m.Body) != firstBody {
+				t.Errorf("the body became %.30q", m.Body)
+			}
+		})
+	})
 }
 
 // wantHeldFiles waits until exactly n deleted log files are still mapped.
@@ -89,71 +139,46 @@ func wantHeldFiles(t *testing.T, s *Store, now time.Time, n int) {
 	})
 }
 
-func wantNoBytes(t *testing.T, messages ...StoredMessage) {
-	t.Helper()
-	for i, m := range messages {
-		if m.Topic != nil || m.Body != nil || m.Properties != nil || m.Bytes() != nil {
-			t.Errorf("message %d still points into the log after Release", i)
-		}
-	}
-}
-
-// Releasing a result and its copies repeatedly must not unmap the file under another reader.
-func TestRelease_OfCopiesKeepsOtherReadersReferences(t *testing.T) {
+// A reader that keeps its bytes for too long neither crashes nor reaches the messages of another reader.
+func TestReads_ShareNoMemory(t *testing.T) {
 	t.Parallel()
-	forEachRead(t, func(t *testing.T, read func(*Store) heldRead) {
+	forEachRead(t, func(t *testing.T, read func(*Store, func(*StoredMessage))) {
 		s, _ := storeForRetention(t, Options{}, 2)
-		careless, other := read(s), read(s)
-		careless.release()
-		wantNoBytes(t, *careless.message)
-		later := read(s) // may reuse the holder that careless released
-		now := deleteOldFiles(t, s)
-		for range 10 {
-			careless.releaseCopy()
-			careless.release()
-		}
-		for _, reader := range []heldRead{other, later} {
-			wantHeldFiles(t, s, now, 1)
-			if string(reader.message.Body) != firstBody {
-				t.Errorf("another reader's body became %.30q", reader.message.Body)
+		var kept []byte
+		read(s, func(m *StoredMessage) { kept = m.Body })
+		read(s, func(m *StoredMessage) {
+			clear(kept)
+			if string(m.Body) != firstBody {
+				t.Errorf("the body became %.30q", m.Body)
 			}
-			reader.releaseCopy()
-			reader.release()
+		})
+		noErrors(t, s.Close()) // unmaps all files
+		if bytes.Count(kept, []byte{0}) != len(firstBody) {
+			t.Errorf("the kept bytes became %.30q", kept)
 		}
-		wantHeldFiles(t, s, now, 0)
 	})
 }
 
-func TestResult_ReuseReleasesOnlyThePreviousMessages(t *testing.T) {
+func TestClone_KeepsChangesAndSharesNoMemory(t *testing.T) {
 	t.Parallel()
-	s, all := storeForRetention(t, Options{}, 3)
-	second := all[slices.IndexFunc(all, func(p PutResult) bool {
-		return p.PhysicalOffset >= s.Options().CommitLogFileBytes
-	})]
-	id := int32(slices.Index(all, second) % 2)
-	var r GetResult
-	if err := s.Get(&r, "t", 0, 0, 1, nil); err != nil {
-		t.Fatal(err)
+	s, _ := storeForRetention(t, Options{}, 2)
+	for name, change := range map[string]func(*StoredMessage){
+		"none":              func(*StoredMessage) {},
+		"in place":          func(m *StoredMessage) { m.Body[0]++ },
+		"a shorter body":    func(m *StoredMessage) { m.Body = m.Body[12:100] },
+		"another body":      func(m *StoredMessage) { m.Body = []byte("plain text") },
+		"an invalid header": func(m *StoredMessage) { clear(m.Bytes()[:8]) },
+	} {
+		v, err := s.At(0)
+		noErrors(t, err)
+		change(&v.StoredMessage)
+		want, clone := fmt.Sprint(v.StoredMessage), v.Clone()
+		clear(v.Bytes())
+		clear(v.Body)
+		if got := fmt.Sprint(*clone); got != want {
+			t.Errorf("%s: the clone is\n%s, want\n%s", name, got, want)
+		}
 	}
-	before := r
-	if err := s.Get(&r, "t", id, second.QueueOffset, 5, nil); err != nil { // outgrows the array
-		t.Fatal(err)
-	}
-	before.Release()
-	now := deleteOldFiles(t, s)
-	wantHeldFiles(t, s, now, 1) // only the second file is still held
-	if m := r.Messages[0]; m.PhysicalOffset != second.PhysicalOffset || string(m.Topic) != "t" {
-		t.Errorf("message at %d of topic %q, want the one at %d", m.PhysicalOffset, m.Topic, second.PhysicalOffset)
-	}
-	messages := r.Messages
-	r.Messages = r.Messages[2:] // a consumer that works through the slice
-	r.Release()
-	if len(r.Messages) != 0 {
-		t.Errorf("%d messages after Release", len(r.Messages))
-	}
-	wantNoBytes(t, messages...)
-	wantNoBytes(t, before.Messages...)
-	wantHeldFiles(t, s, now, 0)
 }
 
 func TestResult_CopiesThatAreReusedDoNotShareMessages(t *testing.T) {
@@ -176,96 +201,40 @@ func TestResult_CopiesThatAreReusedDoNotShareMessages(t *testing.T) {
 		if got := a.Messages[0].Body; string(got) != firstBody {
 			t.Errorf("released first: %v: body %.30q, want %.30q", releaseFirst, got, firstBody)
 		}
-		a.Release()
 	}
 }
 
-// The heap mapper lets the race detector see the bytes of the log.
-func TestRelease_IsSafeConcurrently(t *testing.T) {
+func TestRelease_EmptiesTheResultAndIsSafeConcurrently(t *testing.T) {
 	t.Parallel()
-	heap := newHeap(t)
-	s, _ := storeForRetention(t, withSystem(Options{}, heap), 2)
-	var other, r GetResult
-	mustGet := func(r *GetResult) {
-		if err := s.Get(r, "t", 0, 0, 5, nil); err != nil || string(r.Messages[0].Body) != firstBody {
-			t.Fatalf("get: %+v, %v", r, err)
+	s, _ := storeForRetention(t, Options{}, 2)
+	var r GetResult
+	for range 100 {
+		noErrors(t, s.Get(&r, "t", 0, 0, 5, nil))
+		var releasers sync.WaitGroup
+		releasers.Go(r.Release)
+		releasers.Go(r.Release)
+		releasers.Wait()
+		if len(r.Messages) != 0 {
+			t.Fatalf("%d messages after Release", len(r.Messages))
 		}
 	}
-	mustGet(&other)
-	for range 300 {
-		var wg sync.WaitGroup
-		mustGet(&r)
-		released, copied := r, r
-		wg.Go(released.Release)
-		wg.Go(released.Release)
-		wg.Go(func() {
-			messages, err := copied.CopyAndRelease()
-			wrongBody := err == nil && string(messages[0].Body) != firstBody
-			wrongError := err != nil && !errors.Is(err, ErrInvalidArgument)
-			if wrongBody || wrongError {
-				t.Errorf("copy: %+v, %v", messages, err)
-			}
-		})
-		mustGet(&r) // while its copies are released
-		wg.Wait()
-		if got := r.Messages[0].Body; string(got) != firstBody {
-			t.Fatalf("body %.30q after earlier copies were released", got)
-		}
+}
+
+func TestCopyAndRelease_MessagesOutliveTheNextRead(t *testing.T) {
+	t.Parallel()
+	s, _ := storeForRetention(t, Options{}, 2)
+	var r GetResult
+	noErrors(t, s.Get(&r, "t", 0, 0, 5, nil))
+	copies, err := r.CopyAndRelease()
+	noErrors(t, err, s.Get(&r, "t", 1, 0, 5, nil))
+	if len(copies) != 5 || string(copies[0].Body) != firstBody || !copies[0].Properties.HasKey("k0") {
+		t.Errorf("the copies are %+v", copies)
 	}
-	r.Release()
-	now := deleteOldFiles(t, s)
-	wantHeldFiles(t, s, now, 1)
-	other.Release()
-	wantHeldFiles(t, s, now, 0)
-}
-
-func TestCopyAndRelease_MessagesOutliveTheirFile(t *testing.T) {
-	t.Parallel()
-	forEachRead(t, func(t *testing.T, read func(*Store) heldRead) {
-		s, _ := storeForRetention(t, Options{}, 2)
-		r := read(s)
-		want := string(r.message.Bytes())
-		m, err := r.copyAndRelease()
-		if err != nil {
-			t.Fatal(err)
-		}
-		wantNoBytes(t, *r.message)
-		wantHeldFiles(t, s, deleteOldFiles(t, s), 0)
-		wrongFields := string(m.Body) != firstBody || string(m.Topic) != "t" || !m.Properties.HasKey("k0")
-		if string(m.Bytes()) != want || wrongFields {
-			t.Errorf("copy: %+v", m)
-		}
-		if _, err := r.copyAndRelease(); !errors.Is(err, ErrInvalidArgument) {
-			t.Errorf("copy of a released result: %v, want ErrInvalidArgument", err)
-		}
-	})
-}
-
-func TestCopyAndRelease_ReportsRevokedFile(t *testing.T) {
-	t.Parallel()
-	forEachRead(t, func(t *testing.T, read func(*Store) heldRead) {
-		s, _ := storeForRetention(t, Options{DestroyForceAfter: time.Second}, 2)
-		r := read(s)
-		now := deleteOldFiles(t, s).Add(2 * time.Second)
-		pass(t, s, now)
-		if m, err := r.copyAndRelease(); !errors.Is(err, ErrRevoked) || m.Bytes() != nil {
-			t.Errorf("copy: %d bytes, %v; want none and ErrRevoked", len(m.Bytes()), err)
-		}
-		wantHeldFiles(t, s, now, 0)
-	})
-}
-
-func TestCopyAndRelease_ReportsFault(t *testing.T) {
-	t.Parallel()
-	forEachRead(t, func(t *testing.T, read func(*Store) heldRead) {
-		s, _ := storeForRetention(t, Options{}, 2)
-		r := read(s)
-		restore := truncateFile(t, filepath.Join(layoutOf(s).CommitLogDir(), segment.FileName(0)), 0)
-		defer restore()
-		if m, err := r.copyAndRelease(); !errors.Is(err, ErrUnreadable) || m.Bytes() != nil {
-			t.Errorf("copy: %d bytes, %v; want none and ErrUnreadable", len(m.Bytes()), err)
-		}
-	})
+	v, err := s.At(0)
+	noErrors(t, err)
+	if m, err := v.CopyAndRelease(); err != nil || string(m.Body) != firstBody {
+		t.Errorf("the copy of a view is %+v, with the error %v", m, err)
+	}
 }
 
 func TestReads_RejectLimitBelowOne(t *testing.T) {

@@ -14,17 +14,17 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-func TestResult_StaysValidAfterItsFileIsDeleted(t *testing.T) {
+func TestRead_InProgressStaysValidAfterItsFileIsDeleted(t *testing.T) {
 	t.Parallel()
 	for _, way := range []DestroyMode{DestroyBackground, DestroyBlocking} {
 		var log warnings
 		s, _ := storeForRetention(t, Options{Destroy: way, Logger: log.logger()}, 6)
-		var held GetResult
-		noErrors(t, s.Get(&held, "t", 0, 0, 1, nil))
-		want := slices.Clone(held.Messages[0].Bytes())
+		held, err := holdRecord(s, 0)
+		noErrors(t, err)
+		want := slices.Clone(held.Body)
 		check := func(when string) {
 			t.Helper()
-			if held.Revoked() || !bytes.Equal(held.Messages[0].Bytes(), want) {
+			if held.Revoked() || !bytes.Equal(held.Body, want) {
 				t.Errorf("%s, %s: the held message has changed; revoked: %v", way, when, held.Revoked())
 			}
 		}

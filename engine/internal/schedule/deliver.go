@@ -29,7 +29,7 @@ func (d *delayQueues) Deliver(level int, offset int64, entry Entry) error {
 	}
 
 	var rec message.Record
-	view, err := d.Reader.ReadQueued(&rec, q, offset, entry.PhysicalOffset, entry.Size)
+	_, err := d.Reader.ReadQueued(&rec, &d.buffer, q, offset, entry.queueEntry())
 	if err != nil {
 		if errors.Is(err, commitlog.ErrNotFound) && entry.PhysicalOffset < d.Log.MinOffset() {
 			return nil // the deletion has already been logged
@@ -39,7 +39,6 @@ func (d *delayQueues) Deliver(level int, offset int64, entry Entry) error {
 		}
 		return skip(err)
 	}
-	defer view.Release()
 
 	m := rec.Message()
 	m.PreparedOffset = entry.PhysicalOffset

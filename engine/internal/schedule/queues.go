@@ -9,7 +9,6 @@ import (
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/deleted"
 	"commitlab/engine/internal/dispatch"
-	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 )
@@ -40,16 +39,19 @@ type delayQueues struct {
 	faults        *faults
 	saveCount     int64
 	lastDelivered commitlog.Position
+	buffer        commitlog.Buffer // for the record that Times or Deliver reads
 }
 
-// A Reader reads the messages of a store. The caller must release the views.
+// A Reader reads the messages of a store. It copies each record to a buffer, which may be nil.
 type Reader interface {
 	// Bounds returns the range of offsets that can be read from q, which may be nil.
 	Bounds(q *consumequeue.Queue) (first, next int64)
 	// ReadRecord reads the record at a log offset. likelyBytes is 0 if its size is unknown.
-	ReadRecord(rec *message.Record, offset, likelyBytes int64) (segment.View, error)
+	ReadRecord(rec *message.Record, to *commitlog.Buffer, offset, likelyBytes int64) ([]byte, error)
 	// ReadQueued reads the record at a log offset, and checks it against its queue entry.
-	ReadQueued(rec *message.Record, q consumequeue.NamedQueue, queueOffset, logOffset int64, size int32) (segment.View, error)
+	ReadQueued(
+		rec *message.Record, to *commitlog.Buffer, q consumequeue.NamedQueue, queueOffset int64, e consumequeue.Entry,
+	) ([]byte, error)
 	// IsClosing reports whether reads may fail because the store is closing.
 	IsClosing() bool
 }
@@ -147,13 +149,12 @@ func isPlaceholder(q *consumequeue.Queue, offset int64) bool {
 // its delay levels, and then delivers the messages immediately.
 func (d *delayQueues) dueMsFromRecord(entry consumequeue.Entry) int64 {
 	var rec message.Record
-	view, err := d.Reader.ReadRecord(&rec, entry.PhysicalOffset, 0)
+	_, err := d.Reader.ReadRecord(&rec, nil, entry.PhysicalOffset, 0)
 	if err != nil {
 		// Read as a time, the hash is long past. The message is thus due at once, and Deliver
 		// handles the unreadable record.
 		return entry.TagsCode
 	}
-	defer view.Release()
 	return rec.TagsCode(d.Delays) // for a delayed message, this is its delivery time
 }
 
@@ -165,11 +166,10 @@ func (d *delayQueues) Times(level int, offset int64, entry Entry) times {
 		return times{dueMs: entry.DeliverAtMs}
 	}
 	var rec message.Record
-	view, err := d.Reader.ReadQueued(&rec, q, offset, entry.PhysicalOffset, entry.Size)
+	_, err := d.Reader.ReadQueued(&rec, &d.buffer, q, offset, entry.queueEntry())
 	if err != nil { // Deliver handles the error when the message is due
 		return times{dueMs: entry.DeliverAtMs}
 	}
-	defer view.Release()
 	if rec.IsTagsCode(entry.DeliverAtMs) {
 		return times{storedMs: rec.StoreTimestamp, dueMs: entry.DeliverAtMs}
 	}

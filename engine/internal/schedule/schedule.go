@@ -23,6 +23,8 @@ import (
 	"maps"
 	"sync/atomic"
 	"time"
+
+	"commitlab/engine/internal/consumequeue"
 )
 
 // An Entry holds the commit log offset, the size and the delivery time of a delayed message.
@@ -30,6 +32,10 @@ type Entry struct {
 	PhysicalOffset int64
 	Size           int32
 	DeliverAtMs    int64
+}
+
+func (e Entry) queueEntry() consumequeue.Entry {
+	return consumequeue.Entry{PhysicalOffset: e.PhysicalOffset, Size: e.Size, TagsCode: e.DeliverAtMs}
 }
 
 // times holds the store time and the delivery time of a delayed message. The store time is 0 if the

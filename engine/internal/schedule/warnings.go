@@ -14,13 +14,12 @@ import (
 func (c Config) WarnChangedLevels(delivery *Service, delayLevels string) {
 	for _, waiting := range delivery.Waiting(0, math.MaxInt64) { // in the whole log
 		var rec message.Record
-		view, err := c.Reader.ReadRecord(&rec, waiting.First.PhysicalOffset, 0)
+		_, err := c.Reader.ReadRecord(&rec, nil, waiting.First.PhysicalOffset, 0)
 		if err != nil {
 			continue // delivery reports the error when the message is due
 		}
 		delayMs := waiting.First.DeliverAtMs - rec.StoreTimestamp
 		corrupt := !rec.IsTagsCode(waiting.First.DeliverAtMs) // delivery reports that
-		view.Release()
 		unchanged := waiting.Level <= len(c.Delays) && delayMs == c.Delays[waiting.Level-1]
 		if unchanged || corrupt {
 			continue

@@ -2,43 +2,53 @@ package engine
 
 import (
 	"math"
+	"sync"
 
 	"commitlab/engine/internal/blockcache"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
 )
 
-// loadRecords decides where the records of a Get come from, brings them into memory with one round
+// load decides where the records of a batch come from, brings them into memory with one round
 // of disk requests, and tells source where they are:
 //
-//   - Cached records are used in place.
-//   - An isolated Get whose records lie together reads only that range into the page cache.
+//   - Cached records are taken from the mapping.
+//   - An isolated batch whose records lie together reads only that range into the page cache.
 //   - A consumer whose backlog fits in memory reads ahead into the page cache.
 //   - Any other consumer gets copies from the block cache, and may get fewer than it asked for.
-//
-// If the result is true, the caller must keep the returned state for the consumer's next Get.
-func (s *Store) loadRecords(
-	r *GetResult, req *getRequest, entries *consumequeue.Entries, source *recordSource,
-) (_ consumequeue.CatchUp, catchingUp bool) {
-	limit := s.readLimits.cached
-	limit.messages = min(limit.messages, req.maxMessages)
+func (c *cursor) load(entries *consumequeue.Entries, source *recordSource) {
+	s := c.store
+	if source.takesFaults = s.opt.ColdRead == ColdFault; source.takesFaults {
+		return
+	}
+	limit := c.limit()
 	count := min(limit.messages, entries.Len())
 	first, last := entries.At(0), entries.At(count-1)
-	state, continues := req.queue.TakeCatchUp(req.startOffset)
-	likelyBytes := min(int64(count)*int64(first.Size), limit.bytes)
-	if !continues && s.log.AssumeCached(first.PhysicalOffset, last.PhysicalOffset, likelyBytes) {
-		source.cachedBefore, source.assumedCached = math.MaxInt64, true
-		return state, false
+	if c.identity == nil { // the queue guesses whether this Get continues another
+		c.catchUp, c.catchingUp = c.queue.TakeCatchUp(c.start)
 	}
+	if !c.catchingUp {
+		likelyBytes := min(int64(count)*int64(first.Size), c.cachedLimit().bytes)
+		source.guess, source.assumedCached = s.log.AssumeCached(first.PhysicalOffset, last.PhysicalOffset, likelyBytes)
+		if source.assumedCached {
+			source.cachedBefore = math.MaxInt64
+			return
+		}
+		c.catchUp = consumequeue.CatchUp{}
+	}
+	c.catchingUp = c.loadUnlessCached(entries, limit, source)
+}
 
-	// The buffers are part of r's pooled holder, so they stay valid until r is released.
-	r.ensureLease()
-	g := &r.lease.holder.cold
-	g.log, g.request, g.lookAheadEntries = s.log, *req, s.readLimits.entriesToExamine
-	defer g.forgetStore()
-	g.needed, _ = g.appendRecords(g.needed[:0], entries, req.startOffset, limit)
+// loadUnlessCached is the part of load that asks the kernel. It reports whether the next batch continues a
+// read from the disk.
+func (c *cursor) loadUnlessCached(entries *consumequeue.Entries, limit batchLimit, source *recordSource) (catchingUp bool) {
+	s, continues := c.store, c.catchingUp
+	g := coldBatches.Get().(*coldBatch)
+	source.cold = g
+	g.log, g.queue, g.filter, g.start, g.lookAheadEntries = s.log, c.queue.Queue, c.filter, c.start, s.readLimits.entriesToExamine
+	g.needed, _ = g.appendRecords(g.needed[:0], entries, c.start, limit)
 	if len(g.needed) == 0 {
-		return state, continues
+		return continues
 	}
 	s.log.Plan(&g.batch, g.needed)
 	isolated := !continues && g.batch.Requests() == 1
@@ -49,7 +59,7 @@ func (s *Store) loadRecords(
 		cached, known := s.log.Cached(&g.batch)
 		if cached {
 			source.cachedBefore = math.MaxInt64
-			return state, false
+			return false
 		}
 		direct = direct && known // a direct read would go to the disk even for cached records
 	}
@@ -60,41 +70,50 @@ func (s *Store) loadRecords(
 		s.log.Await(&g.batch)
 	case direct:
 		source.cachedBefore = 0
-		source.unusedCopies = g.gather(countWithin(g.needed, s.readLimits.cold))
-		source.loaded = len(source.unusedCopies)
+		var reader any = c.identity
+		if c.identity == nil { // the block cache guesses too
+			reader = g.queue
+		}
+		source.copies = g.gather(reader, countWithin(g.needed, s.readLimits.cold))
+		source.loaded = len(source.copies)
 	default:
 		bytesPerRecord := s.log.RequestBlocks(&g.batch)/int64(len(g.needed)) + 1
-		allCached := continues && g.readAhead(&state, bytesPerRecord) && g.batch.Requests() == 0
+		allCached := continues && g.readAhead(&c.catchUp, bytesPerRecord) && g.batch.Requests() == 0
 		s.log.Await(&g.batch)
-		return state, !allCached
+		return !allCached
 	}
-	return state, true
+	return true
 }
 
-// A coldGet is the state of a Get whose records may not be cached. It implements blockcache.Consumer.
-type coldGet struct {
+// A coldBatch is the state of a batch whose records may not be cached. It implements blockcache.Consumer.
+type coldBatch struct {
 	log              *commitlog.Log
-	request          getRequest
-	lookAheadEntries int // number of queue entries that one call of Upcoming examines
+	queue            *consumequeue.Queue
+	filter           Filter // may be nil
+	start            int64  // queue offset
+	lookAheadEntries int    // number of queue entries that one call of Upcoming examines
 
-	// These buffers are reused by later calls of Get.
+	// These buffers are reused by later batches.
 	needed, upcoming []blockcache.Item
 	batch, ahead     commitlog.Batch // of those records
 	copyBuffer       []byte          // for the block cache's copies
 }
 
-// forgetStore keeps g, which is pooled, from keeping the store alive.
-func (g *coldGet) forgetStore() {
-	g.log, g.request = nil, getRequest{}
+var coldBatches = sync.Pool{New: func() any { return new(coldBatch) }}
+
+// release returns g to the pool, where it must not keep the store alive.
+func (g *coldBatch) release() {
+	g.log, g.queue, g.filter = nil, nil, nil
 	g.batch.Reset()
 	g.ahead.Reset()
+	coldBatches.Put(g)
 }
 
 // gather returns the first needed records as copies from the block cache. At most maxFromDisk of them
 // need a new disk read.
-func (g *coldGet) gather(maxFromDisk int) []blockcache.Item {
+func (g *coldBatch) gather(reader any, maxFromDisk int) []blockcache.Item {
 	var supplied int
-	g.copyBuffer, supplied = g.log.Gather(g.request.queue.Queue, g, g.needed, maxFromDisk, g.copyBuffer[:0])
+	g.copyBuffer, supplied = g.log.Gather(reader, g, g.needed, maxFromDisk, g.copyBuffer[:0])
 	return g.needed[:supplied]
 }
 
@@ -121,11 +140,11 @@ const (
 
 // readAhead starts to read the consumer's next records into the page cache, if that is due. It
 // reports whether it has found them all cached. Each is expected to take bytesPerRecord of the log.
-func (g *coldGet) readAhead(state *consumequeue.CatchUp, bytesPerRecord int64) (allCached bool) {
-	if g.request.startOffset < state.RefillAt {
+func (g *coldBatch) readAhead(state *consumequeue.CatchUp, bytesPerRecord int64) (allCached bool) {
+	if g.start < state.RefillAt {
 		return false
 	}
-	state.RefillAt = max(state.RequestedTo, g.request.startOffset)
+	state.RefillAt = max(state.RequestedTo, g.start)
 	state.RequestedTo = state.RefillAt
 	allCached = true
 	for steps, bytes := 0, int64(0); steps < maxReadAheadSteps && bytes < readAheadBytes; steps++ {
@@ -145,14 +164,14 @@ func (g *coldGet) readAhead(state *consumequeue.CatchUp, bytesPerRecord int64) (
 // Upcoming implements blockcache.Consumer. It lists about maxBytes of the records that the consumer
 // will read, starting at the queue offset from. next is the queue offset after them. The next call
 // overwrites the list.
-func (g *coldGet) Upcoming(from, maxBytes int64) (records []blockcache.Item, next int64) {
-	from = max(from, g.request.startOffset) // the consumer has passed the earlier messages
+func (g *coldBatch) Upcoming(from, maxBytes int64) (records []blockcache.Item, next int64) {
+	from = max(from, g.start) // the consumer has passed the earlier messages
 	return g.listFrom(from, batchLimit{messages: g.lookAheadEntries, bytes: maxBytes})
 }
 
-func (g *coldGet) listFrom(from int64, limit batchLimit) (records []blockcache.Item, next int64) {
-	entries, err := g.request.queue.ColdEntries(from, g.lookAheadEntries)
-	if err != nil { // the queue ends here, or the Get that reaches these entries reports the error
+func (g *coldBatch) listFrom(from int64, limit batchLimit) (records []blockcache.Item, next int64) {
+	entries, err := g.queue.ColdEntries(from, g.lookAheadEntries)
+	if err != nil { // the queue ends here, or the batch that reaches these entries reports the error
 		return nil, from
 	}
 	defer entries.Release()
@@ -163,7 +182,7 @@ func (g *coldGet) listFrom(from int64, limit batchLimit) (records []blockcache.I
 // appendRecords lists the records that the consumer needs, by appending their log offsets and sizes
 // to items. It scans entries until it reaches the limit. from is the queue offset of the first entry,
 // and next is the queue offset at which the scan stopped.
-func (g *coldGet) appendRecords(
+func (g *coldBatch) appendRecords(
 	items []blockcache.Item, entries *consumequeue.Entries, from int64, limit batchLimit,
 ) (_ []blockcache.Item, next int64) {
 	var bytes int64
@@ -185,7 +204,7 @@ func (g *coldGet) appendRecords(
 // needsRecord reports whether the record of a queue entry is worth reading from the disk. The
 // record must exist, must lie outside the corrupt ranges that recovery has skipped, and must not be
 // rejected by the filter.
-func (g *coldGet) needsRecord(e consumequeue.Entry) bool {
+func (g *coldBatch) needsRecord(e consumequeue.Entry) bool {
 	if !e.Valid() || e.IsPrefill() { // a lost entry or a placeholder has no record
 		return false
 	}
@@ -193,9 +212,9 @@ func (g *coldGet) needsRecord(e consumequeue.Entry) bool {
 	if inSkippedRange {
 		return false
 	}
-	if g.request.filter == nil {
+	if g.filter == nil {
 		return true
 	}
-	_, accepted := matchEntry(g.request.queue.Queue, e.TagsCode, g.request.filter)
+	_, accepted := matchEntry(g.queue, e.TagsCode, g.filter)
 	return accepted
 }
