@@ -142,7 +142,6 @@ func logMissing(run *result.Run) bool { return run.LogMissing }
 // newRow returns a cell for each side. All but the first, the baseline, get a ratio and a verdict.
 func (c *Comparison) newRow(statistic Statistic) LatencyRow {
 	row := LatencyRow{Statistic: statistic}
-	noise := c.rowNoise(statistic)
 	for i, side := range c.Sides {
 		cell := side.newCell(c.Load, statistic)
 		switch {
@@ -150,7 +149,7 @@ func (c *Comparison) newRow(statistic Statistic) LatencyRow {
 		case statistic.IsReadTime() && (side.timedByReply() || c.Sides[0].timedByReply()):
 			cell.Verdict = NotCompared
 		default:
-			cell.Ratio, cell.Verdict = c.compareLatency(side, statistic, noise)
+			cell.Ratio, cell.Verdict = c.compareLatency(side, statistic)
 		}
 		if statistic.Share && cell.Ratio != nil {
 			cell.Ratio.OfZero = (cell.Value == 0) != (row.Cells[0].Value == 0)

@@ -99,27 +99,3 @@ func confirmStudy(tables []*Table) {
 	}
 	confirm(append(claims, claimsOf(comparisons...)...))
 }
-
-// rowNoise returns the noise that the sides have in common in a row. It is zero unless their runs are
-// paired.
-func (c *Comparison) rowNoise(statistic Statistic) stat.Noise {
-	if !c.Paired {
-		return stat.Noise{}
-	}
-	var columns [][]sample
-	var pairs []stat.Noise
-	for _, side := range c.Sides {
-		column, _ := c.comparableSamples(side, statistic)
-		column = filter(column, func(s sample) bool { return s.ns > 0 })
-		if len(column) < MinRuns {
-			continue
-		}
-		for _, earlier := range columns {
-			if differences, _ := logRatios(pairByBlock(earlier, column)); len(differences) >= MinRuns {
-				pairs = append(pairs, stat.Paired(differences).Noise)
-			}
-		}
-		columns = append(columns, column)
-	}
-	return stat.PooledNoise(pairs, len(columns))
-}

@@ -74,9 +74,27 @@ func heavyTailedNoise(random *rand.Rand) noise {
 	return n
 }
 
-// answer shuffles the runs of each block, and compares that many columns. In the second column, the
-// row slowRow is twice as slow, unless it is -1.
-func (n noise) answer(random *rand.Rand, columns, slowRow int, paired bool) *Comparison {
+// normalNoise has 12 rows that vary by 5 %.
+func normalNoise(random *rand.Rand, blocks int) noise {
+	n := make(noise, blocks)
+	for block := range n {
+		n[block] = make([][]float64, 200)
+		for run := range n[block] {
+			for range 12 {
+				n[block][run] = append(n[block][run], 0.05*random.NormFloat64())
+			}
+		}
+	}
+	return n
+}
+
+// equalNoise has a factor for the noise of each of that many columns.
+func equalNoise(columns int) []float64 { return slices.Repeat([]float64{1}, columns) }
+
+// answer shuffles the runs of each block, and compares a column for each of the factors, which multiplies its
+// noise. In the second column, the row slowRow is twice as slow, unless it is -1.
+func (n noise) answer(random *rand.Rand, factors []float64, slowRow int, paired bool) *Comparison {
+	columns := len(factors)
 	var statistics []Statistic
 	for row := range n[0][0] {
 		statistics = append(statistics, Statistic{Metric: result.Metric(fmt.Sprint(row)), Percentile: 99})
@@ -86,6 +104,7 @@ func (n noise) answer(random *rand.Rand, columns, slowRow int, paired bool) *Com
 		for column, drawn := range random.Perm(len(runs))[:columns] {
 			latency := map[result.Metric]result.Summary{}
 			for row, logarithm := range runs[drawn] {
+				logarithm *= factors[column]
 				if column == 1 && row == slowRow {
 					logarithm += math.Ln2
 				}
@@ -103,7 +122,7 @@ func (n noise) answer(random *rand.Rand, columns, slowRow int, paired bool) *Com
 
 func TestVerdicts_AreRarelyFalseAndFindATwofoldSlowdown(t *testing.T) {
 	answers := 200
-	check := func(name string, n noise, columns int, paired bool) {
+	check := func(name string, n noise, columns []float64, paired bool) {
 		random := rand.New(rand.NewPCG(1, 2))
 		wrong, found := 0, 0
 		for i := range answers {
@@ -116,16 +135,16 @@ func TestVerdicts_AreRarelyFalseAndFindATwofoldSlowdown(t *testing.T) {
 				found++
 			}
 		}
-		t.Logf("%s, %d columns: %d of %d answers have a false verdict, and %d find the slowdown",
+		t.Logf("%s, columns %v: %d of %d answers have a false verdict, and %d find the slowdown",
 			name, columns, wrong, answers, found)
 		if 20*wrong > answers || 5*found < 4*answers {
-			t.Errorf("%s, %d columns: want at most one false answer in twenty, and four in five found", name, columns)
+			t.Errorf("%s, columns %v: want at most one false answer in twenty, and four in five found", name, columns)
 		}
 	}
 	checkAll := func(name string, n noise) {
 		for _, columns := range []int{2, 3, 8} {
 			if columns <= len(n[0]) {
-				check(name, n, columns, true)
+				check(name, n, equalNoise(columns), true)
 			}
 		}
 	}
@@ -136,11 +155,15 @@ func TestVerdicts_AreRarelyFalseAndFindATwofoldSlowdown(t *testing.T) {
 	}
 	heavyTails := heavyTailedNoise(rand.New(rand.NewPCG(1, 1)))
 	checkAll("heavy tails", heavyTails)
-	check("heavy tails in separate studies", heavyTails, 2, false)
+	check("heavy tails in separate studies", heavyTails, equalNoise(2), false)
 	checkAll("equal", storedNoise(t, "../../results/reference-equal", true))
 	checkAll("quick", storedNoise(t, "../../results/reference-quick", false))
 	answers = 1000 // this noise comes close to the limit, and 200 answers cannot tell 4 % from 6 %
 	checkAll("techniques", storedNoise(t, "../../results/reference-techniques", false))
+	for _, columns := range [][]float64{{6, 1, 1}, {1, 1, 8}, {1, 1, 1, 1, 1, 8}} {
+		check("a noisy column, 9 blocks", normalNoise(rand.New(rand.NewPCG(1, 1)), 9), columns, true)
+	}
+	check("a noisy column, 6 blocks", normalNoise(rand.New(rand.NewPCG(1, 1)), 6), []float64{1, 1, 8}, true)
 }
 
 func TestGate_PassesEqualColumnsOfAnIdleMachine(t *testing.T) {
@@ -149,7 +172,7 @@ func TestGate_PassesEqualColumnsOfAnIdleMachine(t *testing.T) {
 	var failures []error
 	for range answers {
 		f := &Findings{gate: Gate{50}}
-		f.checkLatencies(n.answer(random, 2, -1, true))
+		f.checkLatencies(n.answer(random, equalNoise(2), -1, true))
 		if err := f.Err(); err != nil {
 			failures = append(failures, err)
 		}

@@ -134,12 +134,6 @@ func (r *Ratio) setInterval() {
 	r.Low, r.High = math.Exp(low-r.rounding), math.Exp(high+r.rounding)
 }
 
-// pool revises the interval with the noise that all sides of a row have in common.
-func (r *Ratio) pool(noise stat.Noise) {
-	r.lower.Noise, r.upper.Noise = r.lower.With(noise), r.upper.With(noise)
-	r.setInterval()
-}
-
 // ratioByBlock estimates the ratio b/a from the samples that share a block. It returns nil if none
 // do.
 func ratioByBlock(a, b []sample) *Ratio { return pairedRatio(pairByBlock(a, b)) }

@@ -88,7 +88,7 @@ func (r *Ratio) useQuotient(quotient float64, ofRuns Verdict) Verdict {
 
 // compareLatency divides a statistic of a side by that of the baseline. The results are nil and
 // empty if no runs can be compared.
-func (c *Comparison) compareLatency(side Side, statistic Statistic, noise stat.Noise) (*Ratio, Verdict) {
+func (c *Comparison) compareLatency(side Side, statistic Statistic) (*Ratio, Verdict) {
 	baseline := c.Sides[0]
 	baselineSamples, baselineCount := c.comparableSamples(baseline, statistic)
 	samples, count := c.comparableSamples(side, statistic)
@@ -104,7 +104,6 @@ func (c *Comparison) compareLatency(side Side, statistic Statistic, noise stat.N
 	if ratio == nil { // the sides share no block
 		return nil, ""
 	}
-	ratio.pool(noise)
 	verdict := ratio.verdict(Worse, Better) // a ratio above 1 is worse
 	a, b := median(baselineSamples), median(samples)
 	if a > 0 && b > 0 && ratio.Bound != Unknown && (c.Paired || max(a, b) <= hist.HighestNs) {

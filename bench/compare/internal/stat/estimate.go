@@ -82,29 +82,6 @@ func trimmedMean(x []float64) (mean float64, noise Noise) {
 	return mean, Noise{Variance: squares / (n * (n - 1)), Freedom: n - 1}
 }
 
-// PooledNoise returns the noise that several configurations have in common, given the noise of the
-// difference of each pair of them.
-func PooledNoise(pairs []Noise, configurations int) (pooled Noise) {
-	for _, pair := range pairs {
-		pooled.Variance += pair.Variance / float64(len(pairs))
-		pooled.Freedom += pair.Freedom / float64(len(pairs)) * float64(configurations-1)
-	}
-	return pooled
-}
-
-// With returns the noise of one pair in the light of the pooled noise, which rests on more runs. A
-// pair that looks quieter than the pool was probably lucky. One that looks noisier may really be, so
-// it keeps its variance and gains fewer degrees of freedom.
-func (n Noise) With(pooled Noise) Noise {
-	switch {
-	case !n.Known() || !pooled.Known():
-		return n
-	case n.Variance <= pooled.Variance:
-		return pooled
-	}
-	return Noise{n.Variance, n.Freedom + (pooled.Freedom-n.Freedom)*pooled.Variance/n.Variance}
-}
-
 // Interval returns the confidence interval at a level such as 0.95. It is infinite if the noise is
 // not known.
 func (e Estimate) Interval(confidence float64) (low, high float64) {
