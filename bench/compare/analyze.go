@@ -173,6 +173,9 @@ func newComparison(study result.Study, d result.Disk, sides []Side) *Comparison 
 	return compareAt(load, study, d, sides)
 }
 
+// defaultsConfig is the built-in configuration that has the defaults of the Go store.
+const defaultsConfig = "tuned"
+
 // compareAt compares the latencies of sides from one study under a load. Each side must have runs.
 func compareAt(load result.Load, study result.Study, d result.Disk, sides []Side) *Comparison {
 	var runs []*result.Run
@@ -190,6 +193,11 @@ func compareAt(load result.Load, study result.Study, d result.Disk, sides []Side
 		}
 	}
 	c.evaluate(sides, statisticsWith(study.ExtraMetrics...))
+	for i, side := range c.Sides {
+		if j := study.ConfigIndex(side.Name); j >= 0 {
+			c.Sides[i].hasDefaults = study.Configs[j].Base == defaultsConfig && len(study.Configs[j].Set) == 0
+		}
+	}
 	return c
 }
 

@@ -1,10 +1,8 @@
 package compare
 
 import (
-	"cmp"
 	"fmt"
 	"math"
-	"slices"
 
 	"commitlab/bench/compare/internal/stat"
 )
@@ -33,19 +31,6 @@ func confirm(claims []claim) {
 			*c.verdict = Unconfirmed
 		}
 	}
-}
-
-// LargestUnconfirmed returns the row with the largest Unconfirmed loss of a side, and that with the
-// largest such gain, if it has them.
-func (c *Comparison) LargestUnconfirmed(side int) (rows []LatencyRow) {
-	for _, sign := range []float64{1, -1} {
-		size := func(row LatencyRow) float64 { return sign * math.Log(row.Cells[side].Ratio.Value) }
-		found := filter(c.Rows, func(row LatencyRow) bool { return row.Cells[side].Verdict == Unconfirmed && size(row) > 0 })
-		if len(found) > 0 {
-			rows = append(rows, slices.MaxFunc(found, func(a, b LatencyRow) int { return cmp.Compare(size(a), size(b)) }))
-		}
-	}
-	return rows
 }
 
 // RunsToConfirm returns how many runs of each side should settle an Unconfirmed ratio.

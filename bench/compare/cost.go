@@ -9,7 +9,7 @@ import (
 // Cost holds the resources that a step used, over all runs together.
 type Cost struct {
 	// These are per acknowledged message.
-	StoreCPU     time.Duration `json:"store_cpu_ns"`
+	StoreCPU     time.Duration `json:"store_cpu_ns"` // in a Step, the median of the runs
 	GeneratorCPU time.Duration `json:"generator_cpu_ns"`
 	EmulatorCPU  time.Duration `json:"emulator_cpu_ns,omitempty"`
 	Reads        float64       `json:"reads"` // device requests

@@ -89,3 +89,39 @@ func (s Side) hiddenStalls(load result.Load) (stalls []Stall) {
 	}
 	return stalls
 }
+
+// StalledRuns counts the runs of one side in which an operation took far longer than is usual for a run's longest.
+type StalledRuns struct {
+	Count   int
+	Longest time.Duration
+}
+
+// minRunStall is the least length of such an operation. It is the default objective for the append p99.
+const minRunStall = 50 * time.Millisecond
+
+// UnequalStalls returns a client's operation that stalled in at least two runs more on a side than on the baseline,
+// or in at least two fewer. A median of the runs can hide that. m is empty if there is none.
+func (c *Comparison) UnequalStalls(side int) (m result.Metric, baseline, own StalledRuns) {
+	for _, m := range []result.Metric{result.Append, result.Lookup} {
+		a, _ := c.Sides[0].samples(c.Load, Statistic{Metric: m, Percentile: 100})
+		b, _ := c.Sides[side].samples(c.Load, Statistic{Metric: m, Percentile: 100})
+		if len(a) == 0 || len(b) == 0 {
+			continue
+		}
+		limit := max(minRunStall, stallFactor*min(median(a), median(b)))
+		baseline, own = stalledRuns(a, limit), stalledRuns(b, limit)
+		if max(baseline.Count-own.Count, own.Count-baseline.Count) >= 2 {
+			return m, baseline, own
+		}
+	}
+	return "", StalledRuns{}, StalledRuns{}
+}
+
+func stalledRuns(maxima []sample, limit time.Duration) (runs StalledRuns) {
+	for _, s := range maxima {
+		if longest := time.Duration(s.ns); longest > limit {
+			runs = StalledRuns{runs.Count + 1, max(runs.Longest, longest)}
+		}
+	}
+	return runs
+}

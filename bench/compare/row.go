@@ -185,6 +185,7 @@ func (r *Row) mergeStep(index int, load result.Load) Step {
 	merged := Step{Load: load}
 	var steps []*result.Step
 	var achieved, catchUp []float64
+	var cpu []sample
 	for _, run := range r.Runs {
 		if !run.reached(index) {
 			continue
@@ -194,6 +195,9 @@ func (r *Row) mergeStep(index int, load result.Load) Step {
 		achieved = append(achieved, s.Achieved)
 		catchUp = append(catchUp, s.CatchUpAchieved)
 		merged.MissedCriteria = append(merged.MissedCriteria, s.MissedCriteria...)
+		if cell := (Statistic{Metric: CPU}).CellOf(s); cell.Count > 0 {
+			cpu = append(cpu, sample{run.Block, float64(cell.Value)})
+		}
 		merged.FailedPuts += s.FailedPuts
 		merged.Rejections.Merge(s.Rejections)
 		if s.MetObjective {
@@ -209,5 +213,6 @@ func (r *Row) mergeStep(index int, load result.Load) Step {
 	merged.CatchUpAchieved = stat.Median(catchUp)
 	merged.Latency = r.mergeLatencies(index)
 	merged.Cost = costOf(steps...)
+	merged.Cost.StoreCPU = median(cpu) // as in the comparison
 	return merged
 }

@@ -31,6 +31,7 @@ type Side struct {
 	writes           Cell // only its ratio and its verdict; see ExtraWrites
 	resolution       hist.Resolution
 	missingTechnique bool // see Table.missedRequiredFeature
+	hasDefaults      bool // it is the Go store with nothing changed
 	parts            map[Statistic]measurement
 
 	// These are set for files that have only percentiles. With CountUnknown, the counts of the cells are

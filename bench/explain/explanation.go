@@ -85,6 +85,7 @@ type Total struct {
 	Function string        `json:"function,omitempty"`
 	Total    time.Duration `json:"total_ns"`
 	Longest  time.Duration `json:"longest_ns"`
+	Count    int64         `json:"count"` // of the stalls that had this cause, alone or with others
 }
 
 // A Stall is one slow call or one wait of a thread.

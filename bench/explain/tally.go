@@ -69,7 +69,7 @@ func (t *tally) addStall(operation string, parts []span) {
 	for _, s := range parts {
 		t.addLostTime(operation, s.site, s.length())
 	}
-	t.updateLongest(operation, parts)
+	t.updateLongest(operation, parts, 1)
 }
 
 // addCall counts a slow call, whose parts cover its measured time.
@@ -92,7 +92,11 @@ func (t *tally) addMachineStall(s span) {
 	merged, overlapNs := mergePeriod(t.machinePeriods[s.site.cause], s.period)
 	t.machinePeriods[s.site.cause] = merged
 	t.addLostTime(Machine, s.site, s.length()-overlapNs)
-	t.updateLongest(Machine, []span{s})
+	newStalls := int64(1)
+	if overlapNs > 0 { // the same stall has hit another thread
+		newStalls = 0
+	}
+	t.updateLongest(Machine, []span{s}, newStalls)
 }
 
 // mergePeriod adds p to sorted periods without overlaps, and keeps the latest maxMachinePeriods. It
@@ -123,9 +127,9 @@ func (t *tally) addLostTime(operation string, site *site, lostNs int64) {
 }
 
 // updateLongest checks whether the stall that consists of parts is among an operation's longest. It
-// updates both the maximum of each cause in t.totals and the list in t.longest. The parts must
+// updates both the count and the maximum of each cause in t.totals and the list in t.longest. The parts must
 // already have been counted with addLostTime.
-func (t *tally) updateLongest(operation string, parts []span) {
+func (t *tally) updateLongest(operation string, parts []span, newStalls int64) {
 	stall := Stall{At: time.Duration(parts[0].from - t.traceStart), Operation: operation}
 	keyOf := func(s span) totalKey { return totalKey{operation, s.site.cause, s.site.function} }
 	timeByCause := make(map[totalKey]time.Duration)
@@ -135,6 +139,7 @@ func (t *tally) updateLongest(operation string, parts []span) {
 	}
 	for key, causeTime := range timeByCause {
 		t.totals[key].Longest = max(t.totals[key].Longest, causeTime)
+		t.totals[key].Count += newStalls
 	}
 	// Find the cause that took the most time, and label the stall with that cause's longest span.
 	mainPart := slices.MaxFunc(parts, func(a, b span) int {

@@ -217,7 +217,7 @@ func TestTally_CountsConcurrentStallsOfTheMachineOnce(t *testing.T) {
 	}
 	var e Explanation
 	stalls.fill(&e)
-	want := []Total{{Operation: Machine, Cause: GC, Total: 12 * time.Millisecond, Longest: 10 * time.Millisecond}}
+	want := []Total{{Operation: Machine, Cause: GC, Total: 12 * time.Millisecond, Longest: 10 * time.Millisecond, Count: 1}}
 	if diff := cmp.Diff(want, e.Totals); diff != "" || len(e.Longest) != 1 {
 		t.Errorf("got the longest stalls %v, want one; totals: %s", e.Longest, diff)
 	}

@@ -2,28 +2,46 @@ package report
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"commitlab/bench/compare"
 	"commitlab/bench/host"
 	"commitlab/bench/result"
 )
 
+// setVerdict gives the second side a factor, and the verdict Better or Worse.
+func setVerdict(c *compare.Comparison, m result.Metric, percentile, ratio float64) *compare.Cell {
+	i := slices.IndexFunc(c.Rows, func(row compare.LatencyRow) bool {
+		return row.Statistic == compare.Statistic{Metric: m, Percentile: percentile}
+	})
+	cell := &c.Rows[i].Cells[1]
+	cell.Ratio.Value, cell.Verdict = ratio, compare.Better
+	if ratio > 1 {
+		cell.Verdict = compare.Worse
+	}
+	return cell
+}
+
 func TestAnswer_OpensWithTheLargestClearGainsAndLosses(t *testing.T) {
-	const want = "3.0× 5.0× 1.5× 1.6×"
+	const want = "5.0× 3.0× 1.2× 1.6× 1.5×"
 	for _, count := range []int{2, 8} {
 		tables := analyze(t, oneLoad(6, eightStores()[:count]...))
-		rows := tables[0].Comparison.Rows
-		for i, ratio := range []float64{1 / 2.0, 1 / 3.0, 1 / 9.0, 5, 4, 8, 1 / 1.5, 1.6} { // the last two are a client's
-			cell := &rows[i].Cells[1]
-			cell.Ratio.Value, cell.Verdict = ratio, compare.Better
-			if ratio > 1 {
-				cell.Verdict = compare.Worse
-			}
+		c := tables[0].Comparison
+		for _, row := range c.Rows {
+			row.Cells[1].Verdict = compare.Same
 		}
-		rows[2].Cells[1].Verdict, rows[5].Cells[1].Verdict = compare.Inconclusive, compare.TooFewValues
-		tables[0].Comparison.Row(compare.CPU).Cells[1].Verdict = compare.Same
+		setVerdict(c, result.AppendService, 50, 1/2.0)
+		setVerdict(c, result.AppendService, 99.9, 1/3.0)
+		setVerdict(c, result.Dispatch, 99, 1/9.0).Verdict = compare.Inconclusive
+		setVerdict(c, result.LookupService, 50, 4)
+		setVerdict(c, result.LookupService, 99, 5)
+		setVerdict(c, result.Destroy, 50, 8).Verdict = compare.TooFewValues
+		setVerdict(c, compare.CPU, 0, 1/1.2)
+		setVerdict(c, result.Append, 99, 1/1.5)
+		setVerdict(c, result.Lookup, 99, 1.6)
 		first, _, _ := strings.Cut(render(t, wide.Text, tables), "\n")
 		if got := strings.Join(factorPattern.FindAllString(first, -1), " "); got != want {
 			t.Errorf("got the factors %s in %q, want %s", got, first, want)
@@ -31,6 +49,56 @@ func TestAnswer_OpensWithTheLargestClearGainsAndLosses(t *testing.T) {
 		if top, _, _ := strings.Cut(html(t, tables), "<svg"); !strings.Contains(top, first) {
 			t.Errorf("the page does not open with %q", first)
 		}
+	}
+}
+
+func TestAnswer_OpensWithTheDefaultsAndHasOneUnconfirmedSentence(t *testing.T) {
+	r, err := result.Read(references + "quick")
+	must(t, err)
+	tables := analyze(t, r)
+	for _, row := range tables[0].Comparison.Rows {
+		if row.IsResponseTime() {
+			row.Cells[1].Verdict, row.Cells[1].Ratio.Value = compare.Unconfirmed, 2
+			row.Cells[2].Verdict, row.Cells[2].Ratio.Value = compare.Unconfirmed, 3
+		}
+	}
+	text := render(t, wide.Text, tables)
+	if !strings.HasPrefix(text, "tuned vs plain: ") || strings.Count(text, "Not confirmed") != 1 ||
+		!strings.Contains(text, "Not confirmed: clients see 3.0× slower") {
+		t.Errorf("got:\n%s", text)
+	}
+}
+
+func TestAnswer_OpensWithStallsInSomeRuns(t *testing.T) {
+	for stalled, want := range map[string]string{
+		"plain": "tuned vs plain: appends stalled in 4 of 9 runs of plain (up to 90.0 ms), and in none of tuned. ",
+		"tuned": "tuned vs plain: appends stalled in 4 of 9 runs of tuned (up to 90.0 ms), and in none of plain. ",
+	} {
+		r, err := result.Read(references + "quick")
+		must(t, err)
+		for _, run := range r.Runs {
+			if run.Config == stalled && run.Block <= 4 {
+				summary := run.Steps[0].Latency[result.Append]
+				summary.Max = 90 * time.Millisecond
+				run.Steps[0].Latency[result.Append] = summary
+			}
+		}
+		if text := render(t, wide.Text, analyze(t, r)); !strings.HasPrefix(text, want) || strings.Count(text, "stalled") != 1 {
+			t.Errorf("want one sentence %q, got:\n%s", want, text)
+		}
+	}
+}
+
+func TestHTML_HasOneCPUTimeAndADirectionForEachInterval(t *testing.T) {
+	table := analyzeReference(t, "quick", "")[0]
+	for i, row := range table.Rows {
+		if got, want := row.Steps[0].Cost.StoreCPU, table.Comparison.Row(compare.CPU).Cells[i].Value; got != want {
+			t.Errorf("%s: the resources have %v, and the comparison %v", row.Config, got, want)
+		}
+	}
+	ratio := &compare.Ratio{Value: 1.07, Bound: compare.Exact, Low: 1.05, High: 1.1, SampleCount: compare.MinRuns}
+	if got := latencyScale.ratioCell(ratio, compare.Same, showIntervals).String(); !strings.HasSuffix(got, "× slower]") {
+		t.Errorf("got %q", got)
 	}
 }
 

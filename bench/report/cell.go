@@ -79,7 +79,7 @@ func (c cell) Interval() string {
 	if c.Outcome == nil || !c.Outcome.showsInterval() {
 		return ""
 	}
-	return "[" + c.Outcome.scale.formatInterval(c.Outcome.ratio) + "]"
+	return "[" + c.Outcome.interval() + "]"
 }
 
 // String returns all that the cell shows, on one line unless its text has several.

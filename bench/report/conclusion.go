@@ -67,13 +67,41 @@ const withoutRate = false
 
 // latencyConclusion returns a paragraph for each side that is compared with a baseline.
 func latencyConclusion(comparisons []*compare.Comparison, withRate bool) (paragraphs []string) {
+	doubtful := compare.LargestUnconfirmed(comparisons)
 	for _, c := range comparisons {
-		for side := 1; side < len(c.Sides); side++ {
-			name := qualify(versus(c, side), c, len(comparisons) > 1, withRate)
-			paragraphs = append(paragraphs, name+": "+sideConclusion(c, side)+extraWrites(c, side))
+		for i, side := range c.SidesToConclude() {
+			text := sideConclusion(c, side)
+			if stalls := unequalStalls(c, side, i == 0); stalls != "" {
+				text = stalls + " Otherwise, " + text
+			}
+			text += extraWrites(c, side)
+			if doubtful.Comparison == c && doubtful.Side == side {
+				text += " " + unconfirmed(doubtful)
+			}
+			paragraphs = append(paragraphs, qualify(versus(c, side), c, len(comparisons) > 1, withRate)+": "+text)
 		}
 	}
 	return paragraphs
+}
+
+// unequalStalls returns a sentence if a side stalled in more or fewer runs than the baseline. Only the first
+// paragraph reports that the baseline alone stalled.
+func unequalStalls(c *compare.Comparison, side int, isFirst bool) string {
+	m, baseline, own := c.UnequalStalls(side)
+	if m == "" || own.Count == 0 && !isFirst {
+		return ""
+	}
+	describe := func(s compare.Side, runs compare.StalledRuns) string {
+		if runs.Count == 0 {
+			return "none of " + sideName(s)
+		}
+		return fmt.Sprintf("%d of %d runs of %s (up to %s)", runs.Count, s.RunCount, sideName(s), formatDuration(runs.Longest))
+	}
+	more, fewer := describe(c.Sides[0], baseline), describe(c.Sides[side], own)
+	if own.Count > baseline.Count {
+		more, fewer = fewer, more
+	}
+	return fmt.Sprintf("%s stalled in %s, and in %s.", plural(m), more, fewer)
 }
 
 // qualify adds to the subject of a sentence what distinguishes c from the other comparisons.
@@ -133,21 +161,29 @@ func sideConclusion(c *compare.Comparison, side int) string {
 		text, nothing, counts = "as an estimate only, ", "little difference", hasRatio
 	}
 	store, client := storeAndClientRows(c)
-	inStore := gainAndLoss(store, side, estimates, storePhrase)
-	forClient := gainAndLoss(client, side, estimates, clientPhrase)
+	inStore, storeChange := gainAndLoss(store, side, estimates, storePhrase)
+	forClient, clientChange := gainAndLoss(client, side, estimates, clientPhrase)
 	doubts := strings.Join(reservations(c, side, estimates), " ")
+	nothingAtAll := nothing
+	if anyCell(c.Rows, isUnconfirmed) {
+		nothingAtAll = "no confirmed difference"
+	}
+	clientFirst := clientChange > storeChange
+	if anyCell(client, hasLoss) != anyCell(store, hasLoss) {
+		clientFirst = anyCell(client, hasLoss)
+	}
 	switch {
 	case inStore == "" && forClient == "" && doubts != "":
 		return "no conclusion. " + doubts
 	case inStore == "" && forClient == "" && c.Sides[side].DidLessWork():
-		return text + nothing + " in the latencies of the work that it did."
+		return text + nothingAtAll + " in the latencies of the work that it did."
 	case inStore == "" && forClient == "":
-		return text + nothing + "."
+		return text + nothingAtAll + "."
 	case c.ByTag():
 		return strings.TrimSpace(text + inStore + ". " + doubts)
 	case inStore == "":
 		text += "clients see " + forClient + "."
-	case anyCell(client, hasLoss) && !anyCell(store, hasLoss):
+	case clientFirst:
 		text += "clients see " + forClient + ". Inside the store, " + inStore + "."
 	case forClient != "" || anyCell(client, counts) && !anyCell(client, isUnconfirmed):
 		text += "inside the store, " + inStore + ". Clients see " + cmp.Or(forClient, nothing) + "."
@@ -157,29 +193,41 @@ func sideConclusion(c *compare.Comparison, side int) string {
 	if doubts != "" {
 		return text + " " + doubts
 	}
-	if !estimates && !anyCell(c.Rows, hasLoss) && !c.Sides[side].DidLessWork() {
-		text += " Nothing is clearly slower at this size." // some stalls appear only with a large log
+	_, baselineStalls, stalls := c.UnequalStalls(side)
+	mayLose := anyCell(c.Rows, func(v compare.Cell) bool { return isUnconfirmed(v) && v.Ratio.Value > 1 })
+	switch {
+	case estimates || anyCell(c.Rows, hasLoss) || c.Sides[side].DidLessWork() || stalls.Count > baselineStalls.Count:
+		return text
+	case mayLose:
+		return text + " No loss is confirmed."
 	}
-	return text
+	return text + " Nothing is clearly slower at this size." // some stalls appear only with a large log
 }
 
-// gainAndLoss describes the gains and the losses of a side that [compare.Highlights] selects. It
-// returns "" if there are none.
-func gainAndLoss(rows []compare.LatencyRow, side int, estimates bool, phrase func(compare.Statistic, string) string) string {
+// gainAndLoss describes the gains and the losses of a side that [compare.Highlights] selects, starting with
+// the largest change. It also returns the factor of that. The text is empty if there are none.
+func gainAndLoss(rows []compare.LatencyRow, side int, estimates bool, phrase func(compare.Statistic, string) string) (text string, largest float64) {
 	var parts []string
 	gains, losses := compare.Highlights(rows, side, estimates)
 	for _, selected := range [][]compare.LatencyRow{gains, losses} {
+		if len(selected) == 0 {
+			continue
+		}
 		var phrases []string
 		for _, row := range selected {
 			phrases = append(phrases, describeRow(row, side, phrase))
 		}
-		if last := len(phrases) - 1; last > 0 {
-			parts = append(parts, strings.Join(phrases[:last], ", ")+" and "+phrases[last])
+		part := phrases[len(phrases)-1]
+		if len(phrases) > 1 {
+			part = strings.Join(phrases[:len(phrases)-1], ", ") + " and " + part
+		}
+		if change := selected[0].Cells[side].Change(); change > largest {
+			parts, largest = slices.Insert(parts, 0, part), change
 		} else {
-			parts = append(parts, phrases...)
+			parts = append(parts, part)
 		}
 	}
-	return strings.Join(parts, ", but ")
+	return strings.Join(parts, ", but "), largest
 }
 
 // describeRow says how a side differs from the baseline in a row.

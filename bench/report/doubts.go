@@ -32,9 +32,6 @@ func reservations(c *compare.Comparison, side int, estimates bool) (sentences []
 	if sentence := unprovenLoss(c, side); sentence != "" && !estimates {
 		sentences = append(sentences, sentence)
 	}
-	if sentence := unconfirmed(c, side); sentence != "" {
-		sentences = append(sentences, sentence)
-	}
 	var withoutRatio []string
 	var why string
 	for _, d := range c.DoubtsAbout(side) {
@@ -88,18 +85,11 @@ func unprovenLoss(c *compare.Comparison, side int) string {
 	return ""
 }
 
-// unconfirmed returns a sentence on the largest loss and the largest gain that may be chance.
-func unconfirmed(c *compare.Comparison, side int) string {
-	var phrases []string
-	for _, row := range c.LargestUnconfirmed(side) {
-		phrase := describeRow(row, side, storePhrase)
-		if row.IsResponseTime() || row.Metric == compare.CatchUp {
-			phrase = "clients see " + describeRow(row, side, clientPhrase)
-		}
-		phrases = append(phrases, phrase)
+// unconfirmed returns a sentence on a difference that may be chance.
+func unconfirmed(f compare.Finding) string {
+	phrase := describeRow(f.Row, f.Side, storePhrase)
+	if f.Row.IsResponseTime() || f.Row.Metric == compare.CatchUp {
+		phrase = "clients see " + describeRow(f.Row, f.Side, clientPhrase)
 	}
-	if len(phrases) == 0 {
-		return ""
-	}
-	return "Not confirmed: " + strings.Join(phrases, ", and ") + "."
+	return "Not confirmed: " + phrase + "."
 }

@@ -19,10 +19,10 @@ func (p *page) addConclusion(paragraphs []string, comparisons []*compare.Compari
 	ofSides := latencyConclusion(comparisons, withRate)
 	for _, c := range comparisons {
 		remaining := sideNotes(c)
-		for side := 1; side < len(c.Sides); side++ {
+		for i, side := range c.SidesToConclude() {
 			own := slices.Concat(unequalWorkNotes(c, c.Sides[side]), stallAndMissNotes(c.Sides[side]))
 			remaining = slices.DeleteFunc(remaining, func(note string) bool { return slices.Contains(own, note) })
-			if side == len(c.Sides)-1 {
+			if i == len(c.Sides)-2 { // the last paragraph
 				own = append(own, remaining...)
 			}
 			notes[ofSides[0]], ofSides = own, ofSides[1:]

@@ -78,6 +78,15 @@ func (o outcome) text() string {
 	return "(" + o.scale.formatEstimate(o.ratio) + ")" // for example, too few runs
 }
 
+// interval formats the confidence interval. It has a direction unless the text of o gives that.
+func (o outcome) interval() string {
+	text := o.scale.formatInterval(o.ratio)
+	if hasNoFactor := o.verdict == compare.Same || o.verdict == compare.Inconclusive; hasNoFactor && (o.ratio.Low > 1 || o.ratio.High < 1) {
+		text += o.scale.direction(o.ratio.Low)
+	}
+	return text
+}
+
 func (o outcome) showsInterval() bool { return o.withInterval && hasInterval(o.ratio, o.verdict) }
 
 // ratioCell returns the table cell for the outcome of a comparison, with its color and its legend.

@@ -47,7 +47,7 @@ func newProfileAnswer(base, other Profiled) profileAnswer {
 	a.Title += ", at " + base.rates()
 	for _, changed := range d.Activities {
 		activity := changedActivity{Heading: activityHeading(changed, other.Name)}
-		if changed.Unit != profile.PerAppend { // the unit of the order, and of the flame graphs
+		if changed.Unit != profile.PerAppend && math.Abs(changed.TimePerAppend) >= 1 { // the unit of the order, and of the flame graphs
 			activity.Heading += ", or " + sampledTime(changed.TimePerAppend) + " per append"
 		}
 		for _, c := range changed.Changes[:min(len(changed.Changes), shownChanges)] {
@@ -80,17 +80,22 @@ func newProfileAnswer(base, other Profiled) profileAnswer {
 	return a
 }
 
-// summarizeChanges returns a sentence that names the function with the largest change. It prefers an
-// activity that lost time.
+// summarizeChanges names the function with the largest change, which comes first. If that is a gain, it also
+// names a loss of a similar size.
 func summarizeChanges(activities []profile.ActivityChange, config string) string {
-	if len(activities) == 0 {
+	const similar = 0.25
+	if len(activities) == 0 || activities[0].Changes[0].Function == "" {
 		return ""
 	}
-	a := activities[max(slices.IndexFunc(activities, func(a profile.ActivityChange) bool { return a.Time > 0 }), 0)]
-	if a.Changes[0].Function == "" {
-		return ""
+	describe := func(a profile.ActivityChange) string {
+		return describeChange(a.Changes[0]).Call + ": " + activityHeading(a, config) + "."
 	}
-	return fmt.Sprintf("The profiles point to %s: %s.", describeChange(a.Changes[0]).Call, activityHeading(a, config))
+	text := "The profiles point to " + describe(activities[0])
+	i := slices.IndexFunc(activities, func(a profile.ActivityChange) bool { return a.Time > 0 })
+	if i > 0 && activities[i].TimePerAppend >= -similar*activities[0].TimePerAppend && activities[i].Changes[0].Function != "" {
+		text += " The largest loss is in " + describe(activities[i])
+	}
+	return text
 }
 
 // profileConclusion returns the sentences that the profiles add to a conclusion.
@@ -112,6 +117,9 @@ func activityHeading(a profile.ActivityChange, config string) string {
 	verb := "takes"
 	if a.IsOperation {
 		verb = "take"
+	}
+	if math.Abs(a.Time) < 1 { // its gains and its losses cancel out
+		amount = "the same time"
 	}
 	if a.Name != string(a.Unit)+"s" {
 		amount += " per " + string(a.Unit)

@@ -2,6 +2,8 @@ package report
 
 import (
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 
 	"commitlab/bench/explain"
@@ -31,7 +33,7 @@ var remedies = map[explain.Cause]string{
 	explain.Quota:      "Raise or remove the CPU limit of the container or service.",
 	explain.Hypervisor: "Use an instance with dedicated CPUs.",
 	explain.Signal:     "Find the tool or script that sends it.",
-	explain.FaultWork:  "Prefault the log, or use huge pages if it grows fast.",
+	explain.FaultWork:  "Prefault the log (`populate=window` in the Go store). Use huge pages if the log grows fast.",
 	explain.Freeing:    "Use smaller files.",
 	explain.Running:    "Take a CPU profile.",
 	explain.GC: "In a JVM, check the heap size and the GC log (`-Xlog:gc`). " +
@@ -55,8 +57,18 @@ var remedies = map[explain.Cause]string{
 		"In a JVM, look for lock waits with a Java profiler.",
 }
 
-// remedyFor returns the remedy for a cause as plain text.
-func remedyFor(cause explain.Cause) string { return strings.ReplaceAll(remedies[cause], "`", "") }
+// remedyFor returns the remedy for a cause as plain text. It omits a sentence that advises a setting
+// which all the traces have already.
+func remedyFor(cause explain.Cause, traced ...Traced) string {
+	sentences := slices.DeleteFunc(strings.SplitAfter(remedies[cause], ". "), func(sentence string) bool {
+		setting := settingPattern.FindStringSubmatch(sentence)
+		lacksIt := func(t Traced) bool { return t.Run == nil || t.Run.Store.Settings[setting[1]] != setting[2] }
+		return setting != nil && len(traced) > 0 && !slices.ContainsFunc(traced, lacksIt)
+	})
+	return strings.ReplaceAll(strings.TrimSpace(strings.Join(sentences, "")), "`", "")
+}
+
+var settingPattern = regexp.MustCompile("`(\\w+)=(\\w+)`")
 
 // readAheadRemedy says how to lower the read-ahead of a watched process's disk, if that is large and
 // the cause is a read in a page fault. Otherwise it returns nothing.

@@ -23,6 +23,7 @@ func addStalls(e *explain.Explanation, operation string, cause explain.Cause, fu
 	length := time.Duration(ms) * time.Millisecond
 	e.Totals = append(e.Totals, explain.Total{
 		Operation: operation, Cause: cause, Function: function, Total: time.Duration(count) * length, Longest: length,
+		Count: int64(count),
 	})
 	for range min(count, 10) {
 		at := e.Duration * time.Duration(len(e.Longest)*37%90) / 100
@@ -267,7 +268,7 @@ func TestStallsJSON_AlwaysHasTheListWithTheSameKeys(t *testing.T) {
 	got := decode(tracedRuns()...)[0]
 	want := map[string]any{
 		"config": "plain", "operation": "append", "cause": string(explain.Journal),
-		"total_ns": 270e6, "longest_ns": 9e6,
+		"total_ns": 270e6, "longest_ns": 9e6, "count": 30.0,
 	}
 	if !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
@@ -305,4 +306,20 @@ func TestReadme_ReferenceHasEveryCauseWithItsRemedy(t *testing.T) {
 		reference = row.ReplaceAllString(reference, "${1}"+remedy+" |")
 	}
 	wantFile(t, "../REFERENCE.md", reference)
+}
+
+func TestConclusion_AdvisesOnlySettingsThatARunLacks(t *testing.T) {
+	for coldRead, wantAdvice := range map[string]bool{"fault": true, "direct": false} {
+		traced := tracedRuns()[0]
+		traced.Run.Store.Settings = map[string]string{"coldRead": coldRead}
+		text := strings.Join(stallsConclusion([]Traced{traced}), " ")
+		if strings.Contains(text, "coldRead=direct") != wantAdvice {
+			t.Errorf("with coldRead=%s, got %q", coldRead, text)
+		}
+		for _, want := range []string{"Add memory", "in 200 stalls", "one traced run proves no difference"} {
+			if !strings.Contains(text, want) {
+				t.Errorf("%q is missing in %q", want, text)
+			}
+		}
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"commitlab/bench/explain"
+	"commitlab/bench/internal/human"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 )
@@ -16,6 +17,7 @@ import (
 func stallsConclusion(traced []Traced) (sentences []string) {
 	var blamed []explain.Cause
 	var advice []string
+	sufferers := map[explain.Cause][]Traced{}
 	for _, t := range traced {
 		conclusion, causes := t.Conclusion()
 		sentences = append(sentences, conclusion)
@@ -23,15 +25,21 @@ func stallsConclusion(traced []Traced) (sentences []string) {
 			advice = result.AppendNew(advice, "The cgroup has an I/O limit, which may be the reason: "+printable(limit)+".")
 		}
 		blamed = result.AppendNew(blamed, causes...)
+		for _, cause := range causes {
+			sufferers[cause] = append(sufferers[cause], t)
+		}
 	}
 	for _, cause := range blamed {
 		if traced[0].Run != nil { // a study's conclusion has several causes
-			advice = append(advice, fmt.Sprintf("For %q: %s", cause, remedyFor(cause)))
+			advice = append(advice, fmt.Sprintf("For %q: %s", cause, remedyFor(cause, sufferers[cause]...)))
 		} else if specific := readAheadRemedy(traced[0].Explanation, cause); specific != nil {
 			advice = append(advice, specific...)
 		} else {
 			advice = append(advice, remedyFor(cause))
 		}
+	}
+	if traced[0].Run != nil {
+		advice = append(advice, "Stalls vary much between runs, so one traced run proves no difference between configurations.")
 	}
 	return append(sentences, advice...)
 }
@@ -79,8 +87,9 @@ func (t Traced) requestCauses(findings []explain.Finding) (clauses []string, bla
 			continue
 		}
 		delete(pending, largest.Operation)
-		clauses = append(clauses, fmt.Sprintf("%ss lost the most time to %q (%s/s)",
-			largest.Operation, causeLabel(largest), t.loss(largest.Total, largest.Longest).perSecondText()))
+		clauses = append(clauses, fmt.Sprintf("%ss lost the most time to %q (%s/s, in %s)",
+			largest.Operation, causeLabel(largest), t.loss(largest.Total, largest.Longest).perSecondText(),
+			human.Count(int(largest.Count), "stall")))
 		if slices.ContainsFunc(findings, func(f explain.Finding) bool { return f.Trouble && f.Cause == largest.Cause }) {
 			blamed = append(blamed, largest.Cause)
 		}

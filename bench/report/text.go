@@ -47,6 +47,9 @@ func (a *answer) addLatencies(c *compare.Comparison) (notes []string) {
 	}
 	a.addTitle(latencyTitle(c))
 	a.addTable(latencyGrid(c, a.ShowIntervals))
+	if last := len(a.sections) - 1; !a.Markdown { // the header's empty corner sets the title apart
+		a.sections = append(a.sections[:last-1], slices.Concat(a.sections[last-1:]...))
+	}
 	return latencyNotes(c)
 }
 

@@ -115,15 +115,24 @@ func TestAnswer_EndsWithItsCommandAndNamesTheCommits(t *testing.T) {
 	}
 }
 
-func TestProfiles_NameTheFunctionThatLostTimeInTheConclusion(t *testing.T) {
+func TestProfiles_NameTheLargestChangeFirst(t *testing.T) {
 	change := func(operation string, unit profile.Unit, ns float64, function string) profile.ActivityChange {
 		return profile.ActivityChange{
-			Activity: profile.Activity{Name: operation, Unit: unit, IsOperation: true}, Time: ns, InTotal: true,
+			Activity: profile.Activity{Name: operation, Unit: unit, IsOperation: true}, Time: ns, TimePerAppend: ns, InTotal: true,
 			Changes: []profile.Change{{Time: ns, Function: function, Position: "get.go:7"}},
 		}
 	}
-	changes := []profile.ActivityChange{change("appends", profile.PerAppend, -3e6, "Put"), change("reads", profile.PerRead, 2e6, "Get")}
-	if got, want := summarizeChanges(changes, "new"), "The profiles point to Get (get.go:7): reads take 2 ms more in new."; got != want {
+	const gain = "The profiles point to Put (get.go:7): appends take 88 µs less in new."
+	for lossNs, want := range map[float64]string{
+		1600: gain,
+		60e3: gain + " The largest loss is in Get (get.go:7): reads take 60 µs more in new.",
+	} {
+		changes := []profile.ActivityChange{change("appends", profile.PerAppend, -88e3, "Put"), change("reads", profile.PerRead, lossNs, "Get")}
+		if got := summarizeChanges(changes, "new"); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	if got, want := activityHeading(change("reads", profile.PerRead, -0.2, "Get"), "new"), "reads take the same time in new"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

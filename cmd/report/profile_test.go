@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -176,5 +177,26 @@ func TestProfile_SavesAFlameGraphThatNeedsNoServer(t *testing.T) {
 	page, err := os.ReadFile(path)
 	if err != nil || !bytes.Contains(page, []byte("plain.wait")) || regexp.MustCompile(`<(script|link)[^>]* (src|href)=`).Match(page) {
 		t.Errorf("the page has no function, or loads another file; error %v", err)
+	}
+}
+
+func TestShow_LinksFlameGraphsAgainstAnotherBaseline(t *testing.T) {
+	dir := t.TempDir()
+	err := os.CopyFS(dir, os.DirFS("../../results/reference-quick"))
+	for _, config := range []string{"plain", "tuned"} {
+		profiles := filepath.Join(dir, result.ProfilesDir, config)
+		recorded := filepath.Join(profiled(t, config+".copy", time.Second), result.ProfilesDir, "tuned")
+		step := result.Step{Usage: result.Usage{Messages: 5000}}
+		err = errors.Join(err, os.CopyFS(profiles, os.DirFS(recorded)),
+			result.SaveProfiled(profiles, &result.Run{Config: config, Status: result.OK, Steps: []result.Step{step}}))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	page := filepath.Join(dir, "other.html")
+	output(t, dir, "--baseline", "tuned", "--html", page)
+	link := regexp.MustCompile(`href="(profiles/plain/cpu-vs-tuned.html)"`).FindSubmatch(readFile(t, page))
+	if link == nil || len(readFile(t, filepath.Join(dir, string(link[1])))) == 0 {
+		t.Error("the page has no link to a flame graph")
 	}
 }

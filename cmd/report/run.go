@@ -133,7 +133,13 @@ func (c *showCommand) Run(stdout io.Writer) error {
 		return err
 	}
 	return c.save(stdout, c.Format,
-		func(path string) error { return report.WriteHTML(path, tables, partialRuns...) },
+		func(path string) error {
+			var graphErr error
+			if c.Baseline != "" && len(tables) > 0 { // the study has saved only those against its own baseline
+				_, graphErr = report.SaveFlameGraphs(tables)
+			}
+			return errors.Join(report.WriteHTML(path, tables, partialRuns...), graphErr)
+		},
 		func(dir string) ([]string, error) { return report.SaveCharts(dir, tables, partialRuns...) })
 }
 

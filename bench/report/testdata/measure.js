@@ -1,9 +1,12 @@
 // Returns "measured", followed by a message for each problem on the page: overlapping or clipped
-// text, a verdict that is cut off, or a chart that cannot be saved.
+// text, a verdict that is cut off, a table that cannot be copied, or a chart that cannot be saved.
 (() => {
   const faults = new Set()
   const short = text => JSON.stringify(text.trim().slice(0, 40))
   if (document.documentElement.scrollWidth > innerWidth) faults.add(`the page is ${document.documentElement.scrollWidth} wide in a window of ${innerWidth}`)
+  for (const row of innerWidth > 640 ? document.querySelectorAll(".latencies tbody tr") : []) {
+    if (row.innerText.includes("\n")) faults.add(`a copy of the row ${short(row.innerText)} has several lines`)
+  }
 
   function texts(root) {
     const out = [], walker = document.createTreeWalker(root, NodeFilter.SHOW_TEXT)
