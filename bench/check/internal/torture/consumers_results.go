@@ -34,7 +34,7 @@ func (c *child) newRelays(s *engine.Store) map[consumerID]*relay {
 
 func relayIDs() (ids []consumerID) {
 	for i := range relayCount {
-		ids = append(ids, consumerID{relayConsumer, engine.QueueName{Topic: topicName(i)}})
+		ids = append(ids, consumerID{relayConsumer, engine.QueueName{Topic: topicName(i), ID: 1}}) // an expiry round has no queue 0
 	}
 	return ids
 }
