@@ -9,6 +9,7 @@ import (
 
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/backup"
+	"commitlab/engine/internal/budget"
 	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/storedir"
 )
@@ -46,6 +47,9 @@ func (s *Store) backUp(dir string) error {
 	if dir == "" || backup.IsInside(dir, s.dir) {
 		return fmt.Errorf("%w: expected a directory outside the store", ErrInvalidArgument)
 	}
+	if err := s.checkMappingsForCopy(); err != nil {
+		return err
+	}
 	dest, err := backup.Create(filepath.Clean(dir), s.dir)
 	if err != nil {
 		return err
@@ -58,6 +62,20 @@ func (s *Store) backUp(dir string) error {
 	}
 	return dest.Finish()
 }
+
+// checkMappingsForCopy returns an error if recoverCopy could take the memory mappings that puts need. It
+// maps all files of the log and the index a second time.
+func (s *Store) checkMappingsForCopy() error {
+	need := budget.EstimateMappings(budget.StoreFiles{Dir: s.dir, MappedQueues: backupMappedQueues, Indexed: s.index != nil})
+	if limit := s.mappingLimit(); limit > 0 && need.Total() > limit {
+		return fmt.Errorf("the store and its copy need about %d memory mappings, but the system allows %d; raise vm.max_map_count",
+			need.Total(), limit)
+	}
+	return nil
+}
+
+// backupMappedQueues is the number of queues that the recovery of a backup may map.
+const backupMappedQueues = 16
 
 // copyFiles gives dest the files of a store that has crashed, and whose whole log was flushed.
 func (s *Store) copyFiles(dest *backup.Destination) error {
@@ -136,7 +154,7 @@ func (o Options) forBackup() Options {
 		DiskWarningPercent: 100,
 		Allocate:           AllocateSparse,
 		Populate:           PopulateNone,
-		MaxMappedQueues:    16,
+		MaxMappedQueues:    backupMappedQueues,
 		ColdAfterBytes:     min(o.ColdAfterBytes, 64<<20),
 		Logger:             slog.New(slog.DiscardHandler),
 		recoveryWorkers:    1,

@@ -269,17 +269,25 @@ func (s *Store) buildServices(opener *recovery.Opener, recovered recovery.Result
 // the process. It logs a warning if the total is near the system's limit. It does nothing if the
 // limit is unknown.
 func (s *Store) expectMappings(queues *consumequeue.Table) {
-	readLimit := s.opt.mapCountLimit // nil except in tests
-	if readLimit == nil {
-		readLimit = fsutil.MapCountLimit
-	}
-	limit, err := readLimit()
-	if err != nil || limit <= 0 {
+	limit := s.mappingLimit()
+	if limit == 0 {
 		return
 	}
 	need := s.mappingNeed(queues)
 	s.budgetShare.ExpectMappings(need)
 	need.WarnIfNear(limit, s.dir, s.opt.Logger)
+}
+
+// mappingLimit returns how many memory mappings the process may have, or 0 if that is unknown.
+func (s *Store) mappingLimit() int {
+	readLimit := s.opt.mapCountLimit // nil except in tests
+	if readLimit == nil {
+		readLimit = fsutil.MapCountLimit
+	}
+	if limit, err := readLimit(); err == nil {
+		return max(limit, 0)
+	}
+	return 0
 }
 
 func (s *Store) mappingNeed(queues *consumequeue.Table) budget.MappingNeed {

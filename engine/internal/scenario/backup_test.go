@@ -310,18 +310,21 @@ func TestBackup_KeepsUnconfirmedMessagesHidden(t *testing.T) {
 
 func TestBackup_CopiesTheStoresOfOtherPrograms(t *testing.T) {
 	t.Parallel()
-	paths, err := filepath.Glob(filepath.Join(archives, "releases", "*.tar.gz"))
-	if err != nil || len(paths) == 0 {
-		t.Fatalf("got the archives %v, %v", paths, err)
-	}
-	for _, path := range paths {
-		dir, _ := dirtest.UnpackStore(t, path)
+	for _, name := range []string{
+		"releases/0.4-killed", "releases/0.8-closed", "rocketmq-broker/timer-delivered", "rocketmq-peer/v5.5.1-deleted",
+		"rocketmq-4.x/v4.9.4-expired", "rocketmq-4.x/v4.9.4-killed-damaged-middle",
+	} {
+		unpacked := dirtest.Unpack(t, filepath.Join(archives, name+".tar.gz"))
+		dir := filepath.Join(unpacked, names(t, unpacked)[0], "store")
 		brokerFiles := []string{"config/subscriptionGroup.json", "config/acl/users", "kvStore/data"}
 		for _, name := range append(brokerFiles, ".myapp/state") {
 			create(t, dir, name, "{}")
 		}
 		o := ignoringDiskUsage(Options{FileReserved: 300_000 * time.Hour, Logger: new(warnings).logger()})
-		s := openUnaudited(t, dir, enginetest.HoldLoops(o, "schedule"), "its backup is verified")
+		o = enginetest.HoldLoops(o, "schedule")
+		repairing := o
+		repairing.OnCorruption, repairing.OnMissingQueue = CorruptionSkip, MissingQueueDelete
+		s := openUnaudited(t, dir, repairing, "its backup is verified")
 		copied := backUp(t, s)
 		for _, name := range brokerFiles {
 			if content, err := os.ReadFile(filepath.Join(copied, name)); string(content) != "{}" {
@@ -329,9 +332,11 @@ func TestBackup_CopiesTheStoresOfOtherPrograms(t *testing.T) {
 			}
 		}
 		mustBeMissing(t, filepath.Join(copied, ".myapp"))
-		restored := openUnaudited(t, copied, enginetest.HoldLoops(o, "schedule"), "it is verified")
-		if got, want := scan(t, restored), scan(t, s); !slices.Equal(got, want) {
-			t.Errorf("%s: the %d records of the copy differ from the %d of the store", path, len(got), len(want))
+		restored := openUnaudited(t, copied, o, "it is verified")
+		for _, q := range partsOf(s).Queues.All() {
+			if got, want := bodies(t, restored, q.Topic, q.ID), bodies(t, s, q.Topic, q.ID); !slices.Equal(got, want) {
+				t.Errorf("%s: the copy has %d messages in %s/%d, which differ from the store's %d", name, len(got), q.Topic, q.ID, len(want))
+			}
 		}
 	}
 }
@@ -429,6 +434,17 @@ func TestBackup_StopsBeforeItsCopyForcesADeletion(t *testing.T) {
 	if left := names(t, p.dir); len(left) > 0 {
 		t.Errorf("the directory still has %v", left)
 	}
+}
+
+func TestBackup_LeavesTheStoreItsMemoryMappings(t *testing.T) {
+	t.Parallel()
+	s := openStore(t, scratch(t), withMapCountLimit(small(Options{}), func() (int, error) { return 280, nil }))
+	putKeyed(t, s, 200)
+	dir := filepath.Join(scratch(t), "backup")
+	if err := s.Backup(dir); err == nil || !strings.Contains(err.Error(), "vm.max_map_count") {
+		t.Errorf("got %v, want an error about the limit", err)
+	}
+	mustBeMissing(t, dir)
 }
 
 func TestBackup_ThatWasKilledIsRejected(t *testing.T) {
