@@ -118,7 +118,8 @@ func (s Side) DidLessWork() bool {
 
 // appears reports whether a report would show the cell as Better or Worse, even if only as an estimate.
 func (c Cell) appears(v Verdict) bool {
-	isEstimate := c.Ratio != nil && (!c.Verdict.Decided() && c.Verdict != NoVerdict && c.Verdict != ByParts || c.Verdict == Unconfirmed)
+	isHidden := c.Ratio == nil || c.Verdict == NoVerdict || c.Verdict == ByParts
+	isEstimate := !isHidden && (!c.Verdict.Decided() || c.Verdict == Unconfirmed)
 	return c.Verdict == v || isEstimate && (v == Better && c.Ratio.Value < 1-leastDifference ||
 		v == Worse && c.Ratio.Value > 1+leastDifference)
 }

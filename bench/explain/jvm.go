@@ -86,7 +86,7 @@ func (j *jvmPauses) add(t *thread, s span) {
 		j.faults = appendRecent(j.faults, faultSpan{s.period, t.tid})
 	}
 	if s.site.state == throttled {
-		j.throttled, _ = mergePeriod(j.throttled, s.period)
+		j.throttled, _, _ = mergePeriod(j.throttled, s.period)
 	}
 	// A name ends with a NUL byte, so the first prefix matches only that exact name.
 	isVMThread := bytes.HasPrefix(t.name[:], []byte("VM Thread\x00"))

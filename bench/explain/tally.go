@@ -89,26 +89,22 @@ func (t *tally) addMachineStall(s span) {
 	if s.length() <= int64(t.threshold) {
 		return
 	}
-	merged, overlapNs := mergePeriod(t.machinePeriods[s.site.cause], s.period)
+	merged, overlapNs, joined := mergePeriod(t.machinePeriods[s.site.cause], s.period)
 	t.machinePeriods[s.site.cause] = merged
 	t.addLostTime(Machine, s.site, s.length()-overlapNs)
-	newStalls := int64(1)
-	if overlapNs > 0 { // the same stall has hit another thread
-		newStalls = 0
-	}
-	t.updateLongest(Machine, []span{s}, newStalls)
+	t.updateLongest(Machine, []span{s}, int64(1-joined)) // the stalls that it joins become one
 }
 
 // mergePeriod adds p to sorted periods without overlaps, and keeps the latest maxMachinePeriods. It
-// also returns how much of p was already covered.
-func mergePeriod(periods []period, p period) (merged []period, overlapNs int64) {
+// also returns how much of p was already covered, and by how many periods.
+func mergePeriod(periods []period, p period) (merged []period, overlapNs int64, joined int) {
 	first := sort.Search(len(periods), func(i int) bool { return periods[i].to > p.from })
 	union, end := p, first
 	for ; end < len(periods) && periods[end].from < p.to; end++ {
 		overlapNs += periods[end].clippedTo(p).length()
 		union = period{min(union.from, periods[end].from), max(union.to, periods[end].to)}
 	}
-	return lastN(slices.Replace(periods, first, end, union), maxMachinePeriods), overlapNs
+	return lastN(slices.Replace(periods, first, end, union), maxMachinePeriods), overlapNs, end - first
 }
 
 // addLostTime adds lost nanoseconds to the totals and to the profile.

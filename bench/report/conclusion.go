@@ -206,7 +206,7 @@ func sideConclusion(c *compare.Comparison, side int) string {
 
 // gainAndLoss describes the gains and the losses of a side that [compare.Highlights] selects, starting with
 // the largest change. It also returns the factor of that. The text is empty if there are none.
-func gainAndLoss(rows []compare.LatencyRow, side int, estimates bool, phrase func(compare.Statistic, string) string) (text string, largest float64) {
+func gainAndLoss(rows []compare.LatencyRow, side int, estimates bool, phrase phraser) (text string, largest float64) {
 	var parts []string
 	gains, losses := compare.Highlights(rows, side, estimates)
 	for _, selected := range [][]compare.LatencyRow{gains, losses} {
@@ -230,8 +230,11 @@ func gainAndLoss(rows []compare.LatencyRow, side int, estimates bool, phrase fun
 	return strings.Join(parts, ", but "), largest
 }
 
+// A phraser puts a statistic and its factor into words.
+type phraser func(s compare.Statistic, factor string) string
+
 // describeRow says how a side differs from the baseline in a row.
-func describeRow(row compare.LatencyRow, side int, phrase func(compare.Statistic, string) string) string {
+func describeRow(row compare.LatencyRow, side int, phrase phraser) string {
 	own, words := row.Cells[side], scaleOf(row.Statistic)
 	if row.Share {
 		return fmt.Sprintf("%s (%s against %s)", phrase(row.Statistic, strings.TrimSpace(words.direction(own.Ratio.Value))),

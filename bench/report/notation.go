@@ -81,7 +81,8 @@ func (o outcome) text() string {
 // interval formats the confidence interval. It has a direction unless the text of o gives that.
 func (o outcome) interval() string {
 	text := o.scale.formatInterval(o.ratio)
-	if hasNoFactor := o.verdict == compare.Same || o.verdict == compare.Inconclusive; hasNoFactor && (o.ratio.Low > 1 || o.ratio.High < 1) {
+	hasNoFactor := o.verdict == compare.Same || o.verdict == compare.Inconclusive
+	if hasNoFactor && (o.ratio.Low > 1 || o.ratio.High < 1) {
 		text += o.scale.direction(o.ratio.Low)
 	}
 	return text
