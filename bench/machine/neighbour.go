@@ -72,12 +72,14 @@ func createUnlinked(dir string) (*os.File, error) {
 	return file, nil
 }
 
-// fillUncached fills a file with random data, syncs it and evicts it from the page cache.
+// fillUncached fills a file with random data, syncs it and leaves none of it in the page cache. It
+// prefers direct I/O: a virtual machine may stall seconds later, when it returns freed pages to its host.
 func fillUncached(file *os.File, size int64) error {
-	block := make([]byte, neighbourBlockBytes)
+	enableDirectIO(file)
+	block := make([]byte, 16*neighbourBlockBytes) // Go aligns so large an object to a page
 	rand.Read(block)
-	for offset := int64(0); offset < size; offset += neighbourBlockBytes {
-		if _, err := file.WriteAt(block, offset); err != nil {
+	for offset := int64(0); offset < size; offset += int64(len(block)) {
+		if _, err := file.WriteAt(block[:min(int64(len(block)), size-offset)], offset); err != nil {
 			return err
 		}
 	}

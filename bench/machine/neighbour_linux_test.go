@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/prometheus/procfs"
+	"golang.org/x/sys/unix"
 
 	"commitlab/bench/host"
 )
@@ -22,6 +23,8 @@ func TestNeighbour_ReachesTheDiskAtOnceAndCachesNothing(t *testing.T) {
 		must(t, err)
 		defer file.Close()
 		must(t, fillUncached(file, fileBytes))
+		_, err = unix.FcntlInt(file.Fd(), unix.F_SETFL, 0) // the neighbour must ask for direct I/O itself
+		must(t, err)
 		n, err := startCompetitor(role, nil, file, fmt.Sprint(bytesPerSecond), fmt.Sprint(fileBytes), "0")
 		must(t, err)
 		process, err := procfs.NewProc(n.cmd.Process.Pid)
