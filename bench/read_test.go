@@ -40,7 +40,6 @@ func BenchmarkLookupManyFiles(b *testing.B) {
 // calls prepare before each lookup, and does not time that.
 func benchmarkLookup(b *testing.B, store *store, keys []string, want int, prepare func()) {
 	var found engine.QueryResult
-	defer found.Release()
 
 	b.ReportAllocs()
 	timer := benchtest.NewTimer(b)
@@ -72,7 +71,6 @@ func BenchmarkGet(b *testing.B) {
 func benchmarkGet(b *testing.B, store *store, prepare func()) {
 	const batch = benchtest.BatchMessages
 	var got engine.GetResult
-	defer got.Release()
 
 	b.SetBytes(batch * benchtest.BodyBytes)
 	b.ReportAllocs()

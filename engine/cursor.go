@@ -211,7 +211,7 @@ func (c *cursor) addMessages(entries *consumequeue.Entries, source *recordSource
 		}
 		ahead.beforeCopy(source, entries, i)
 		if !entry.IsMessage() {
-			return c.endWithoutRecord(entries, entry)
+			return c.endWithoutRecord(entry)
 		}
 		if c.filter != nil {
 			if rejected, err := c.rejectsEntry(entry); err != nil {

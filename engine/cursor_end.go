@@ -12,9 +12,9 @@ import (
 // A batch has either messages or a fault, so a fault after some messages is left to the next batch.
 
 // endWithoutRecord ends the batch at an entry e that refers to no record.
-func (c *cursor) endWithoutRecord(entries *consumequeue.Entries, e consumequeue.Entry) error {
+func (c *cursor) endWithoutRecord(e consumequeue.Entry) error {
 	s, r := c.store, c.batch
-	if c.queue.IsEntryLost(entries, r.Next, e) {
+	if c.queue.IsEntryLost(r.Next, e) {
 		s.dispatch.ReportCorruption(c.queue, fmt.Errorf("offset %d: %w", r.Next, consumequeue.ErrLost))
 		if len(r.Messages) > 0 {
 			return nil

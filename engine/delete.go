@@ -47,8 +47,8 @@ func (s *Store) DeleteExpired() (Deleted, error) {
 //   - It holds undelivered delayed messages.
 //   - 32 deleted files are already waiting to be unmapped.
 //
-// With DestroyBlocking, if readers still hold the file, the call only makes it unreadable. A later
-// call or retention pass deletes it.
+// With DestroyBlocking, if a read of the file is in progress, the call only makes it unreadable.
+// A later call or retention pass deletes it.
 //
 // The index and consume queue files that point only to deleted records are deleted too: those of up
 // to 10 queues during the call, and the others in the background.
@@ -95,7 +95,7 @@ func (s *Store) DeleteTopic(topic string) error {
 	}
 	s.positions.DeleteTopic(topic)
 	// This takes seconds for thousands of queues, so no lock is held. Close may run meanwhile.
-	if err := s.queues.Remove(topic, time.Now()); err != nil {
+	if err := s.queues.Remove(topic); err != nil {
 		return fmt.Errorf("delete topic %s: %w", topic, err)
 	}
 	return nil
@@ -126,14 +126,18 @@ type DestroyPhase struct {
 // These are the values of DestroyPhase.Name. PhaseSync occurs only for commit log files, and again
 // if the deletion has to be retried.
 const (
-	PhaseSync    = retention.PhaseSync  // making the next offsets of the queues durable
-	PhaseWait    = segment.PhaseWait    // waiting for the last reader to release the file
-	PhaseUnlink  = segment.PhaseUnlink  // unlinking the file
-	PhaseReplace = segment.PhaseReplace // replacing the pages that readers still hold with zeros
-	PhaseUnmap   = segment.PhaseUnmap   // unmapping the file
-	PhaseClose   = segment.PhaseClose   // closing the file, which frees its disk blocks
-	PhaseTotal   = segment.PhaseTotal   // from the first attempt, after PhaseSync, to the last phase
+	PhaseSync   = retention.PhaseSync // making the next offsets of the queues durable
+	PhaseWait   = segment.PhaseWait   // waiting for the reads in progress to end
+	PhaseUnlink = segment.PhaseUnlink // unlinking the file
+	PhaseUnmap  = segment.PhaseUnmap  // unmapping the file
+	PhaseClose  = segment.PhaseClose  // closing the file, which frees its disk blocks
+	PhaseTotal  = segment.PhaseTotal  // from the first attempt, after PhaseSync, to the last phase
 )
+
+// PhaseReplace is never reported.
+//
+// Deprecated: The store does not replace the pages of a deleted file.
+const PhaseReplace = "replace"
 
 // destroyObserver adapts OnDestroy to the internal type. It returns nil if OnDestroy is nil.
 func (o Options) destroyObserver() func(segment.DestroyPhase) {

@@ -262,9 +262,9 @@ type Options struct {
 	// DeleteFileInterval is the pause between two deletions within a retention pass.
 	// Default: 100ms. RocketMQ: deleteCommitLogFilesInterval.
 	DeleteFileInterval time.Duration
-	// DestroyForceAfter limits how long readers may hold a deleted file. After that its disk space
-	// is freed and the readers' bytes read as zeros; see [Result.Revoked]. Default: no limit, and a
-	// warning names the held file. RocketMQ: destroyMapedFileIntervalForcibly, which is 2m.
+	// DestroyForceAfter has no effect.
+	//
+	// Deprecated: Reads return copies, so a program cannot hold a deleted file.
 	DestroyForceAfter time.Duration
 
 	// Recovery
@@ -404,11 +404,11 @@ const (
 	ColdFault ColdRead = "fault"
 )
 
-// DestroyMode selects how a deleted file is unmapped and closed once no reader holds it.
+// DestroyMode selects how a deleted file is unmapped and closed once no read of it is in progress.
 type DestroyMode string
 
 const (
-	// DestroyBackground never waits for readers: a file that they hold is unmapped and closed
+	// DestroyBackground never waits for reads: a file that is being read is unmapped and closed
 	// later, on a background goroutine. That goroutine also frees every file larger than 32 MiB. It
 	// truncates the file in pieces, so that reads and syncs never wait long for the disk. Each
 	// pause lasts up to twice as long as the last piece took, and less as space runs short or the
@@ -416,9 +416,9 @@ const (
 	// its contents. So is every file for which the store cannot check that. The check needs Linux
 	// with ext4, XFS, Btrfs, F2FS or tmpfs, and a process that owns the file or has CAP_LEASE.
 	DestroyBackground DestroyMode = "background"
-	// DestroyBlocking unmaps and closes the file in the retention pass, as RocketMQ does. While
-	// readers hold a commit log file, new reads of it are rejected and no later file is deleted.
-	// That lasts for at most DestroyForceAfter, or two minutes if that option is not set.
+	// DestroyBlocking unmaps and closes the file in the retention pass, as RocketMQ does. While a
+	// commit log file is being read, new reads of it are rejected and no later file is deleted.
+	// That lasts for at most two minutes.
 	DestroyBlocking DestroyMode = "blocking"
 )
 

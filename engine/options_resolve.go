@@ -168,7 +168,7 @@ func (o *Options) resolveRetention(r *resolver) {
 	defaultMinMax(r, "diskWarningPercent", &o.DiskWarningPercent, 90, 1, 100)
 	r.defaultDuration("cleanInterval", &o.CleanInterval, 10*time.Second)
 	r.defaultDuration("deleteFileInterval", &o.DeleteFileInterval, 100*time.Millisecond)
-	r.defaultDuration("destroyForceAfter", &o.DestroyForceAfter, 0) // 0 means never
+	r.defaultDuration("destroyForceAfter", &o.DestroyForceAfter, 0) // deprecated, and only validated
 	oneOfOrFirst(r, "destroy", &o.Destroy, DestroyBackground, DestroyBlocking)
 }
 

@@ -142,7 +142,7 @@ type IndexSnapshot struct {
 	Files         int    `json:"files"`                // index files
 	Items         int64  `json:"items"`                // keys in all files
 	UnsyncedFiles int    `json:"unsyncedFiles"`        // full files that are not yet durable
-	HeldFiles     int    `json:"heldFiles"`            // deleted files that queries still hold
+	HeldFiles     int    `json:"heldFiles"`            // deleted files that a query is still reading
 	BeginPhysical int64  `json:"beginPhysical"`        // offset of the first record, or -1
 	EndPhysical   int64  `json:"endPhysical"`          // offset of the last record, or -1
 	EndMs         int64  `json:"endMs"`                // store time of the last record
@@ -166,7 +166,7 @@ type RetentionSnapshot struct {
 	LostDelayed   int64 `json:"lostDelayed"`   // delayed messages that were deleted, corrupt or undeliverable
 	KeptFiles     int64 `json:"keptFiles"`     // files kept only for delayed messages
 	FreedBytes    int64 `json:"freedBytes"`    // disk space freed by all deletions
-	HeldFiles     int64 `json:"heldFiles"`     // deleted files that readers held in the last pass
+	HeldFiles     int64 `json:"heldFiles"`     // deleted files that were still being read in the last pass
 	ReaperBacklog int   `json:"reaperBacklog"` // deleted files waiting to be unmapped
 	DiskPercent   int   `json:"diskPercent"`   // last usage of the fullest disk; 0 if unknown
 	// PutRejection is the reason why puts are rejected (a full disk), or empty.

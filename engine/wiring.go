@@ -247,7 +247,6 @@ func (s *Store) retentionConfig(delivery *schedule.Service, storeTimesMs []int64
 		Policy:         s.opt.retentionPolicy(),
 		PassInterval:   s.opt.CleanInterval,
 		Pause:          s.opt.DeleteFileInterval,
-		ReaderGrace:    s.opt.DestroyForceAfter,
 		WaitForReaders: s.opt.Destroy == DestroyBlocking,
 		StoreTimesMs:   storeTimesMs,
 	}

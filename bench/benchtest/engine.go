@@ -146,7 +146,6 @@ func (l *engineLog) pipeline(ctx context.Context) error {
 
 func (l *engineLog) find() error {
 	var found engine.QueryResult
-	defer found.Release()
 	for range Finds {
 		n := rand.N(l.load.Messages)
 		query := engine.Query{Topic: l.consumers[l.load.QueueOf(n)].Topic, Key: "k" + strconv.Itoa(n), Limit: 1}
@@ -162,7 +161,6 @@ func (l *engineLog) resume() error {
 		return errors.New("the store was closed, not killed")
 	}
 	var got engine.GetResult
-	defer got.Release()
 	c := l.consumers[l.load.Queues-1]
 	if err := l.Get(&got, c.Topic, c.QueueID, l.lastOffset(), 1, nil); err != nil || len(got.Messages) != 1 {
 		return errors.Join(errors.New("the last message is missing"), err)

@@ -16,15 +16,13 @@
 // # Invariants
 //
 // Every range is checked against the length of the mapping before any system call. An invalid range
-// returns [ErrRange] and never causes a fault. After ReplaceWithZeros, the pages no longer belong
-// to a file, so Sync fails. Only the first successful Unmap returns nil.
+// returns [ErrRange] and never causes a fault. Only the first successful Unmap returns nil.
 //
 // # Concurrency
 //
-// The methods of a Region are safe for concurrent use. ReplaceWithZeros and Unmap
-// wait for calls in progress and make later calls fail. They do not protect slices returned
-// by Bytes: the caller of Unmap must make sure, for example by counting references, that those
-// slices are no longer in use.
+// The methods of a Region are safe for concurrent use. Unmap waits for calls in progress and makes
+// later calls fail. It does not protect slices returned by Bytes: the caller of Unmap must make
+// sure, for example by counting references, that those slices are no longer in use.
 //
 // # Faults
 //

@@ -24,8 +24,6 @@ var (
 	ErrRange = errors.New("range outside of the mapping")
 	// ErrUnmapped means that the Region has already been unmapped.
 	ErrUnmapped = errors.New("already unmapped")
-	// ErrReplaced means that ReplaceWithZeros has detached the Region from its file.
-	ErrReplaced = errors.New("mapping is detached from its file")
 )
 
 // A Mapper maps files into memory. [OS] is the implementation that uses mmap(2).
@@ -41,7 +39,7 @@ type Mapper interface {
 //
 // Offsets and lengths are in bytes and need not be aligned. Operations that work on pages apply to
 // every page that overlaps the range, and an empty range is a no-op. Errors include the operation,
-// the file and the range, and wrap [ErrRange], [ErrUnmapped], [ErrReplaced] or the errno.
+// the file and the range, and wrap [ErrRange], [ErrUnmapped] or the errno.
 type Region interface {
 	// Bytes returns the whole mapping, or nil if the Region has been unmapped. The slice is valid
 	// until Unmap; using it later faults.
@@ -98,18 +96,12 @@ type Region interface {
 	// the value of RLIMIT_MEMLOCK, which is the usual cause of failure.
 	Lock(off, n int64) error
 
-	// Unlock unlocks pages locked by Lock. Unmap and ReplaceWithZeros also unlock them.
+	// Unlock unlocks pages locked by Lock. Unmap also unlocks them.
 	Unlock(off, n int64) error
 
 	// SetFile replaces the descriptor that was passed to Map with f, which must refer to the same
 	// file.
 	SetFile(f *os.File)
-
-	// ReplaceWithZeros detaches the mapping from its file by mapping private zero pages over it.
-	// Concurrent readers do not fault; they start to see zeros. The mapping then no longer prevents
-	// the file's blocks from being freed, and its memory locks are released. On error the mapping
-	// is unchanged.
-	ReplaceWithZeros() error
 
 	// Unmap removes the mapping. Slices returned by Bytes must not be used once it is called. If it
 	// fails, the Region is still mapped and Unmap may be retried. After it succeeds, further calls
@@ -139,10 +131,10 @@ func (osMapper) Map(f *os.File, length int64, p Prot) (Region, error) {
 	if err != nil {
 		return nil, fmt.Errorf("mmap: map %s: %w", f.Name(), err)
 	}
-	r := &region{file: f, conn: conn, name: f.Name(), protection: protection(p)}
+	r := &region{file: f, conn: conn, name: f.Name()}
 	var mapErr error
 	err = conn.Control(func(fd uintptr) {
-		r.mem, mapErr = unix.Mmap(int(fd), 0, int(length), r.protection, unix.MAP_SHARED)
+		r.mem, mapErr = unix.Mmap(int(fd), 0, int(length), protection(p), unix.MAP_SHARED)
 	})
 	if err := errors.Join(err, mapErr); err != nil {
 		return nil, fmt.Errorf("mmap: map %d bytes of %s: %w%s", length, f.Name(), err, mapHint(err))
@@ -162,9 +154,9 @@ func Anonymous(length int64) (Region, error) {
 	if err := checkLength(length); err != nil {
 		return nil, fmt.Errorf("mmap: map anonymous memory: %w", err)
 	}
-	r := &region{name: "anonymous memory", protection: protection(ReadWrite)}
+	r := &region{name: "anonymous memory"}
 	var err error
-	r.mem, err = unix.Mmap(noFile, 0, int(length), r.protection, unix.MAP_PRIVATE|unix.MAP_ANON)
+	r.mem, err = unix.Mmap(noFile, 0, int(length), protection(ReadWrite), unix.MAP_PRIVATE|unix.MAP_ANON)
 	if err != nil {
 		return nil, fmt.Errorf("mmap: map %d bytes of anonymous memory: %w%s", length, err, mapHint(err))
 	}

@@ -6,7 +6,6 @@ import (
 	"os"
 	"sync"
 	"syscall"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -14,23 +13,22 @@ import (
 // region implements Region with a real memory mapping.
 type region struct {
 	// These fields are set by Map.
-	mem        []byte // the mapping; starts on a page boundary
-	name       string // file name for error messages
-	protection int    // PROT_*
+	mem  []byte // the mapping; starts on a page boundary
+	name string // file name for error messages
 
 	// mu is read-locked while a call uses the mapping and write-locked while the mapping is
-	// replaced or removed, so that a call never touches addresses that have been reused.
-	mu        sync.RWMutex
-	file      *os.File        // nil for anonymous memory; guarded by mu
-	conn      syscall.RawConn // keeps file's descriptor open during a call; guarded by mu
-	closedErr error           // nil, ErrReplaced or ErrUnmapped; guarded by mu
+	// removed, so that a call never touches addresses that have been reused.
+	mu       sync.RWMutex
+	file     *os.File        // nil for anonymous memory; guarded by mu
+	conn     syscall.RawConn // keeps file's descriptor open during a call; guarded by mu
+	unmapped bool            // guarded by mu
 }
 
 // Bytes returns the whole mapping, or nil after Unmap.
 func (r *region) Bytes() []byte {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	if r.closedErr == ErrUnmapped {
+	if r.unmapped {
 		return nil
 	}
 	return r.mem
@@ -72,31 +70,12 @@ func (r *region) SetFile(f *os.File) {
 	}
 }
 
-// ReplaceWithZeros detaches the mapping from its file. It maps zero pages over the same addresses
-// (MAP_FIXED), so that concurrent readers do not fault.
-func (r *region) ReplaceWithZeros() error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	length := int64(len(r.mem))
-	if r.closedErr != nil {
-		return r.wrapError("replace", 0, length, r.closedErr)
-	}
-	flags := unix.MAP_FIXED | unix.MAP_PRIVATE | unix.MAP_ANON | unix.MAP_NORESERVE
-	_, err := unix.MmapPtr(noFile, 0, unsafe.Pointer(unsafe.SliceData(r.mem)), uintptr(length), r.protection, flags)
-	if err != nil {
-		return r.wrapError("replace", 0, length, err)
-	}
-	r.closedErr = ErrReplaced
-	return nil
-}
-
-// Unmap removes the mapping, even one that ReplaceWithZeros has detached from its file.
 func (r *region) Unmap() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	length := int64(len(r.mem))
-	if r.closedErr == ErrUnmapped {
-		return r.wrapError("unmap", 0, length, r.closedErr)
+	if r.unmapped {
+		return r.wrapError("unmap", 0, length, ErrUnmapped)
 	}
 	// Unregister first, because another mapping can reuse the address as soon as it is unmapped.
 	liveRegions.Delete(r)
@@ -104,7 +83,7 @@ func (r *region) Unmap() error {
 		r.register() // it is still mapped
 		return r.wrapError("unmap", 0, length, err)
 	}
-	r.closedErr = ErrUnmapped
+	r.unmapped = true
 	return nil
 }
 
@@ -124,8 +103,8 @@ func (r *region) withFileRange(op string, off, n int64, call func(mem []byte) er
 func (r *region) withRange(op string, off, n int64, call func(mem []byte) error) error {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	if r.closedErr != nil {
-		return r.wrapError(op, off, n, r.closedErr)
+	if r.unmapped {
+		return r.wrapError(op, off, n, ErrUnmapped)
 	}
 	length := int64(len(r.mem))
 	negative := off < 0 || n < 0

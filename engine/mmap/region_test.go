@@ -1,7 +1,6 @@
 package mmap
 
 import (
-	"bytes"
 	"errors"
 	"io"
 	"math"
@@ -56,72 +55,6 @@ func newAnonymous(t testing.TB, size int64) Region {
 	return r
 }
 
-func TestReplaceWithZeros_KeepsReadersSafeAndTheFileUnchanged(t *testing.T) {
-	r, f := newRegion(t, 3*pageSize+10)
-	view := r.Bytes()
-	for i := range view {
-		view[i] = 7
-	}
-	stop, read := make(chan struct{}), make(chan int)
-	go func() {
-		sum := 0
-		for {
-			select {
-			case <-stop:
-				read <- sum
-				return
-			default:
-				sum += int(view[len(view)-1])
-			}
-		}
-	}()
-	if err := r.ReplaceWithZeros(); err != nil {
-		t.Fatal(err)
-	}
-	close(stop)
-	<-read
-	if !bytes.Equal(view, make([]byte, len(view))) {
-		t.Error("bytes of the file are still in the mapping")
-	}
-	content, err := os.ReadFile(f.Name())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !bytes.Equal(content, bytes.Repeat([]byte{7}, len(view))) {
-		t.Error("the file changed")
-	}
-	// Syncing pages that belong to no file must fail, because it would make nothing durable.
-	for name, err := range map[string]error{
-		"Sync":     r.Sync(0, 1),
-		"SyncData": r.SyncData(0, 1),
-		"Populate": r.Populate(0, 1, PopulateRead),
-		"Replace":  r.ReplaceWithZeros(),
-	} {
-		if !errors.Is(err, ErrReplaced) {
-			t.Errorf("%s after replacement: got %v, want ErrReplaced", name, err)
-		}
-	}
-	if err := r.Unmap(); err != nil {
-		t.Error(err)
-	}
-}
-
-func TestReplaceWithZeros_ReleasesTheFile(t *testing.T) {
-	r, f := newRegion(t, 16*pageSize)
-	for i := range r.Bytes() {
-		r.Bytes()[i] = 1
-	}
-	if maps := mappingsOf(t, f.Name()); maps != 1 {
-		t.Fatalf("file is mapped %d times, want once", maps)
-	}
-	if err := r.ReplaceWithZeros(); err != nil {
-		t.Fatal(err)
-	}
-	if maps := mappingsOf(t, f.Name()); maps != 0 {
-		t.Errorf("file is still mapped %d times", maps)
-	}
-}
-
 func TestUnmap_RemovesTheMapping(t *testing.T) {
 	r, f := newRegion(t, pageSize)
 	if err := r.Unmap(); err != nil {
@@ -169,7 +102,6 @@ func TestReadAt_ReturnsEOFForATruncatedFile(t *testing.T) {
 
 func TestAnonymous_RejectsFileOperations(t *testing.T) {
 	r := newAnonymous(t, 2*pageSize)
-	copy(r.Bytes()[100:], "bytes")
 	_, writeErr := r.WriteAt([]byte("x"), 0)
 	_, readErr := r.ReadAt(make([]byte, 1), 0)
 	for name, err := range map[string]error{
@@ -178,12 +110,6 @@ func TestAnonymous_RejectsFileOperations(t *testing.T) {
 		if !errors.Is(err, errors.ErrUnsupported) {
 			t.Errorf("%s: got %v, want ErrUnsupported", name, err)
 		}
-	}
-	if err := r.ReplaceWithZeros(); err != nil {
-		t.Fatal(err)
-	}
-	if r.Bytes()[100] != 0 {
-		t.Error("replaced memory is not zero")
 	}
 }
 

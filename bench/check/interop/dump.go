@@ -78,7 +78,6 @@ func (d *dumper) writeRecords() error {
 		}
 		d.writeRecord(&view.StoredMessage)
 		offset += int64(view.Size)
-		view.Release()
 	}
 	return nil
 }
@@ -181,7 +180,6 @@ func (d *dumper) writeMessages(q engine.QueueName, first, next int64) (storeTime
 		}
 		// The read must succeed, make progress, and skip no entry.
 		complete := err == nil && len(got.Messages) > 0 && got.Next == queueOffset
-		got.Release()
 		if !complete {
 			return nil, fmt.Errorf("read queue %s/%d: unexpected status %s (read up to queue offset %d, next offset %d, error: %v)",
 				q.Topic, q.ID, got.Status, queueOffset, got.Next, err)
@@ -203,7 +201,6 @@ func (d *dumper) writeReadsAtEnds(q engine.QueueName, first, next int64) error {
 			return err
 		}
 		d.write(getLine{queueHeader: headerOf("get", q), QueueOffset: at, Status: string(got.Status), Next: got.Next})
-		got.Release()
 	}
 	return nil
 }
@@ -258,7 +255,6 @@ func (d *dumper) writeKeys() error {
 		for i := range found.Messages {
 			line.Offsets = append(line.Offsets, found.Messages[i].PhysicalOffset)
 		}
-		found.Release()
 		slices.Sort(line.Offsets)
 		d.write(line)
 	}

@@ -109,7 +109,6 @@ func TestApply_StoresEveryOperation(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			defer view.Release()
 			m := o.Messages[0]
 			body := generateBody(m.BodyBytes, m.BodySeed)
 			if r.OperationNumber != o.Number || r.Messages != len(o.Messages) || !bytes.Equal(view.Body, body) {

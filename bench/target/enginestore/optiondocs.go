@@ -42,7 +42,7 @@ var optionDocs = map[string]string{
 
 	"diskWarningPercent": "Disk usage above which puts are rejected. The lab sets it to 100.",
 	"cleanInterval":      "Time between retention passes and between checks of disk usage.",
-	"destroyForceAfter":  "How long readers may hold a deleted file before its contents are replaced with zeros. 0s means no limit.",
+	"destroyForceAfter":  "Deprecated, and has no effect.",
 
 	"onCorruption":   "What recovery does if a flushed part of the commit log is corrupt or missing.",
 	"onMissingQueue": "What recovery does with a queue that is either lost or was deleted by RocketMQ.",

@@ -46,10 +46,10 @@ func (w *worker) handle(request, reply *target.Frame) (err error) {
 			err = nil // the generator sees the gap in reply.Offset
 		}
 		reply.Offset = w.getResult.Next
-		moveRecords(reply, &w.getResult.Result)
+		copyRecords(reply, &w.getResult.Result)
 	case target.OpQuery:
 		err = w.engine.Query(&w.queryResult, engine.Query{Topic: topic, Key: unsafeString(request.Payload), Limit: 1})
-		moveRecords(reply, &w.queryResult.Result)
+		copyRecords(reply, &w.queryResult.Result)
 	case target.OpHold, target.OpRelease: // a reader has copies, and holds no file
 	case target.OpDelete:
 		reply.Position, err = w.engine.DeleteOldest(request.Position)
@@ -147,13 +147,12 @@ func (w *worker) filter(expression []byte) engine.Filter {
 	return f
 }
 
-// moveRecords copies the messages of a result to a reply, and releases the result.
-func moveRecords(reply *target.Frame, r *engine.Result) {
+// copyRecords copies the messages of a result to a reply.
+func copyRecords(reply *target.Frame, r *engine.Result) {
 	reply.Count = uint16(len(r.Messages))
 	for i := range r.Messages {
 		reply.Payload = target.Record{Offset: r.Messages[i].QueueOffset, Body: r.Messages[i].Body}.Append(reply.Payload)
 	}
-	r.Release()
 }
 
 // unsafeString returns b as a string without a copy. The string is valid only until b changes.

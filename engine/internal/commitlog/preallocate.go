@@ -86,7 +86,7 @@ func (p *preallocator) createNext(base int64, now time.Time) (createdFiles int, 
 		if err != nil {
 			return 0, err
 		}
-		_, err = file.Destroy(now, 0)
+		_, err = file.Destroy()
 		return 0, err
 	}
 	p.readyFile = file
@@ -252,6 +252,6 @@ func (p *preallocator) Stop() error {
 	if ready == nil {
 		return nil
 	}
-	_, err := ready.Destroy(time.Now(), 0)
+	_, err := ready.Destroy()
 	return err
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/segment"
@@ -70,13 +69,12 @@ func (l *Log) cachedFirstMs(f *segment.File) int64 {
 }
 
 // CloseOldestToReaders rejects new readers of the oldest commit log file, so the log then begins at
-// the next file. The caller must later call DeleteOldest to delete the file. It returns true while
-// existing readers still hold the file, until the grace period expires. That period starts at the
-// first call.
-func (l *Log) CloseOldestToReaders(now time.Time, grace time.Duration) (held bool) {
+// the next file. The caller must later call DeleteOldest to delete the file. It reports whether
+// existing readers still hold the file.
+func (l *Log) CloseOldestToReaders() (held bool) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
-	return l.files.Files()[0].RejectReaders(now, grace)
+	return l.files.Files()[0].RejectReaders()
 }
 
 // DeleteOldest deletes the oldest commit log file, so that the log begins at the next one. The file
@@ -86,7 +84,7 @@ func (l *Log) CloseOldestToReaders(now time.Time, grace time.Duration) (held boo
 // The first result reports whether the file was removed from the log. If true, any error comes from
 // unmapping or closing the file, and there is nothing to retry. A file that cannot be unlinked
 // stays in the log, unreadable, until a later call succeeds.
-func (l *Log) DeleteOldest(base int64, now time.Time) (removed bool, err error) {
+func (l *Log) DeleteOldest(base int64) (removed bool, err error) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
 	files := l.files.Files()
@@ -96,7 +94,7 @@ func (l *Log) DeleteOldest(base int64, now time.Time) (removed bool, err error) 
 	}
 	f := files[0]
 	// Destroy unlinks the file. freed means that it has also been unmapped and closed.
-	freed, err := f.Destroy(now, segment.UnlimitedGrace)
+	freed, err := f.Destroy()
 	if err != nil {
 		err = fmt.Errorf("delete commit log file %s: %w", f.Path(), err)
 		if !freed { // the unlink or its sync failed, so the file stays in the log
@@ -125,28 +123,27 @@ func (l *Log) FilesAwaitingReaper() (files int) {
 	return files
 }
 
-// HeldFiles returns the paths of the deleted files that readers still hold.
-func (l *Log) HeldFiles() (paths []string) {
+// HeldFiles returns the number of deleted files that readers still hold.
+func (l *Log) HeldFiles() (files int) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
 	for _, f := range l.retired.pendingFiles {
 		if f.Held() {
-			paths = append(paths, f.Path())
+			files++
 		}
 	}
-	return paths
+	return files
 }
 
-// ContinueDeletions continues the deletion of the files that DeleteOldest has unlinked but that are
-// still mapped. If readers have held such a file for longer than the grace period,
-// ContinueDeletions frees its disk space by replacing their pages with zeros.
-func (l *Log) ContinueDeletions(now time.Time, grace time.Duration) error {
+// ContinueDeletions forgets the deleted files that have been unmapped and closed since DeleteOldest
+// unlinked them, and returns any errors from those steps.
+func (l *Log) ContinueDeletions() error {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
 	var errs []error
 	var stillPending []*segment.File
 	for _, f := range l.retired.pendingFiles {
-		freed, err := f.Destroy(now, grace) // a repeated call enforces the grace period
+		freed, err := f.Destroy()
 		// One failure must not hold up the other files; Join ignores nil.
 		errs = append(errs, err)
 		if !freed {

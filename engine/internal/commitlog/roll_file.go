@@ -3,7 +3,6 @@ package commitlog
 import (
 	"errors"
 	"fmt"
-	"time"
 
 	"commitlab/engine/internal/putwait"
 	"commitlab/engine/internal/segment"
@@ -56,7 +55,7 @@ func (l *Log) roll(tail *segment.File, d *putwait.Deadline) (next *segment.File,
 	if needsSeal {
 		if err := l.seal(tail, blank); err != nil {
 			// Delete the unused file, so that the next roll can create it again.
-			_, destroyErr := next.Destroy(time.Now(), 0) // it has no readers
+			_, destroyErr := next.Destroy() // it has no readers
 			return nil, errors.Join(err, destroyErr)
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
-	"time"
 
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/segment"
@@ -20,8 +19,8 @@ import (
 // It also frees the unused blocks of a fully expired queue, and deletes unneeded extension files.
 //
 // A file that readers still hold is unlinked and counted. Its space is freed when the last reader
-// releases it, or forcibly by Reap.
-func (q *Queue) DeleteBefore(minPhysical int64, now time.Time) (deleted int, err error) {
+// releases it.
+func (q *Queue) DeleteBefore(minPhysical int64) (deleted int, err error) {
 	// Advance Min past the expired entries. That costs a buffered queue a system call, so skip it
 	// if it has already been done for this start of the log.
 	skipCorrection := q.buffered.Load() && q.minCorrectedFor.Load() == minPhysical
@@ -31,7 +30,7 @@ func (q *Queue) DeleteBefore(minPhysical int64, now time.Time) (deleted int, err
 		}
 	}
 	lastExpired := q.min.Load() - 1
-	deleted, err = q.held.deleteBelow(q.files, lastExpired*EntryBytes, now)
+	deleted, err = q.held.deleteBelow(q.files, lastExpired*EntryBytes)
 	if err != nil {
 		return deleted, fmt.Errorf("delete files of consume queue %s: %w", q.dir, err)
 	}
@@ -39,7 +38,7 @@ func (q *Queue) DeleteBefore(minPhysical int64, now time.Time) (deleted int, err
 		return deleted, fmt.Errorf("delete files of consume queue %s: %w", q.dir, err)
 	}
 	if deleted > 0 {
-		if err := q.trimExt(now); err != nil {
+		if err := q.trimExt(); err != nil {
 			return deleted, err
 		}
 	}
@@ -70,12 +69,12 @@ func (q *Queue) trimIfExpired() error {
 	return lastFile.FreeUnusedBlocks()
 }
 
-// Reap frees the deleted files that readers have released, and returns the number still held. A
-// file that is still held after gracePeriod is freed anyway, and its readers then see zeros.
-func (q *Queue) Reap(now time.Time, gracePeriod time.Duration) (held int, err error) {
-	held, err = q.held.reap(now, gracePeriod)
+// Reap forgets the deleted files that have been freed, and returns the number still held. It also
+// returns any errors from unmapping and closing them.
+func (q *Queue) Reap() (held int, err error) {
+	held, err = q.held.reap()
 	if ext := q.ext.open.Load(); ext != nil {
-		extHeld, extErr := ext.Reap(now, gracePeriod)
+		extHeld, extErr := ext.Reap()
 		held += extHeld
 		err = errors.Join(err, extErr)
 	}
@@ -96,17 +95,17 @@ func (h *heldFiles) count() int {
 }
 
 // deleteFirst deletes f, the first file of list, and reports whether f has left the list. If
-// readers still hold f, it is added to h, so that reap frees it later.
+// readers still hold f, it is added to h, until reap finds it freed.
 //
 // If f cannot be unlinked, it stays in the list but is unreadable, and the call may be retried.
 // Other errors need no retry.
-func (h *heldFiles) deleteFirst(list *segment.List, f *segment.File, now time.Time) (removed bool, err error) {
+func (h *heldFiles) deleteFirst(list *segment.List, f *segment.File) (removed bool, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if files := list.Files(); len(files) == 0 || files[0] != f {
 		return true, nil // another call has already removed f
 	}
-	freed, err := f.Destroy(now, segment.UnlimitedGrace) // never take the file from its readers here
+	freed, err := f.Destroy()
 	if unlinkFailed := err != nil && !freed; unlinkFailed {
 		return false, err
 	}
@@ -119,14 +118,14 @@ func (h *heldFiles) deleteFirst(list *segment.List, f *segment.File, now time.Ti
 
 // deleteBelow deletes the files of list that end at or before a byte position, oldest first, and
 // returns their number. It never deletes the last file.
-func (h *heldFiles) deleteBelow(list *segment.List, end int64, now time.Time) (deleted int, err error) {
+func (h *heldFiles) deleteBelow(list *segment.List, end int64) (deleted int, err error) {
 	files := list.Files()
 	for i, f := range files {
 		isLast := i == len(files)-1
 		if isLast || f.End() > end {
 			break
 		}
-		removed, err := h.deleteFirst(list, f, now)
+		removed, err := h.deleteFirst(list, f)
 		if removed { // possible even with an error
 			deleted++
 		}
@@ -138,10 +137,10 @@ func (h *heldFiles) deleteBelow(list *segment.List, end int64, now time.Time) (d
 }
 
 // deleteAll deletes all files of list, oldest first. It stops at a file that cannot be unlinked.
-func (h *heldFiles) deleteAll(list *segment.List, now time.Time) error {
+func (h *heldFiles) deleteAll(list *segment.List) error {
 	var errs []error
 	for _, f := range list.Files() {
-		removed, err := h.deleteFirst(list, f, now)
+		removed, err := h.deleteFirst(list, f)
 		errs = append(errs, err)
 		if !removed {
 			break
@@ -150,15 +149,14 @@ func (h *heldFiles) deleteAll(list *segment.List, now time.Time) error {
 	return errors.Join(errs...)
 }
 
-// reap frees the files that readers have released or have held for gracePeriod, and returns the
-// number still held. It continues after an error.
-func (h *heldFiles) reap(now time.Time, gracePeriod time.Duration) (held int, err error) {
+// reap implements [Queue.Reap]. It continues after an error.
+func (h *heldFiles) reap() (held int, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	var errs []error
 	var stillHeld []*segment.File
 	for _, f := range h.files {
-		freed, err := f.Destroy(now, gracePeriod)
+		freed, err := f.Destroy()
 		errs = append(errs, err)
 		if !freed {
 			stillHeld = append(stillHeld, f)

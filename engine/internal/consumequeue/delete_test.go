@@ -5,13 +5,10 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"time"
 
 	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/mmap/mmaptest"
 )
-
-var noon = time.Date(2024, 5, 1, 12, 0, 0, 0, time.UTC)
 
 func names(t testing.TB, dir string) []string {
 	t.Helper()
@@ -44,7 +41,7 @@ func TestDeleteBefore_DeletesExpiredFilesExceptTheLast(t *testing.T) {
 		o, _ := onHeap(5)
 		q := openQueue(t, dirtest.Scratch(t), o)
 		put(t, q, 0, 17)
-		deleted, err := q.DeleteBefore(c.minPhysical, noon)
+		deleted, err := q.DeleteBefore(c.minPhysical)
 		if err != nil || deleted != c.deleted || q.Files() != c.files || len(names(t, q.Dir())) != c.files {
 			t.Errorf("log starts at %d: %d deleted, %d left (%v); expected %d, %d",
 				c.minPhysical, deleted, q.Files(), err, c.deleted, c.files)
@@ -66,10 +63,10 @@ func TestDeleteBefore_IgnoresPrefillEntries(t *testing.T) {
 		t.Fatal(err)
 	}
 	put(t, q, 6, 12)
-	if n, err := q.DeleteBefore(200, noon); n != 0 || err != nil {
+	if n, err := q.DeleteBefore(200); n != 0 || err != nil {
 		t.Errorf("%d deleted (%v), though offset 2 is live", n, err)
 	}
-	if n, err := q.DeleteBefore(300, noon); n != 1 || err != nil {
+	if n, err := q.DeleteBefore(300); n != 1 || err != nil {
 		t.Errorf("%d deleted (%v)", n, err)
 	}
 	wantRange(t, q, 6, 12)
@@ -81,7 +78,7 @@ func TestDeleteBefore_IgnoresTrailingZeros(t *testing.T) {
 	o, _ := onHeap(1000)
 	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 50, 60) // pre-fill entries before, zeros after
-	if n, err := q.DeleteBefore(55*recordBytes, noon); n != 0 || err != nil {
+	if n, err := q.DeleteBefore(55 * recordBytes); n != 0 || err != nil {
 		t.Errorf("%d deleted (%v)", n, err)
 	}
 	wantRange(t, q, 55, 60)
@@ -100,13 +97,13 @@ func TestDeleteBefore_IsNotBlockedByReaders(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n, err := q.DeleteBefore(1600, noon); n != 3 || err != nil {
+	if n, err := q.DeleteBefore(1600); n != 3 || err != nil {
 		t.Fatalf("%d deleted (%v)", n, err)
 	}
 	if got := names(t, q.Dir()); len(got) != 2 || got[0] != "300" {
 		t.Errorf("left: %v", got)
 	}
-	if n, err := q.Reap(noon.Add(time.Hour), 2*time.Hour); n != 1 || err != nil {
+	if n, err := q.Reap(); n != 1 || err != nil {
 		t.Errorf("%d held (%v)", n, err)
 	}
 	for i := range 3 {
@@ -116,7 +113,7 @@ func TestDeleteBefore_IsNotBlockedByReaders(t *testing.T) {
 	}
 	held.Release()
 	held.Release()
-	if n, err := q.Reap(noon.Add(time.Hour), 2*time.Hour); n != 0 || err != nil || q.Files() != 2 {
+	if n, err := q.Reap(); n != 0 || err != nil || q.Files() != 2 {
 		t.Errorf("%d held, %d files (%v)", n, q.Files(), err)
 	}
 	unmapped := 0
@@ -131,29 +128,6 @@ func TestDeleteBefore_IsNotBlockedByReaders(t *testing.T) {
 	wantRange(t, q, 16, 22)
 }
 
-func TestReap_ForciblyFreesHeldFiles(t *testing.T) {
-	o := onDisk(5)
-	q := openQueue(t, dirtest.Scratch(t), o)
-	put(t, q, 0, 8)
-	held, err := q.Entries(1, 3)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer held.Release()
-	if _, err := q.DeleteBefore(600, noon); err != nil {
-		t.Fatal(err)
-	}
-	if held.Revoked() || held.At(0) != entryAt(1) {
-		t.Errorf("before: revoked %v, %+v", held.Revoked(), held.At(0))
-	}
-	if n, err := q.Reap(noon.Add(time.Minute), time.Minute); n != 1 || err != nil {
-		t.Errorf("%d held (%v)", n, err)
-	}
-	if !held.Revoked() || held.At(0).Valid() {
-		t.Errorf("after: revoked %v, %+v", held.Revoked(), held.At(0))
-	}
-}
-
 // apache/rocketmq#9371: files were deleted before the minimum offset was raised, so readers found a
 // hole. Min must be raised first.
 func TestDeleteBefore_RaisesMinFirst(t *testing.T) {
@@ -161,7 +135,7 @@ func TestDeleteBefore_RaisesMinFirst(t *testing.T) {
 	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 12)
 	heap.Fail(os.ErrPermission, 1, mmaptest.OpRemove)
-	if _, err := q.DeleteBefore(1000, noon); !errors.Is(err, os.ErrPermission) {
+	if _, err := q.DeleteBefore(1000); !errors.Is(err, os.ErrPermission) {
 		t.Fatal(err)
 	}
 	wantRange(t, q, 10, 12)
@@ -176,14 +150,14 @@ func TestDeleteBefore_StopsAtAFailedUnlink(t *testing.T) {
 		put(t, q, 0, 22)
 		heap.Fail(os.ErrPermission, 2, op)
 		for range 2 {
-			if n, err := q.DeleteBefore(2200, noon); n != 0 || !errors.Is(err, os.ErrPermission) {
+			if n, err := q.DeleteBefore(2200); n != 0 || !errors.Is(err, os.ErrPermission) {
 				t.Fatalf("%d deleted, %v", n, err)
 			}
 			if got := names(t, q.Dir()); len(got) < 4 || got[len(got)-4] != "100" {
 				t.Errorf("left: %v", got)
 			}
 		}
-		if n, err := q.DeleteBefore(2200, noon); n != 4 || err != nil {
+		if n, err := q.DeleteBefore(2200); n != 4 || err != nil {
 			t.Fatalf("%d deleted, %v", n, err)
 		}
 		if got := names(t, q.Dir()); len(got) != 1 {
@@ -200,14 +174,14 @@ func TestDeleteBefore_ContinuesAfterAFailedUnmap(t *testing.T) {
 	q := openQueue(t, dirtest.Scratch(t), o)
 	put(t, q, 0, 22)
 	heap.Fail(os.ErrInvalid, 1, mmaptest.OpUnmap)
-	if n, err := q.DeleteBefore(700, noon); n != 1 || !errors.Is(err, os.ErrInvalid) {
+	if n, err := q.DeleteBefore(700); n != 1 || !errors.Is(err, os.ErrInvalid) {
 		t.Errorf("%d deleted, %v; want 1 and what went wrong", n, err)
 	}
-	if n, err := q.DeleteBefore(700, noon); n != 0 || err != nil {
+	if n, err := q.DeleteBefore(700); n != 0 || err != nil {
 		t.Errorf("again: %d deleted, %v", n, err)
 	}
 	heap.Fail(os.ErrInvalid, 1, mmaptest.OpUnmap)
-	if err := q.Destroy(noon); !errors.Is(err, os.ErrInvalid) {
+	if err := q.Destroy(); !errors.Is(err, os.ErrInvalid) {
 		t.Errorf("destroy: %v", err)
 	}
 	if got := names(t, q.Dir()); len(got) != 0 {
@@ -224,7 +198,7 @@ func TestDestroy_RemovesTheDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2 {
-		if err := q.Destroy(noon); err != nil {
+		if err := q.Destroy(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -235,7 +209,7 @@ func TestDestroy_RemovesTheDirectory(t *testing.T) {
 		t.Errorf("held entry became %+v", held.At(0))
 	}
 	held.Release()
-	if n, err := q.Reap(noon, 0); n != 0 || err != nil {
+	if n, err := q.Reap(); n != 0 || err != nil {
 		t.Errorf("%d held (%v)", n, err)
 	}
 	if err := q.Put(12, entryAt(12)); !errors.Is(err, ErrClosed) {

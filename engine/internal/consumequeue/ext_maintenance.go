@@ -3,7 +3,6 @@ package consumequeue
 import (
 	"errors"
 	"fmt"
-	"time"
 
 	"commitlab/engine/internal/segment"
 )
@@ -39,20 +38,20 @@ func (x *extFiles) TruncateAfter(address int64) error {
 // DeleteBefore deletes the files that lie entirely below address, oldest first, and returns their
 // number. The caller passes the lowest address in the queue's live entries. The last file is always
 // kept. Files that readers hold are handled as in [Queue.DeleteBefore].
-func (x *extFiles) DeleteBefore(address int64, now time.Time) (deleted int, err error) {
+func (x *extFiles) DeleteBefore(address int64) (deleted int, err error) {
 	if !IsExtAddress(address) {
 		return 0, nil
 	}
-	deleted, err = x.held.deleteBelow(x.files, ExtOffset(address), now)
+	deleted, err = x.held.deleteBelow(x.files, ExtOffset(address))
 	if err != nil {
 		return deleted, fmt.Errorf("delete files of consume queue extension %s: %w", x.files.Dir(), err)
 	}
 	return deleted, nil
 }
 
-// Reap frees deleted extension files; see [Queue.Reap].
-func (x *extFiles) Reap(now time.Time, gracePeriod time.Duration) (held int, err error) {
-	return x.held.reap(now, gracePeriod)
+// Reap is [Queue.Reap] for the extension files.
+func (x *extFiles) Reap() (held int, err error) {
+	return x.held.reap()
 }
 
 // Sync makes all extension entries durable. Call it before syncing the queue entries that refer to
@@ -75,10 +74,10 @@ func (x *extFiles) Close() {
 }
 
 // Destroy deletes the extension's files and directory.
-func (x *extFiles) Destroy(now time.Time) error {
+func (x *extFiles) Destroy() error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if err := x.held.deleteAll(x.files, now); err != nil {
+	if err := x.held.deleteAll(x.files); err != nil {
 		return fmt.Errorf("destroy consume queue extension %s: %w", x.files.Dir(), err)
 	}
 	return removeDirIfEmpty(x.files.Dir(), x.opt.Files.Disk)

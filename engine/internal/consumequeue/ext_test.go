@@ -236,11 +236,11 @@ func TestExt_TruncateAfterRejectsUnknownAddress(t *testing.T) {
 func TestExt_DeleteBeforeRemovesExpiredFiles(t *testing.T) {
 	x := openExt(t, dirtest.Scratch(t), extOptions(100))
 	addresses := fillExt(t, x, 12) // 26 bytes each on average, 3 per file
-	if n, err := x.DeleteBefore(0, noon); n != 0 || err != nil {
+	if n, err := x.DeleteBefore(0); n != 0 || err != nil {
 		t.Errorf("no address: %d deleted (%v)", n, err)
 	}
 	first := 7
-	n, err := x.DeleteBefore(addresses[first], noon)
+	n, err := x.DeleteBefore(addresses[first])
 	if n == 0 || err != nil {
 		t.Fatalf("%d deleted (%v)", n, err)
 	}
@@ -253,13 +253,13 @@ func TestExt_DeleteBeforeRemovesExpiredFiles(t *testing.T) {
 			t.Errorf("entry %d: %v", i, ok)
 		}
 	}
-	if n, err := x.Reap(noon, 0); n != 0 || err != nil {
+	if n, err := x.Reap(); n != 0 || err != nil {
 		t.Errorf("%d held (%v)", n, err)
 	}
-	if n, err := x.DeleteBefore(extAddress(maxExtOffset), noon); err != nil || x.files.Last() == nil {
+	if n, err := x.DeleteBefore(extAddress(maxExtOffset)); err != nil || x.files.Last() == nil {
 		t.Errorf("%d deleted (%v), the last file too", n, err)
 	}
-	if err := x.Destroy(noon); err != nil {
+	if err := x.Destroy(); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(x.files.Dir()); !errors.Is(err, os.ErrNotExist) {

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
-	"time"
 
 	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/segment"
@@ -76,7 +75,7 @@ func TestFirstUse_MapsEachFileOnce(t *testing.T) {
 					}
 				},
 				func() {
-					if n, err := q.DeleteBefore(entryAt(4).PhysicalOffset, noon); n != 0 || err != nil {
+					if n, err := q.DeleteBefore(entryAt(4).PhysicalOffset); n != 0 || err != nil {
 						t.Errorf("%d deleted (%v)", n, err)
 					}
 				},
@@ -106,7 +105,7 @@ func TestFirstUse_CanBeRetried(t *testing.T) {
 		"put":     func(q *Queue) error { return q.Put(end, entryAt(end)) },
 		"skip":    func(q *Queue) error { return q.SkipTo(end + 1) },
 		"min":     func(q *Queue) error { _, err := q.CorrectMin(entryAt(5).PhysicalOffset); return err },
-		"delete":  func(q *Queue) error { _, err := q.DeleteBefore(entryAt(9).PhysicalOffset, noon); return err },
+		"delete":  func(q *Queue) error { _, err := q.DeleteBefore(entryAt(9).PhysicalOffset); return err },
 		"time": func(q *Queue) error {
 			storeTime := func(_ int64, u Entry) (int64, error) { return u.TagsCode, nil }
 			_, err := q.SearchByTime(TimeSearch{Ms: 5, StoreTime: storeTime})
@@ -249,14 +248,14 @@ func TestDeleteBefore_DoesNotMapUnusedFiles(t *testing.T) {
 	table.Close()
 	table = openTable(t, root, o)
 	before := mappings(heap)
-	if err := deleteTopic(table, "T", noon); err != nil {
+	if err := deleteTopic(table, "T"); err != nil {
 		t.Fatal(err)
 	}
 	// The last file is kept even though all its records have expired.
-	if n, err := table.Get("U", 0).DeleteBefore(entryAt(11).End(), noon); n != 2 || err != nil {
+	if n, err := table.Get("U", 0).DeleteBefore(entryAt(11).End()); n != 2 || err != nil {
 		t.Errorf("%d deleted (%v)", n, err)
 	}
-	if held, err := table.Reap(noon.Add(time.Hour), 0); held != 0 || err != nil {
+	if held, err := table.Reap(); held != 0 || err != nil {
 		t.Errorf("%d held (%v)", held, err)
 	}
 	if got := names(t, root); len(got) != 1 || mappings(heap) != before {

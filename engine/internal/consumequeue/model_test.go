@@ -206,7 +206,7 @@ func TestQueue_MatchesModel(t *testing.T) {
 			"expire": func(rt *rapid.T) {
 				physical := inLog()
 				must(q.writeBuffer()) // the model does not save the ends of queues
-				deleted, err := q.DeleteBefore(physical, noon)
+				deleted, err := q.DeleteBefore(physical)
 				must(err)
 				m.logStart = physical
 				to := m.min

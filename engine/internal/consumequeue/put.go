@@ -3,7 +3,6 @@ package consumequeue
 import (
 	"errors"
 	"fmt"
-	"time"
 
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap"
@@ -250,7 +249,7 @@ func (q *Queue) reset(offset int64) error {
 	q.raiseMin(q.max.Load()) // readers now see an empty queue
 	q.rewriteCount++         // tells a concurrent syncfs that it may have missed a change
 	q.readAheadBatch = nil
-	if err := q.held.deleteAll(q.files, time.Now()); err != nil {
+	if err := q.held.deleteAll(q.files); err != nil {
 		return fmt.Errorf("reset consume queue %s: %w", q.dir, err)
 	}
 	q.discardBuffer()

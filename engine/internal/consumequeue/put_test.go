@@ -78,7 +78,7 @@ func TestPut_IgnoresAnOffsetWhoseFileWasDeletedSinceItWasRead(t *testing.T) {
 	if err := q.Put(0, entryAt(0)); err != nil {
 		t.Fatal(err)
 	}
-	if deleted, err := q.DeleteBefore(entryAt(7).PhysicalOffset, noon); deleted != 1 || err != nil {
+	if deleted, err := q.DeleteBefore(entryAt(7).PhysicalOffset); deleted != 1 || err != nil {
 		t.Fatalf("deleted %d files, error %v", deleted, err)
 	}
 	if err := q.Put(1, entryAt(20)); err != nil {

@@ -5,7 +5,6 @@ import (
 	"log/slog"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"commitlab/engine/internal/segment"
 )
@@ -175,17 +174,17 @@ func (q *Queue) Close() {
 }
 
 // Destroy closes the queue and deletes its files, and its directory if that is then empty. Files
-// that readers hold are unlinked at once and freed by the last Release or by Reap.
-func (q *Queue) Destroy(now time.Time) error {
+// that readers hold are unlinked at once and freed by the last Release.
+func (q *Queue) Destroy() error {
 	q.lockFiles()
 	defer q.unlockFiles()
 	q.markClosed()
-	if err := q.destroyExt(now); err != nil {
+	if err := q.destroyExt(); err != nil {
 		return err
 	}
 	q.raiseMin(q.max.Load()) // readers now see an empty queue
 	q.discardBuffer()
-	if err := q.held.deleteAll(q.files, now); err != nil {
+	if err := q.held.deleteAll(q.files); err != nil {
 		return fmt.Errorf("destroy consume queue %s: %w", q.dir, err)
 	}
 	return removeDirIfEmpty(q.dir, q.opt.Files.Disk)

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/segment"
@@ -131,7 +130,7 @@ func (q *Queue) ReadExt(tagsCode int64) (ExtEntry, bool) {
 
 // trimExt deletes the extension files that precede the first one that an unexpired entry refers to.
 // It does nothing if there is no such entry, or if the extension is disabled or unavailable.
-func (q *Queue) trimExt(now time.Time) error {
+func (q *Queue) trimExt() error {
 	if q.opt.ExtRoot == "" {
 		return nil
 	}
@@ -146,18 +145,18 @@ func (q *Queue) trimExt(now time.Time) error {
 	if x == nil {
 		return nil
 	}
-	_, err = x.DeleteBefore(lowestAddress, now)
+	_, err = x.DeleteBefore(lowestAddress)
 	return err
 }
 
 // destroyExt deletes the extension's files, even if the extension has not been opened yet.
 // It also removes the topic's extension directory if that is then empty.
-func (q *Queue) destroyExt(now time.Time) error {
+func (q *Queue) destroyExt() error {
 	x := q.ensureExt()
 	if x == nil {
 		return nil
 	}
-	err := x.Destroy(now)
+	err := x.Destroy()
 	topicDir := filepath.Dir(x.files.Dir())
 	return errors.Join(err, removeDirIfEmpty(topicDir, q.opt.Files.Disk))
 }

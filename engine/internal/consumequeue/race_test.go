@@ -81,10 +81,10 @@ func TestQueue_ConcurrentReadersSeeCompleteEntries(t *testing.T) {
 			}
 		},
 		func() {
-			if _, err := q.DeleteBefore((q.Max()-200)*recordBytes, noon); err != nil {
+			if _, err := q.DeleteBefore((q.Max() - 200) * recordBytes); err != nil {
 				t.Error(err)
 			}
-			if _, err := q.Reap(noon, time.Hour); err != nil {
+			if _, err := q.Reap(); err != nil {
 				t.Error(err)
 			}
 		},
@@ -136,10 +136,10 @@ func TestTable_ConcurrentDeleteCreateAndPut(t *testing.T) {
 		},
 		read, read,
 		func() {
-			if err := deleteTopic(table, "T", noon); err != nil {
+			if err := deleteTopic(table, "T"); err != nil {
 				t.Error(err)
 			}
-			if _, err := table.Reap(noon, time.Hour); err != nil {
+			if _, err := table.Reap(); err != nil {
 				t.Error(err)
 			}
 			time.Sleep(time.Millisecond)
@@ -149,13 +149,13 @@ func TestTable_ConcurrentDeleteCreateAndPut(t *testing.T) {
 				t.Error(err)
 			}
 			for _, e := range table.All() {
-				if _, err := e.DeleteBefore(e.MaxPhysical(), noon); err != nil && !errors.Is(err, ErrClosed) {
+				if _, err := e.DeleteBefore(e.MaxPhysical()); err != nil && !errors.Is(err, ErrClosed) {
 					t.Error(err)
 				}
 			}
 		},
 	)
-	if _, err := table.Reap(noon, 0); err != nil {
+	if _, err := table.Reap(); err != nil {
 		t.Error(err)
 	}
 }
@@ -184,7 +184,7 @@ func TestExt_ConcurrentReadersSeeCompleteEntries(t *testing.T) {
 			if err := x.Sync(); err != nil {
 				t.Error(err)
 			}
-			if _, err := x.DeleteBefore(last.Load()-2000, noon); err != nil {
+			if _, err := x.DeleteBefore(last.Load() - 2000); err != nil {
 				t.Error(err)
 			}
 		},

@@ -233,10 +233,6 @@ func (e *Entries) All() iter.Seq2[int64, Entry] {
 	}
 }
 
-// Revoked reports whether the file was forcibly deleted while the view was held. The entries may
-// then read as zeros, which are not Valid.
-func (e *Entries) Revoked() bool { return e.view.Revoked() }
-
 // Release releases the entries. A second call on the same value does nothing, but a copy must not
 // be released as well; see [segment.View].
 func (e *Entries) Release() { e.view.Release() }
@@ -307,11 +303,10 @@ func (c *cursor) skipPlaceholders(from, to int64) int64 {
 	return to
 }
 
-// IsEntryLost reports whether a queue entry is lost and must be rebuilt. e is the entry at the
-// given queue offset, and was read from entries.
+// IsEntryLost reports whether e, the entry at a queue offset, is lost and must be rebuilt.
 //
 // A lost entry reads as zeros, for example because its file was truncated. Zeros are no loss if the
-// entry has expired, or if its file was deleted during the read (Revoked).
-func (q *Queue) IsEntryLost(entries *Entries, offset int64, e Entry) bool {
-	return !e.Valid() && !entries.Revoked() && offset >= q.Min()
+// entry has expired.
+func (q *Queue) IsEntryLost(offset int64, e Entry) bool {
+	return !e.Valid() && offset >= q.Min()
 }

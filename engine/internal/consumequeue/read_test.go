@@ -55,7 +55,7 @@ func TestEntries_StopsAtEndOfFileOrQueue(t *testing.T) {
 	}
 	var none Entries
 	none.Release()
-	if none.Len() != 0 || none.Revoked() {
+	if none.Len() != 0 {
 		t.Error("the zero Entries is not empty")
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/segment"
@@ -539,7 +538,7 @@ func TestSum_DetectsMissingQueuesAndEntries(t *testing.T) {
 	if got := table.Sum(limit); got != sum {
 		t.Errorf("later entries changed the sum from %d to %d", sum, got)
 	}
-	if err := deleteTopic(table, "b", time.Now()); err != nil {
+	if err := deleteTopic(table, "b"); err != nil {
 		t.Fatal(err)
 	}
 	if got := table.Sum(limit); got == sum {

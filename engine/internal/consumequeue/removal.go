@@ -8,7 +8,6 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 )
 
 // ErrDeleting means that a queue cannot be written until the deletion of its topic has finished.
@@ -85,7 +84,7 @@ func (t *Table) pendingRemovals() map[string]*removal {
 
 // Remove deletes the files of a detached topic, and does nothing for any other topic. It holds no
 // lock that other topics need meanwhile. If a file cannot be removed, the call may be retried.
-func (t *Table) Remove(topic string, now time.Time) error {
+func (t *Table) Remove(topic string) error {
 	r := t.pendingRemovals()[topic]
 	if r == nil {
 		return nil
@@ -97,7 +96,7 @@ func (t *Table) Remove(topic string, now time.Time) error {
 	}
 	var errs []error
 	for _, q := range r.queues {
-		errs = append(errs, q.Destroy(now))
+		errs = append(errs, q.Destroy())
 	}
 	if err := errors.Join(errs...); err != nil {
 		r.err.Store(&err)
@@ -109,7 +108,7 @@ func (t *Table) Remove(topic string, now time.Time) error {
 	t.changeMu.Lock()
 	defer t.changeMu.Unlock()
 	for _, q := range r.queues {
-		if q.held.count() > 0 { // readers still hold files, which Reap frees later
+		if q.held.count() > 0 { // readers still hold files, which Reap keeps track of
 			t.deleted = append(t.deleted, q)
 		}
 	}
@@ -120,11 +119,11 @@ func (t *Table) Remove(topic string, now time.Time) error {
 
 // FinishDeletions retries the removals that failed. It never affects a queue that was created after
 // the deletion.
-func (t *Table) FinishDeletions(now time.Time) error {
+func (t *Table) FinishDeletions() error {
 	var errs []error
 	for topic, r := range t.pendingRemovals() {
 		if r.err.Load() != nil {
-			errs = append(errs, t.Remove(topic, now))
+			errs = append(errs, t.Remove(topic))
 		}
 	}
 	return errors.Join(errs...)

@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"time"
 
 	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/segment"
@@ -227,7 +226,7 @@ func TestSync_IgnoresConcurrentDeletion(t *testing.T) {
 		synced <- err
 	}()
 	<-d.held
-	if err := q.Destroy(time.Now()); err != nil {
+	if err := q.Destroy(); err != nil {
 		t.Fatal(err)
 	}
 	close(d.release)

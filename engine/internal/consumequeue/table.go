@@ -11,7 +11,6 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"commitlab/engine/fsutil"
 )
@@ -186,10 +185,10 @@ func (t *Table) TruncateToLogEnd(logEnd int64) error {
 
 // Reap calls [Queue.Reap] on all queues, including those of deleted topics.
 // It returns the number of files that readers still hold, and forgets deleted queues without any.
-func (t *Table) Reap(now time.Time, gracePeriod time.Duration) (held int, err error) {
+func (t *Table) Reap() (held int, err error) {
 	var errs []error
 	for _, q := range t.All() {
-		heldInQueue, err := q.Reap(now, gracePeriod)
+		heldInQueue, err := q.Reap()
 		held += heldInQueue
 		if err != nil {
 			errs = append(errs, err)
@@ -199,7 +198,7 @@ func (t *Table) Reap(now time.Time, gracePeriod time.Duration) (held int, err er
 	defer t.changeMu.Unlock()
 	var stillInUse []*Queue
 	for _, q := range t.deleted {
-		heldInQueue, err := q.Reap(now, gracePeriod)
+		heldInQueue, err := q.Reap()
 		held += heldInQueue
 		errs = append(errs, err)
 		if heldInQueue > 0 {

@@ -330,7 +330,7 @@ func TestTable_RecreatedTopicStartsEmpty(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2 {
-		if err := deleteTopic(table, "T", noon); err != nil {
+		if err := deleteTopic(table, "T"); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -341,14 +341,14 @@ func TestTable_RecreatedTopicStartsEmpty(t *testing.T) {
 		t.Errorf("put to the old queue: %v", err)
 	}
 	put(t, create(t, table, "T", 0), 7, 9)
-	if n, err := table.Reap(noon.Add(time.Minute), time.Hour); n != 1 || err != nil {
+	if n, err := table.Reap(); n != 1 || err != nil {
 		t.Errorf("%d held (%v)", n, err)
 	}
 	if held.At(0) != entryAt(5) {
 		t.Errorf("held entry became %+v", held.At(0))
 	}
 	held.Release()
-	if n, err := table.Reap(noon.Add(time.Minute), time.Hour); n != 0 || err != nil || len(table.deleted) != 0 {
+	if n, err := table.Reap(); n != 0 || err != nil || len(table.deleted) != 0 {
 		t.Errorf("%d held (%v)", n, err)
 	}
 	wantRange(t, table.Get("T", 0), 7, 9)
@@ -362,25 +362,25 @@ func TestTable_FailedDeleteCanBeRetried(t *testing.T) {
 	table := openTable(t, root, o)
 	put(t, create(t, table, "T", 0), 0, 12)
 	heap.Fail(os.ErrPermission, 1, mmaptest.OpRemove)
-	if err := deleteTopic(table, "T", noon); !errors.Is(err, os.ErrPermission) {
+	if err := deleteTopic(table, "T"); !errors.Is(err, os.ErrPermission) {
 		t.Fatalf("delete: %v", err)
 	}
 	if q, err := table.GetOrCreate("T", 0); !errors.Is(err, ErrClosed) || table.Get("T", 0) != nil {
 		t.Errorf("queue of a topic that is half deleted: %v, %v", q, err)
 	}
-	if err := deleteTopic(table, "T", noon); err != nil {
+	if err := deleteTopic(table, "T"); err != nil {
 		t.Fatal(err)
 	}
 	put(t, create(t, table, "T", 0), 0, 3)
 	wantRange(t, table.Get("T", 0), 0, 3)
 
 	heap.Fail(os.ErrPermission, 2, mmaptest.OpRemove)
-	for _, err := range []error{deleteTopic(table, "T", noon), table.FinishDeletions(noon)} {
+	for _, err := range []error{deleteTopic(table, "T"), table.FinishDeletions()} {
 		if !errors.Is(err, os.ErrPermission) {
 			t.Fatalf("delete: %v", err)
 		}
 	}
-	if err := errors.Join(table.FinishDeletions(noon), table.FinishDeletions(noon)); err != nil {
+	if err := errors.Join(table.FinishDeletions(), table.FinishDeletions()); err != nil {
 		t.Fatal(err)
 	}
 	put(t, create(t, table, "T", 0), 0, 2)
@@ -411,21 +411,21 @@ func TestFinishDeletions_KeepsARecreatedTopic(t *testing.T) {
 		for _, topic := range []string{"a", "b", "c", "d", "e", "f", "g", "h", "i", "T"} {
 			put(t, create(t, table, topic, 0), 0, 1)
 			heap.Fail(os.ErrPermission, 1, mmaptest.OpRemove)
-			if err := deleteTopic(table, topic, noon); !errors.Is(err, os.ErrPermission) {
+			if err := deleteTopic(table, topic); !errors.Is(err, os.ErrPermission) {
 				t.Fatalf("delete: %v", err)
 			}
 		}
 		var finisher sync.WaitGroup
 		before := disk.removed.Load()
 		finisher.Go(func() {
-			if err := table.FinishDeletions(noon); err != nil {
+			if err := table.FinishDeletions(); err != nil {
 				t.Errorf("finish: %v", err)
 			}
 		})
 		for disk.removed.Load() == before {
 			runtime.Gosched()
 		}
-		if err := deleteTopic(table, "T", noon); err != nil {
+		if err := deleteTopic(table, "T"); err != nil {
 			t.Error(err)
 		}
 		q := create(t, table, "T", 0)
@@ -434,7 +434,7 @@ func TestFinishDeletions_KeepsARecreatedTopic(t *testing.T) {
 			t.Fatal("the new queue is gone")
 		}
 		put(t, q, 0, 1)
-		if err := deleteTopic(table, "T", noon); err != nil {
+		if err := deleteTopic(table, "T"); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -447,7 +447,7 @@ func TestTable_CloseUnmapsFailedDeletions(t *testing.T) {
 	put(t, create(t, table, "T", 0), 0, 12)
 	put(t, create(t, table, "U", 0), 0, 3)
 	heap.Fail(os.ErrPermission, 1, mmaptest.OpRemove)
-	if err := deleteTopic(table, "T", noon); !errors.Is(err, os.ErrPermission) {
+	if err := deleteTopic(table, "T"); !errors.Is(err, os.ErrPermission) {
 		t.Fatalf("delete: %v", err)
 	}
 	table.Close()
@@ -465,7 +465,7 @@ func TestTable_CloseUnmapsFailedDeletions(t *testing.T) {
 	}
 }
 
-func deleteTopic(table *Table, topic string, now time.Time) error {
+func deleteTopic(table *Table, topic string) error {
 	table.Detach(topic)
-	return table.Remove(topic, now)
+	return table.Remove(topic)
 }

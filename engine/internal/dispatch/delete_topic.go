@@ -2,7 +2,6 @@ package dispatch
 
 import (
 	"errors"
-	"time"
 
 	"commitlab/engine/message"
 )
@@ -68,7 +67,7 @@ func (d *Dispatcher) completeDeletions() error {
 	d.queues.DetachDeleted(d.deleted.Before)
 	var errs []error
 	for _, topic := range d.queues.Detached() {
-		errs = append(errs, d.queues.Remove(topic, time.Now()))
+		errs = append(errs, d.queues.Remove(topic))
 	}
 	return errors.Join(errs...)
 }

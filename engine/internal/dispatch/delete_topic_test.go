@@ -12,7 +12,7 @@ func TestDeleteTopic_KeepsOldRecordsOutEvenAfterARebuild(t *testing.T) {
 	f.put("a") // not dispatched yet
 	wantWoken := f.startReader("a", func() bool { return f.deleted.NextOffset("a", 0) == 2 })
 	f.must(f.DeleteTopic("a"))
-	f.must(f.queues.Remove("a", f.now))
+	f.must(f.queues.Remove("a"))
 	wantWoken()
 	f.step()
 	f.wantQueue("a")
@@ -34,7 +34,7 @@ func TestDeleteTopic_HoldsNewRecordsUntilTheFilesAreRemoved(t *testing.T) {
 	f.wantQueue("a")
 	f.wantErr(f.CheckQueue("a", 0, 1), nil) // a delay is not a fault
 
-	f.must(f.queues.Remove("a", f.now))
+	f.must(f.queues.Remove("a"))
 	f.step()
 	f.wantQueue("a", fresh)
 	f.wantComplete()

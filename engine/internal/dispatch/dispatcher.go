@@ -333,7 +333,7 @@ func (d *Dispatcher) Indexed() (completeBelow, lastIndexed int64) {
 func (d *Dispatcher) Finish() error {
 	// New records of a deleted topic cannot be dispatched until its old queue files are removed.
 	for _, topic := range d.queues.Detached() {
-		_ = d.queues.Remove(topic, time.Now()) // after a failure, the next Open removes the files
+		_ = d.queues.Remove(topic) // after a failure, the next Open removes the files
 	}
 	d.deleted.Finish()
 	for {

@@ -111,7 +111,7 @@ func (d *Dispatcher) ReportUnreadable(q consumequeue.NamedQueue, offset int64) {
 	}
 	defer entries.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	if q.IsEntryLost(&entries, offset, entries.At(0)) {
+	if q.IsEntryLost(offset, entries.At(0)) {
 		d.ReportCorruption(q, fmt.Errorf("offset %d: %w", offset, consumequeue.ErrLost))
 	}
 }

@@ -1,16 +1,12 @@
 package index
 
-import (
-	"errors"
-	"time"
-)
+import "errors"
 
 // DeleteBefore deletes the index files that refer only to records before the given log offset, and
 // returns their number. It never deletes the newest file.
 //
-// A file that a search is still using is freed when that search ends. Once gracePeriod has passed,
-// a later call frees the file anyway.
-func (s *Set) DeleteBefore(logStart int64, now time.Time, gracePeriod time.Duration) (int, error) {
+// A file that a search is still using is freed when that search ends.
+func (s *Set) DeleteBefore(logStart int64) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	files := s.Files()
@@ -26,17 +22,17 @@ func (s *Set) DeleteBefore(logStart int64, now time.Time, gracePeriod time.Durat
 		s.deleted = append(s.deleted, files[:expiredCount]...)
 		s.updateDurableMs()
 	}
-	return expiredCount, s.reap(now, gracePeriod)
+	return expiredCount, s.reap()
 }
 
 // reap tries to finish deleting the expired index files, some of which searches may still be using.
 // The caller must hold mu.
-func (s *Set) reap(now time.Time, gracePeriod time.Duration) error {
+func (s *Set) reap() error {
 	var errs []error
 	var stillHeld []*File
 	for _, f := range s.deleted {
 		// If the last cursor has already freed the file, Destroy returns any error from doing so.
-		freed, err := f.seg.Destroy(now, gracePeriod)
+		freed, err := f.seg.Destroy()
 		errs = append(errs, err)
 		if !freed {
 			stillHeld = append(stillHeld, f)

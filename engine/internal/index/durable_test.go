@@ -7,7 +7,6 @@ import (
 	"os"
 	"slices"
 	"testing"
-	"time"
 
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
@@ -218,46 +217,37 @@ func TestSync_FailureIsPermanent(t *testing.T) {
 // alibaba/rocketmq#300: a file that a reader held during cleaning was never deleted, and blocked
 // the deletion of newer files.
 func TestDeleteBefore_IsNotBlockedByCursors(t *testing.T) {
-	for _, forced := range []bool{false, true} {
-		t.Run(fmt.Sprint("forced=", forced), func(t *testing.T) {
-			b := newFixture(t)
-			s := b.open(Layout{Slots: 3, Items: 3})
-			for i := range int64(10) {
-				add(t, s, i*10, 1000, "k")
-			}
-			c := s.Search(message.KeyHash("T", "k"), 0, forever)
-			for c.Next() && c.Physical() != 10 {
-			}
-			n, err := s.DeleteBefore(80, b.now, time.Minute)
-			if n != 4 || err != nil {
-				t.Errorf("%d files left the list (%v), want 4: the last records are at 10, 30, 50, 70", n, err)
-			}
-			if names := b.names(); len(names) != 1 {
-				t.Errorf("names left: %v, want the newest file's", names)
-			}
-			if n := s.Snapshot().HeldFiles; n != 1 {
-				t.Errorf("%d files are held, want the one under the cursor", n)
-			}
-			if got, want := find(t, s, "k", 0, forever), []int64{90, 80}; !slices.Equal(got, want) {
-				t.Errorf("candidates %v, want %v", got, want)
-			}
-			if forced {
-				b.now = b.now.Add(time.Hour)
-				if _, err := s.DeleteBefore(80, b.now, time.Minute); err != nil {
-					t.Error(err)
-				}
-			} else if !c.Next() || c.Physical() != 0 {
-				t.Errorf("the cursor does not continue in the file that it holds: %d", c.Physical())
-			}
-			c.Next()
-			c.Release()
-			if _, err := s.DeleteBefore(80, b.now, time.Minute); err != nil {
-				t.Error(err)
-			}
-			if n := s.Snapshot().HeldFiles; n != 0 {
-				t.Errorf("%d files are still held", n)
-			}
-		})
+	b := newFixture(t)
+	s := b.open(Layout{Slots: 3, Items: 3})
+	for i := range int64(10) {
+		add(t, s, i*10, 1000, "k")
+	}
+	c := s.Search(message.KeyHash("T", "k"), 0, forever)
+	for c.Next() && c.Physical() != 10 {
+	}
+	n, err := s.DeleteBefore(80)
+	if n != 4 || err != nil {
+		t.Errorf("%d files left the list (%v), want 4: the last records are at 10, 30, 50, 70", n, err)
+	}
+	if names := b.names(); len(names) != 1 {
+		t.Errorf("names left: %v, want the newest file's", names)
+	}
+	if n := s.Snapshot().HeldFiles; n != 1 {
+		t.Errorf("%d files are held, want the one under the cursor", n)
+	}
+	if got, want := find(t, s, "k", 0, forever), []int64{90, 80}; !slices.Equal(got, want) {
+		t.Errorf("candidates %v, want %v", got, want)
+	}
+	if !c.Next() || c.Physical() != 0 {
+		t.Errorf("the cursor does not continue in the file that it holds: %d", c.Physical())
+	}
+	c.Next()
+	c.Release()
+	if _, err := s.DeleteBefore(80); err != nil {
+		t.Error(err)
+	}
+	if n := s.Snapshot().HeldFiles; n != 0 {
+		t.Errorf("%d files are still held", n)
 	}
 }
 
@@ -269,10 +259,10 @@ func TestDeleteBefore_IgnoresTrailingZeros(t *testing.T) {
 	add(t, s, 1000, 5_000_000, "k")
 	closeSet(t, s)
 	s = b.open(small)
-	if n, err := s.DeleteBefore(1000, b.now, 0); n != 0 || err != nil {
+	if n, err := s.DeleteBefore(1000); n != 0 || err != nil {
 		t.Errorf("%d files deleted (%v)", n, err)
 	}
-	if n, err := s.DeleteBefore(forever, b.now, 0); n != 0 || err != nil {
+	if n, err := s.DeleteBefore(forever); n != 0 || err != nil {
 		t.Errorf("%d files deleted (%v), want the newest kept", n, err)
 	}
 	if s.EndMs() != 5_000_000 || s.EndPhysical() != 1000 || s.BeginPhysical() != 1000 {
@@ -291,7 +281,7 @@ func TestDeleteBefore_KeepsFileWithFirstLiveRecord(t *testing.T) {
 		min  int64
 		want int
 	}{{10, 0}, {11, 1}, {30, 0}, {1000, 1}} {
-		if n, err := s.DeleteBefore(c.min, b.now, 0); n != c.want || err != nil {
+		if n, err := s.DeleteBefore(c.min); n != c.want || err != nil {
 			t.Errorf("below %d: %d files (%v), want %d", c.min, n, err, c.want)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"os"
 	"slices"
 	"testing"
-	"time"
 
 	"commitlab/engine/message"
 
@@ -160,7 +159,7 @@ func (m *model) delete(t *rapid.T) {
 	if len(m.records) > 0 {
 		m.minimum = m.records[0].Physical
 	}
-	if _, err := m.set.DeleteBefore(m.minimum, m.fixture.now, time.Minute); err != nil {
+	if _, err := m.set.DeleteBefore(m.minimum); err != nil {
 		t.Fatal(err)
 	}
 	m.durable = m.set.DurableMs()

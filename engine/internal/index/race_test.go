@@ -68,7 +68,7 @@ func TestSet_ConcurrentSearchAndPut(t *testing.T) {
 	background(func() error {
 		if min := added.Load() - keep; min > 0 {
 			deleted.Store(min)
-			_, err := s.DeleteBefore(min, b.now, time.Hour)
+			_, err := s.DeleteBefore(min)
 			return err
 		}
 		return nil

@@ -66,7 +66,7 @@ func (s *Set) deleteFrom(i int) error {
 		s.logger.Info("removing an index file that cannot be kept; records that are still in the log will be indexed again",
 			"file", f.Path(), "items", f.Len())
 		f.releaseView()
-		_, err := f.seg.Destroy(s.opt.Now(), 0)
+		_, err := f.seg.Destroy()
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)

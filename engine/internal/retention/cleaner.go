@@ -40,15 +40,15 @@ type Cleaner struct {
 	decisionMayChange  bool  // even without a put
 	lastDeleteFailed   bool
 	blockedByReaders   bool      // with WaitForReaders: readers still hold the oldest file
+	deleteBeganAt      time.Time // time of the first attempt to delete the oldest file
 	deleteFailedAt     time.Time // time of the last failed deletion
 	retrySyncAt        time.Time // when a failure of preserveOffsets may be retried
 	queuesCleanedBelow int64     // start of the log when the queues were last cleaned
 	toClean            pendingQueues
-	warnedKept         bool            // see reportKeptForDelayed
-	downtimeUnreported bool            // see noteUntrustedTime
-	warnedFilling      bool            // see warnFilling
-	warnedAgePath      string          // path of the last file with a logged AgeWarning
-	holds              map[string]hold // by path; see warnHeld
+	warnedKept         bool   // see reportKeptForDelayed
+	downtimeUnreported bool   // see noteUntrustedTime
+	warnedFilling      bool   // see warnFilling
+	warnedAgePath      string // path of the last file with a logged AgeWarning
 
 	// These fields are reported by Stats.
 	forcedFiles, heldFiles, keptFiles atomic.Int64
@@ -174,7 +174,7 @@ func (c *Cleaner) continuePass(state State, file *Deletion) (deleted bool, err e
 	if errors.Is(finishErr, commitlog.ErrClosing) { // being interrupted by Close is not a failure
 		return deleted, err
 	}
-	return deleted, errors.Join(err, finishErr, c.finishTopicDeletions(state.Now))
+	return deleted, errors.Join(err, finishErr, c.finishTopicDeletions())
 }
 
 // updateDecision applies the policy to the current state. It publishes the decision for puts to
@@ -246,7 +246,6 @@ func (c *Cleaner) measureState(now time.Time, deletableBelow int64) State {
 	state.Files = c.oldestFiles(now)
 	if c.cfg.Admission.putFoundNoSpace.Load() || c.cfg.Policy.isFull(Fullest(state.Disks).UsedPercent) {
 		c.setDeletableBytes(state.Disks)
-		state.HeldPaths = c.cfg.Log.HeldFiles()
 	}
 	c.unreclaimed = c.unreclaimed.observe(state)
 	state.Unreclaimed = c.unreclaimed
@@ -335,6 +334,6 @@ func (c *Cleaner) End() error {
 		return nil
 	}
 	oldestFile := c.cfg.Log.FileStates(1)[0]
-	_, err := c.cfg.Log.DeleteOldest(oldestFile.Base, time.Now())
+	_, err := c.cfg.Log.DeleteOldest(oldestFile.Base)
 	return err
 }

@@ -19,6 +19,9 @@ const (
 	retryDeleteInterval = 2 * time.Minute
 	// retrySyncInterval is the longest pause after a failure of preserveOffsets.
 	retrySyncInterval = time.Second
+	// maxReaderWait is how long a deletion waits with WaitForReaders, for example for a read that is
+	// stuck on a slow disk. The file is then deleted, and stays mapped until the read ends.
+	maxReaderWait = 2 * time.Minute
 )
 
 // deleteOrReport tries to delete the file that the policy has selected, and then updates the
@@ -72,17 +75,18 @@ func (c *Cleaner) tryDelete(state State, file Deletion) (deleted bool, err error
 			return false, fmt.Errorf("keep %s until the delivered delayed messages are on disk: %w", file.Path, err)
 		}
 		c.reportLostDelayed(file)
+		c.deleteBeganAt = state.Now
 	} else if state.Now.Sub(c.deleteFailedAt) < retryDeleteInterval {
 		return false, nil
 	}
 	if c.cfg.WaitForReaders {
-		// The result says whether earlier readers still hold the file.
-		c.blockedByReaders = c.cfg.Log.CloseOldestToReaders(state.Now, c.cfg.readerWait())
+		held := c.cfg.Log.CloseOldestToReaders()
+		c.blockedByReaders = held && state.Now.Sub(c.deleteBeganAt) < maxReaderWait
 		if c.blockedByReaders {
 			return false, nil
 		}
 	}
-	deleted, err = c.cfg.Log.DeleteOldest(file.Base, state.Now)
+	deleted, err = c.cfg.Log.DeleteOldest(file.Base)
 	if !deleted {
 		if !fsutil.IsShortage(err) { // a lack of descriptors or memory is retried without delay
 			c.deleteFailedAt = state.Now
@@ -137,22 +141,20 @@ func (c *Cleaner) preserveOffsets(file Deletion, state State) (ok bool, err erro
 }
 
 // finishPass ends a cleaning pass. It deletes the index and queue files that point to deleted
-// records, and reclaims deleted files that readers have held for longer than ReaderGrace. It
-// reports the files that readers still hold. A failed step does not stop the later steps. The
-// caller holds the lock.
+// records, and counts the deleted files that readers still hold. A failed step does not stop the
+// later steps. The caller holds the lock.
 func (c *Cleaner) finishPass(now time.Time) error {
 	if c.closing() {
 		return commitlog.ErrClosing
 	}
-	errs := []error{c.cfg.Log.ContinueDeletions(now, c.cfg.grace())}
-	heldPaths := c.cfg.Log.HeldFiles()
+	errs := []error{c.cfg.Log.ContinueDeletions()}
+	heldLogFiles := c.cfg.Log.HeldFiles()
 	if c.blockedByReaders { // the deletion of the oldest log file waits for its readers
-		heldPaths = append(heldPaths, c.cfg.Log.FileStates(1)[0].Path)
+		heldLogFiles++
 	}
-	c.warnHeld(heldPaths, now)
 	errs = append(errs, c.cleanIndexAndQueues(c.cfg.Log.MinOffset(), now))
-	heldQueueFiles, err := c.cfg.Queues.Reap(now, c.cfg.grace())
+	heldQueueFiles, err := c.cfg.Queues.Reap()
 	errs = append(errs, err)
-	c.heldFiles.Store(int64(len(heldPaths) + heldQueueFiles))
+	c.heldFiles.Store(int64(heldLogFiles + heldQueueFiles))
 	return errors.Join(errs...)
 }

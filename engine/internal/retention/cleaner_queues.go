@@ -21,7 +21,7 @@ type pendingQueues struct {
 func (c *Cleaner) cleanIndexAndQueues(logStart int64, now time.Time) error {
 	var indexErr error // does not stop the cleaning of the queues
 	if c.cfg.Index != nil {
-		_, indexErr = c.cfg.Index.DeleteBefore(logStart, now, c.cfg.grace())
+		_, indexErr = c.cfg.Index.DeleteBefore(logStart)
 	}
 	// Checking all queues may take several calls, and c.toClean holds the remaining ones. A new
 	// round is needed only if the start of the log has moved since the last successful round.
@@ -57,7 +57,7 @@ func (c *Cleaner) cleanQueues(now time.Time) error {
 		if c.cfg.Queues.Get(q.Topic, q.ID) != q.Queue {
 			continue // its topic was deleted
 		}
-		filesDeleted, err := q.DeleteBefore(pending.logStart, now)
+		filesDeleted, err := q.DeleteBefore(pending.logStart)
 		if filesDeleted > 0 {
 			queuesCleaned++
 		}
@@ -77,12 +77,12 @@ func (c *Cleaner) cleanQueues(now time.Time) error {
 // finishTopicDeletions forgets the topic deletions that no longer matter, and retries the failed
 // ones. DeleteExpired does not call it, so a topic that cannot be removed never
 // makes DeleteExpired fail. The caller holds the lock.
-func (c *Cleaner) finishTopicDeletions(now time.Time) error {
+func (c *Cleaner) finishTopicDeletions() error {
 	if c.closing() {
 		return nil
 	}
 	forgetErr := c.forgetDeletedTopics()
-	retryErr := c.cfg.Queues.FinishDeletions(now)
+	retryErr := c.cfg.Queues.FinishDeletions()
 	return errors.Join(forgetErr, retryErr)
 }
 

@@ -39,17 +39,17 @@ func (s *fakeStore) PruneDeletions() error    { return nil }
 func (s *fakeStore) DeliveredBelow() int64    { return s.deliveredBelow }
 func (s *fakeStore) SyncAll() error           { return nil }
 
-func (s *fakeStore) Durable() *consumequeue.DurableEntries              { return nil }
-func (s *fakeStore) CloseOldestToReaders(time.Time, time.Duration) bool { return false }
-func (s *fakeStore) ContinueDeletions(time.Time, time.Duration) error   { return nil }
+func (s *fakeStore) Durable() *consumequeue.DurableEntries { return nil }
+func (s *fakeStore) CloseOldestToReaders() bool            { return false }
+func (s *fakeStore) ContinueDeletions() error              { return nil }
 
-func (s *fakeStore) HeldFiles() []string { return nil }
+func (s *fakeStore) HeldFiles() int { return 0 }
 
 func (s *fakeStore) FileStates(limit int) []commitlog.FileState {
 	return s.files[:min(limit, len(s.files))]
 }
 
-func (s *fakeStore) DeleteOldest(int64, time.Time) (bool, error) {
+func (s *fakeStore) DeleteOldest(int64) (bool, error) {
 	s.files = s.files[1:]
 	s.deleted++
 	s.percent--

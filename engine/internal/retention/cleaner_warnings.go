@@ -85,31 +85,3 @@ func (c *Cleaner) warnFilling(state State) {
 	}
 	c.warnedFilling = filling
 }
-
-// maxQuietHold is the longest time for which readers may hold a deleted file without a warning.
-const maxQuietHold = time.Minute
-
-// A hold describes a deleted commit log file that readers have not released.
-type hold struct {
-	since  time.Time
-	warned bool
-}
-
-// warnHeld is given the deleted commit log files that readers hold. It warns once about each file
-// that they have held from one pass to the next. The caller holds the lock.
-func (c *Cleaner) warnHeld(paths []string, now time.Time) {
-	holds := make(map[string]hold, len(paths))
-	for _, path := range paths {
-		h, known := c.holds[path]
-		if !known {
-			h.since = now
-		}
-		if heldFor := now.Sub(h.since); !h.warned && heldFor >= min(c.cfg.PassInterval, maxQuietHold) {
-			h.warned = true
-			c.cfg.Logger.Warn("a deleted commit log file is still held by a result or a view; "+
-				"call Release to free its disk space", "file", path, "heldFor", heldFor.Round(time.Millisecond))
-		}
-		holds[path] = h
-	}
-	c.holds = holds
-}

@@ -1,7 +1,6 @@
 package retention
 
 import (
-	"cmp"
 	"log/slog"
 	"time"
 
@@ -32,7 +31,6 @@ type Config struct {
 	Policy         Policy
 	PassInterval   time.Duration
 	Pause          time.Duration // time between two files of a pass
-	ReaderGrace    time.Duration // how long readers may hold a deleted file; 0 means no limit
 	WaitForReaders bool          // wait for readers before a file is deleted
 
 	// StoreTimesMs are store times of the log's records. The system time may be wrong after a
@@ -40,13 +38,6 @@ type Config struct {
 	// Times in the future are ignored.
 	StoreTimesMs []int64
 }
-
-// grace returns the time after which a deleted file is taken from its readers.
-func (c *Config) grace() time.Duration { return cmp.Or(c.ReaderGrace, segment.UnlimitedGrace) }
-
-// readerWait returns how long a deletion waits for readers with WaitForReaders. Without a
-// ReaderGrace, the file is then deleted although they keep its pages.
-func (c *Config) readerWait() time.Duration { return cmp.Or(c.ReaderGrace, 2*time.Minute) }
 
 // Log is what retention needs from the commit log.
 type Log interface {
@@ -56,17 +47,17 @@ type Log interface {
 	LastFileEnd() int64
 	Flush() error
 	FileStates(limit int) []commitlog.FileState
-	CloseOldestToReaders(now time.Time, grace time.Duration) (held bool)
-	DeleteOldest(base int64, now time.Time) (removed bool, err error)
-	ContinueDeletions(now time.Time, grace time.Duration) error
-	HeldFiles() (paths []string)
+	CloseOldestToReaders() (held bool)
+	DeleteOldest(base int64) (removed bool, err error)
+	ContinueDeletions() error
+	HeldFiles() int
 	FilesAwaitingReaper() int
 }
 
 // Index is what retention needs from the key index.
 type Index interface {
 	FullFileBytes() int64
-	DeleteBefore(logStart int64, now time.Time, grace time.Duration) (int, error)
+	DeleteBefore(logStart int64) (int, error)
 }
 
 // Dispatcher is what retention needs from the dispatcher.

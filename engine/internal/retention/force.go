@@ -121,13 +121,8 @@ func (p Policy) whyNotForce(s State, disk Disk) string {
 // describeUsage says who holds the space on the fullest disk, and why retention does not free it.
 func (p Policy) describeUsage(s State) string {
 	disk := Fullest(s.Disks)
-	heldBytes := int64(len(s.HeldPaths)) * p.FileBytes
 	text := fmt.Sprintf("the store's full files hold %d bytes, and its current files and other programs hold %d",
-		disk.DeletableBytes, max(disk.UsedBytes-disk.DeletableBytes-heldBytes, 0))
-	if heldBytes > 0 {
-		text += fmt.Sprintf("; %d deleted files, such as %s, keep %d bytes until this program releases its results and views",
-			len(s.HeldPaths), s.HeldPaths[0], heldBytes)
-	}
+		disk.DeletableBytes, max(disk.UsedBytes-disk.DeletableBytes, 0))
 	if reason := cmp.Or(p.whyKeepExpired(s), p.whyNotForce(s, disk)); reason != "" {
 		text += "; " + reason
 	}

@@ -35,11 +35,10 @@ type State struct {
 	Files         []commitlog.FileState // the oldest commit log files, in order; the last one is kept
 	DiskFull      bool                  // a disk is too full for puts; see DiskWatch
 
-	LogEnd           int64    // log offset after the last record
-	LogEndAtLastFree int64    // value of LogEnd when a file was last freed, or else at Open
-	GrowthRate       float64  // recent growth of the log, in bytes per second
-	UnfreedFiles     int      // deleted commit log files that wait to be freed
-	HeldPaths        []string // deleted commit log files that readers hold; set only while a disk is full
+	LogEnd           int64   // log offset after the last record
+	LogEndAtLastFree int64   // value of LogEnd when a file was last freed, or else at Open
+	GrowthRate       float64 // recent growth of the log, in bytes per second
+	UnfreedFiles     int     // deleted commit log files that wait to be freed
 
 	Unreclaimed     Unreclaimed
 	PutFoundNoSpace bool // an append has failed with ENOSPC

@@ -194,41 +194,6 @@ func TestOpen_DeletesExpiredFilesOnAFullDisk(t *testing.T) {
 	}
 }
 
-// Forced deletion frees the space of a file immediately, even if a reader still holds the file.
-func TestForcedDeletion_FreesSpaceImmediately(t *testing.T) {
-	if !inNamespace(t) {
-		return
-	}
-	for _, way := range []DestroyMode{DestroyBlocking, DestroyBackground} {
-		dir := mountMemory(t, "64m")
-		const size = 8 << 20
-		s := openStore(t, filepath.Join(dir, "store"), small(Options{
-			CommitLogFileBytes: size,
-			FileReserved:       time.Millisecond,
-			DiskMaxUsedPercent: 1,
-			Destroy:            way,
-			DestroyForceAfter:  30 * time.Millisecond,
-			CleanInterval:      5 * time.Millisecond,
-			DeleteFileInterval: time.Millisecond,
-		}))
-		view, err := holdRecord(s, put(t, s, newMessage("t", 0, "held")).PhysicalOffset)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for logOf(s).LastFileEnd() < 3*size {
-			put(t, s, newMessage("t", 0, text("x", 100_000)))
-		}
-		eventually(t, string(way)+": the space of two files is free", func() bool {
-			usage, err := fsutil.Usage(dir)
-			if err != nil {
-				t.Fatal(err)
-			}
-			return view.Revoked() && int64(usage.Total-usage.Free)-logOf(s).ReservedBytes() < size
-		})
-		view.Release()
-	}
-}
-
 // runCleaningSteps runs ten steps of the disk watch and the cleaner.
 func runCleaningSteps(t testing.TB, s *Store) {
 	t.Helper()

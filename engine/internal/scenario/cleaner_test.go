@@ -592,7 +592,7 @@ func checkNames(t testing.TB, s *Store) {
 // moved past it.
 func TestRetention_IsNotBlockedByAHeldFile(t *testing.T) {
 	t.Parallel()
-	s, all := storeForRetention(t, Options{DestroyForceAfter: time.Second}, 6)
+	s, all := storeForRetention(t, Options{}, 6)
 	held, err := holdRecord(s, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -606,7 +606,7 @@ func TestRetention_IsNotBlockedByAHeldFile(t *testing.T) {
 	if got := s.Snapshot().Retention.HeldFiles; got != 1 {
 		t.Errorf("%d files are held, want 1", got)
 	}
-	if string(held.Body) != want || held.Revoked() {
+	if string(held.Body) != want {
 		t.Errorf("the held body became %.30q", held.Body)
 	}
 	put(t, s, newMessage("t", 0, "one that is left"))
@@ -620,10 +620,6 @@ func TestRetention_IsNotBlockedByAHeldFile(t *testing.T) {
 	if _, err := s.At(all[1].PhysicalOffset); !errors.Is(err, ErrNotFound) {
 		t.Errorf("read of a deleted record: %v", err)
 	}
-	pass(t, s, now.Add(2*time.Second))
-	if !held.Revoked() || len(held.Bytes()) == 0 || held.Bytes()[0] != 0 {
-		t.Errorf("after the grace period: revoked %v", held.Revoked())
-	}
 	held.Release()
 	eventually(t, "all deleted files are unmapped", func() bool {
 		pass(t, s, now.Add(3*time.Second))
@@ -633,11 +629,11 @@ func TestRetention_IsNotBlockedByAHeldFile(t *testing.T) {
 }
 
 // With DestroyBlocking, a file that a reader holds blocks deletion, as in RocketMQ. The file and
-// all later files are kept until the reader releases it or the grace period expires.
+// all later files are kept until the reader releases it or two minutes have passed.
 func TestDestroyBlocking_WaitsForReaders(t *testing.T) {
 	t.Parallel()
 	for _, patient := range []bool{true, false} {
-		s, all := storeForRetention(t, Options{DestroyForceAfter: 2 * time.Minute, Destroy: DestroyBlocking}, 6)
+		s, all := storeForRetention(t, Options{Destroy: DestroyBlocking}, 6)
 		held, err := holdRecord(s, 0)
 		if err != nil {
 			t.Fatal(err)
@@ -649,7 +645,7 @@ func TestDestroyBlocking_WaitsForReaders(t *testing.T) {
 			}
 			now = now.Add(10 * time.Second)
 		}
-		if string(held.Body) != want || held.Revoked() {
+		if string(held.Body) != want {
 			t.Errorf("the held body became %.30q", held.Body)
 		}
 		secondFile := s.Options().CommitLogFileBytes
@@ -664,8 +660,8 @@ func TestDestroyBlocking_WaitsForReaders(t *testing.T) {
 		if n := pass(t, s, now); n != 5 {
 			t.Errorf("%d more files were deleted, want all but the last", n)
 		}
-		if held.Revoked() == patient {
-			t.Errorf("reader released in time: %v; want it revoked only if it did not", patient)
+		if !patient && string(held.Body) != want {
+			t.Errorf("after the deletion, the held body became %.30q", held.Body)
 		}
 		held.Release()
 		if r := s.Snapshot().Retention; r.ReaperBacklog != 0 {
@@ -679,7 +675,7 @@ func TestDestroyBlocking_WaitsForReaders(t *testing.T) {
 // messages, so it must not stay on disk.
 func TestClose_DeletesAFileHeldByReaders(t *testing.T) {
 	t.Parallel()
-	o := Options{ConsumeQueueFileBytes: 20, DestroyForceAfter: 2 * time.Minute, Destroy: DestroyBlocking}
+	o := Options{ConsumeQueueFileBytes: 20, Destroy: DestroyBlocking}
 	s, _ := storeForRetention(t, o, 6)
 	held, err := holdRecord(s, 0)
 	if err != nil {

@@ -242,23 +242,6 @@ func TestWaitingReaders_HoldNoFile(t *testing.T) {
 	})
 }
 
-func TestPut_OnAFullDiskNamesTheFilesThatReadersHold(t *testing.T) {
-	t.Parallel()
-	disk := &fakeDisk{percent: 10}
-	o := small(Options{DiskMaxUsedPercent: 75, CleanInterval: 10 * time.Millisecond})
-	s := openStore(t, scratch(t), withDiskUsage(o, disk.usage))
-	putMany(t, s, "t", 5)
-	held, err := holdRecord(s, 0)
-	noErrors(t, err)
-	defer held.Release()
-	expireAll(t, s)
-	disk.set(99, nil)
-	eventually(t, "a put names the file", func() bool {
-		_, err := s.Put(newMessage("t", 0, ""))
-		return errors.Is(err, ErrDiskFull) && strings.Contains(err.Error(), "00000000000000000000, keep")
-	})
-}
-
 func TestFollow_RejectsANegativeOffset(t *testing.T) {
 	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{}))

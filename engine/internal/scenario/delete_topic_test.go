@@ -528,7 +528,7 @@ func TestDeleteTopic_KeepsLittleMoreThanTheNameAndTheOffsets(t *testing.T) {
 			noErrors(t, s.DeleteTopic(topic))
 		}
 		eventually(t, "the files are freed", func() bool {
-			held, err := partsOf(s).Queues.Reap(time.Now(), never)
+			held, err := partsOf(s).Queues.Reap()
 			return held == 0 && err == nil
 		})
 		var stats runtime.MemStats

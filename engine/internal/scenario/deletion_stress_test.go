@@ -8,11 +8,13 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	. "commitlab/engine"
 	"commitlab/engine/internal/segment"
+	"commitlab/engine/message"
 )
 
 // A steps counts the steps taken to destroy deleted files.
@@ -56,8 +58,8 @@ func mapped(t testing.TB, dir string) (n int) {
 // recreated.
 //
 // Deletion must never cause a fault, show a reader another message's bytes, or leak a mapping.
-// Writers fill a log of a few small files at full speed, readers hold messages beyond the grace
-// period, and a topic is deleted and recreated every 50 ms. The heap mapper makes all accesses
+// Writers fill a log of a few small files at full speed, readers hold files until they are
+// deleted, and a topic is deleted and recreated every 50 ms. The heap mapper makes all accesses
 // visible to the race detector.
 func TestDeletion_IsSafeUnderReadersAndDispatch(t *testing.T) {
 	skipIfShort(t)
@@ -66,10 +68,8 @@ func TestDeletion_IsSafeUnderReadersAndDispatch(t *testing.T) {
 			t.Run(string(way)+" "+memory, func(t *testing.T) {
 				const size = 256 << 10
 				taken := &steps{count: make(map[string]int)}
-				force := int64(100)
 				if *long {
 					t.Parallel()
-					force = 500
 				}
 				o := small(Options{
 					CommitLogFileBytes:    size,
@@ -77,7 +77,6 @@ func TestDeletion_IsSafeUnderReadersAndDispatch(t *testing.T) {
 					FlushLeastPages:       1,
 					MaxLogBytes:           4 * size,
 					Destroy:               way,
-					DestroyForceAfter:     time.Duration(force) * time.Millisecond,
 					CleanInterval:         20 * time.Millisecond,
 					DeleteFileInterval:    2 * time.Millisecond,
 					OnDestroy:             taken.observe,
@@ -91,7 +90,7 @@ func TestDeletion_IsSafeUnderReadersAndDispatch(t *testing.T) {
 				}
 				s := openUnaudited(t, scratch(t), o, "its cleaner deletes files that the audit reads")
 				w := &churn{t: t, s: s, stop: make(chan struct{})}
-				w.run(stressDuration(), func() bool { return taken.of(segment.PhaseReplace) > 0 })
+				w.run(stressDuration(), func() bool { return w.outlived.Load() })
 				if err := s.Close(); err != nil {
 					t.Fatal(err)
 				}
@@ -102,8 +101,8 @@ func TestDeletion_IsSafeUnderReadersAndDispatch(t *testing.T) {
 				if began != ended || ended == 0 {
 					t.Errorf("%d files were deleted, %d were destroyed: %v", began, ended, taken.count)
 				}
-				if taken.of(segment.PhaseReplace) == 0 {
-					t.Error("no file was revoked from a reader, so the test proves too little")
+				if !w.outlived.Load() {
+					t.Error("no file was deleted under a reader, so the test proves too little")
 				}
 				verified(t, s)
 			})
@@ -117,6 +116,8 @@ type churn struct {
 	s    *Store
 	stop chan struct{}
 	all  sync.WaitGroup
+
+	outlived atomic.Bool // a reader has held a file until it left the log
 }
 
 // run runs the workload for at least the given duration, and until enough returns true.
@@ -188,22 +189,26 @@ func (c *churn) read(seed uint64) {
 			c.t.Errorf("get: %v", err)
 			return
 		}
-		c.checkBodies(&r)
-		if len(r.Messages) > 0 && (held.Bytes() == nil || held.Revoked()) {
+		for i := range r.Messages {
+			c.checkBody(&r.Messages[i].Record)
+		}
+		if held.Bytes() != nil && held.PhysicalOffset < logOf(c.s).MinOffset() {
+			c.checkBody(&held.Record)
+			c.outlived.Store(true)
 			held.Release()
-			held.View, _ = logOf(c.s).ViewFrom(r.Messages[0].PhysicalOffset) // unless its file is deleted by now
+		}
+		if len(r.Messages) > 0 && held.Bytes() == nil {
+			held, _ = holdRecord(c.s, r.Messages[0].PhysicalOffset) // unless its file is deleted by now
 		}
 	}
 }
 
-// checkBodies checks that each body belongs to one message.
-func (c *churn) checkBodies(r *GetResult) {
-	for _, m := range r.Messages {
-		for word := range slices.Chunk(m.Body, 16) {
-			if same := bytes.Equal(word, m.Body[:16]); !same || word[0] == 0 {
-				c.t.Errorf("body of a message at %d holds %q and %q", m.PhysicalOffset, m.Body[:16], word)
-				return
-			}
+// checkBody checks that a body belongs to one message.
+func (c *churn) checkBody(m *message.Record) {
+	for word := range slices.Chunk(m.Body, 16) {
+		if same := bytes.Equal(word, m.Body[:16]); !same || word[0] == 0 {
+			c.t.Errorf("body of a message at %d holds %q and %q", m.PhysicalOffset, m.Body[:16], word)
+			return
 		}
 	}
 }

@@ -11,21 +11,19 @@ import (
 	"time"
 
 	. "commitlab/engine"
-	"commitlab/engine/internal/segment"
 )
 
 func TestRead_InProgressStaysValidAfterItsFileIsDeleted(t *testing.T) {
 	t.Parallel()
 	for _, way := range []DestroyMode{DestroyBackground, DestroyBlocking} {
-		var log warnings
-		s, _ := storeForRetention(t, Options{Destroy: way, Logger: log.logger()}, 6)
+		s, _ := storeForRetention(t, Options{Destroy: way}, 6)
 		held, err := holdRecord(s, 0)
 		noErrors(t, err)
 		want := slices.Clone(held.Body)
 		check := func(when string) {
 			t.Helper()
-			if held.Revoked() || !bytes.Equal(held.Body, want) {
-				t.Errorf("%s, %s: the held message has changed; revoked: %v", way, when, held.Revoked())
+			if !bytes.Equal(held.Body, want) {
+				t.Errorf("%s, %s: the held message has changed", way, when)
 			}
 		}
 		var deleted int64
@@ -35,9 +33,6 @@ func TestRead_InProgressStaysValidAfterItsFileIsDeleted(t *testing.T) {
 		check("days after the deletion")
 		if deleted != 5 {
 			t.Errorf("%s: %d files were deleted, want all but the last", way, deleted)
-		}
-		if n := log.count("still held", segment.FileName(0)); n != 1 {
-			t.Errorf("%s: %d warnings name the held file, want 1:\n%s", way, n, &log)
 		}
 		noErrors(t, s.Close())
 		check("after Close")

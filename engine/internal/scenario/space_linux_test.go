@@ -70,7 +70,7 @@ func TestQueuesAndIndex_AllocateBlocksOnDemand(t *testing.T) {
 	}
 	dispatched(t, s)
 	grown := usedBytes(t, q.Dir())
-	if _, err := q.DeleteBefore(logOf(s).Committed(), time.Now()); err != nil {
+	if _, err := q.DeleteBefore(logOf(s).Committed()); err != nil {
 		t.Fatal(err)
 	}
 	if left := usedBytes(t, q.Dir()); grown <= before || left >= grown {

@@ -3,30 +3,19 @@ package segment
 import (
 	"errors"
 	"fmt"
-	"math"
 	"os"
 	"time"
 )
 
-// UnlimitedGrace is the grace period for File.Destroy that lets readers keep a deleted file mapped
-// for as long as they like.
-const UnlimitedGrace = time.Duration(math.MaxInt64)
-
-// noGrace is the grace period for a file that has no readers to wait for.
-const noGrace time.Duration = 0
-
 // Destroy deletes the file and rejects new references to it. The mapping and the disk blocks are
 // released after the last reader has finished. The done result reports whether that has happened.
 //
-// Readers may keep the file for the grace period, which starts at the first call. A call after that
-// period replaces their pages with zeros to free the disk space, and marks their views as revoked.
-//
 // The deletion is durable when Destroy returns, so that a crash cannot leave a gap between files.
-// If deleting the file or replacing its pages fails, the next call tries again. The mapping is kept
-// until the file is unlinked. Destroy is idempotent and safe for concurrent use.
-func (f *File) Destroy(now time.Time, grace time.Duration) (done bool, err error) {
+// If deleting the file fails, the next call tries again. The mapping is kept until the file is
+// unlinked. Destroy is idempotent and safe for concurrent use.
+func (f *File) Destroy() (done bool, err error) {
 	t := &f.teardown
-	t.requestDestroy(now, grace)
+	t.requestDestroy()
 
 	stepErr := f.unlinkAndRelease()
 	if stepErr == nil { // sync last, because freeing the space need not wait for the disk
@@ -44,20 +33,14 @@ func (f *File) Destroy(now time.Time, grace time.Duration) (done bool, err error
 }
 
 // unlinkAndRelease does the part of a deletion that runs in Destroy. It unlinks the file and
-// rejects new readers, even if the unlink fails. If readers hold the unlinked file past the grace
-// period, it replaces their pages with zeros. Steps that an earlier call has completed are skipped.
+// rejects new readers, even if the unlink fails. Steps that an earlier call has completed are skipped.
 func (f *File) unlinkAndRelease() error {
 	triedUnlink, _, err := f.runTeardownStep(destroyCaller) // unlinks, unless an earlier call did
 	first, last := f.releaseOwner()
-	triedReplace := false
-	if err == nil {
-		// The next step replaces the pages, but only if the grace period has expired.
-		triedReplace, _, err = f.runTeardownStep(destroyCaller)
-	}
 	switch {
 	case last && f.opt.FreeInDestroy && f.opt.Reaper != nil && !f.freesGradually():
 		f.opt.Reaper.freedBytes.Add(f.tearDown())
-	case last, triedReplace:
+	case last:
 		f.scheduleTeardown()
 	case triedUnlink && !first: // the last reader may have left before the unlink
 		f.scheduleTeardown()
@@ -66,18 +49,16 @@ func (f *File) unlinkAndRelease() error {
 }
 
 // requestDestroy updates the teardown state for a call of Destroy. The first call marks the file
-// for unlinking. A later call checks whether the readers' grace period has expired.
-func (t *teardown) requestDestroy(now time.Time, grace time.Duration) {
+// for unlinking.
+func (t *teardown) requestDestroy() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	firstRequest := t.markDestroying(now)
+	firstRequest := t.markDestroying()
 	// The state unnamed normally means that the file is unlinked. Shutdown also sets that state,
 	// but leaves the file on disk.
 	shutDownButOnDisk := firstRequest && t.state == unnamed
 	if t.state == serving || shutDownButOnDisk {
 		t.state = unlinkPending
-	} else if now.Sub(t.firstRequest.callerTime) >= grace {
-		t.graceExpired = true // the readers' pages may now be replaced with zeros
 	}
 }
 
@@ -93,27 +74,25 @@ func (f *File) releaseOwner() (first, last bool) {
 }
 
 // RejectReaders rejects new readers of the file without deleting it yet. The caller must call
-// Destroy later. RejectReaders returns true while existing readers still hold the file, until the
-// grace period expires. That period starts at the first call.
-func (f *File) RejectReaders(now time.Time, grace time.Duration) (held bool) {
+// Destroy later. RejectReaders reports whether existing readers still hold the file.
+func (f *File) RejectReaders() (held bool) {
 	t := &f.teardown
 	t.mu.Lock()
-	t.markDestroying(now)
-	withinGrace := now.Sub(t.firstRequest.callerTime) < grace
+	t.markDestroying()
 	t.mu.Unlock()
 	if _, last := f.releaseOwner(); last {
 		f.scheduleTeardown()
 	}
-	return withinGrace && f.Held()
+	return f.Held()
 }
 
 // markDestroying records the start of the file's destruction and reports whether this is the first
 // call. The caller holds mu.
-func (t *teardown) markDestroying(now time.Time) (first bool) {
+func (t *teardown) markDestroying() (first bool) {
 	if t.destroyRequested.Load() {
 		return false
 	}
-	t.firstRequest = &destroyCall{callerTime: now, realTime: time.Now()}
+	t.requestedAt = new(time.Now())
 	t.destroyRequested.Store(true)
 	return true
 }
@@ -157,9 +136,6 @@ func (f *File) perform(step action) (freedBytes int64, err error) {
 	case removeName:
 		phase = PhaseUnlink
 		err = f.removeName()
-	case replacePages:
-		phase = PhaseReplace
-		err = f.replacePages()
 	case unmap:
 		phase = PhaseUnmap
 		if err = f.region.Unmap(); err != nil {
@@ -177,17 +153,6 @@ func (f *File) perform(step action) (freedBytes int64, err error) {
 	}
 	f.reportPhase(phase, start, paused)
 	return freedBytes, err
-}
-
-// replacePages replaces the file's mapped pages with zeros. Readers that still hold a view can
-// detect this with View.Revoked.
-func (f *File) replacePages() error {
-	f.revoked.Store(true) // before the pages turn into zeros
-	if err := f.region.ReplaceWithZeros(); err != nil {
-		f.revoked.Store(false)
-		return fmt.Errorf("replace mapping of %s: %w", f.Path(), err)
-	}
-	return nil
 }
 
 // closeAndFree closes the file's descriptors, which frees the blocks of a deleted file. It returns

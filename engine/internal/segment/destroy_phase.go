@@ -18,9 +18,6 @@ const (
 	PhaseWait = "wait"
 	// PhaseUnlink deletes the file.
 	PhaseUnlink = "unlink"
-	// PhaseReplace replaces a deleted file's pages with zeros, because readers held the file past
-	// the grace period.
-	PhaseReplace = "replace"
 	// PhaseUnmap unmaps the file.
 	PhaseUnmap = "munmap"
 	// PhaseClose closes the file's descriptor, which frees its disk blocks.

@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"time"
 
 	"commitlab/engine/mmap/mmaptest"
 )
@@ -75,7 +74,7 @@ func TestDestroy_PerformsTheStepsOfEachMode(t *testing.T) {
 		t.Run(string(way), func(t *testing.T) {
 			d := newDestroying(t, way)
 			f := newFileAt(t, d.Options, 0)
-			if _, err := f.Destroy(start, UnlimitedGrace); err != nil {
+			if _, err := f.Destroy(); err != nil {
 				t.Fatal(err)
 			}
 			if got := d.names(); got != want.caller {
@@ -85,7 +84,7 @@ func TestDestroy_PerformsTheStepsOfEachMode(t *testing.T) {
 			if got := d.names(); got != want.caller+want.reaper {
 				t.Errorf("in all %q, want %q", got, want.caller+want.reaper)
 			}
-			if gone, err := f.Destroy(start, UnlimitedGrace); !gone || err != nil {
+			if gone, err := f.Destroy(); !gone || err != nil {
 				t.Errorf("gone %v, %v", gone, err)
 			}
 			if freed := d.Reaper.FreedBytes(); freed != f.Size() {
@@ -114,7 +113,7 @@ func TestRelease_LeavesUnmappingToTheReaper(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := f.Destroy(start, UnlimitedGrace); err != nil {
+	if _, err := f.Destroy(); err != nil {
 		t.Fatal(err)
 	}
 	if d.Reaper.Backlog() != 0 || !f.Held() {
@@ -133,42 +132,6 @@ func TestRelease_LeavesUnmappingToTheReaper(t *testing.T) {
 	}
 }
 
-// A forced Destroy replaces the readers' pages with zeros and frees the disk blocks. The address
-// range is unmapped after the last reader releases it.
-func TestDestroy_FreesSpaceAfterTheGracePeriod(t *testing.T) {
-	for _, way := range []Destruction{DestroyBlocking, DestroyBackground} {
-		d := newDestroying(t, way)
-		f := newFileAt(t, d.Options, 0)
-		appendBytes(t, f, 5000, 7)
-		v, err := f.View(0, 5000)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, now := range []time.Time{start, start.Add(time.Second)} {
-			if _, err := f.Destroy(now, time.Second); err != nil {
-				t.Fatal(err)
-			}
-		}
-		d.run(t)
-		if d.Reaper.FreedBytes() != f.Size() || count(d.heap, mmaptest.OpUnmap) != 0 || !v.Revoked() {
-			t.Errorf("%s: %d bytes freed, unmapped %d times, revoked %v",
-				way, d.Reaper.FreedBytes(), count(d.heap, mmaptest.OpUnmap), v.Revoked())
-		}
-		if err := v.Touch(); err != nil {
-			t.Error(err)
-		}
-		v.Release()
-		d.run(t)
-		if n := count(d.heap, mmaptest.OpUnmap); n != 1 {
-			t.Errorf("%s: unmapped %d times", way, n)
-		}
-		got := d.names()
-		if !strings.HasPrefix(got, "unlink replace ") || !strings.HasSuffix(got, " wait munmap total") {
-			t.Errorf("%s: steps %q", way, got)
-		}
-	}
-}
-
 // Stop drains the reaper's backlog, and a reader that releases a file later tears it down itself.
 func TestReaper_LeavesWorkToTheLastReaderAfterStop(t *testing.T) {
 	d := newDestroying(t, DestroyBackground)
@@ -181,7 +144,7 @@ func TestReaper_LeavesWorkToTheLastReaderAfterStop(t *testing.T) {
 			t.Fatal(err)
 		}
 		views = append(views, v)
-		if _, err := f.Destroy(start, UnlimitedGrace); err != nil {
+		if _, err := f.Destroy(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -219,7 +182,7 @@ func TestDestroy_FreesFirstAndRetriesTheSyncOfTheDirectory(t *testing.T) {
 		return result
 	}}
 	for _, result = range []error{syscall.EMFILE, nil, nil} {
-		if done, err := f.Destroy(start, UnlimitedGrace); done != (result == nil) || !errors.Is(err, result) {
+		if done, err := f.Destroy(); done != (result == nil) || !errors.Is(err, result) {
 			t.Errorf("the sync returns %v: got done %v and %v", result, done, err)
 		}
 	}

@@ -26,21 +26,17 @@
 //	serving ──Destroy──► unlinkPending ──deleted───────────────────────► unnamed
 //	   └──Shutdown: the file stays on disk─────────────────────────────────────┘ │
 //	                                                                             │
-//	   ┌──last Release───────────────────────────────────────────────────────────┤
-//	   ├─► unmap ─► unmapped ─► close ─► closed                                  │
-//	   └─► never opened ─► closed                                                │
-//	                                                                             │
-//	   ┌──Destroy again after the grace period: replace the pages with zeros─────┘
-//	   └─► revoked ─► close ─► blocksFreed ──last Release──► unmap ─► closed
+//	   ┌──last Release───────────────────────────────────────────────────────────┘
+//	   ├─► unmap ─► unmapped ─► close ─► closed
+//	   └─► never opened ─► closed
 //
-// The caller of Destroy deletes the file and, if necessary, replaces its pages. If either fails,
-// the state is unchanged and the next Destroy tries again. The [Reaper] unmaps and closes the file;
-// without one, the goroutine that calls the last Release does. Failures of those two calls are
-// reported but not retried. Options.FreeInDestroy leaves fewer files to the Reaper.
+// The caller of Destroy deletes the file. If that fails, the state is unchanged and the next Destroy
+// tries again. The [Reaper] unmaps and closes the file; without one, the goroutine that calls the
+// last Release does. Failures of those two calls are reported but not retried.
+// Options.FreeInDestroy leaves fewer files to the Reaper.
 //
-// A file is never unmapped while a reader holds a [View] of it. A reader that holds a View past the
-// grace period cannot keep the disk space in use, however: Destroy replaces the pages with zeros
-// and marks the View revoked. With a Reaper, Release never waits for a system call.
+// A file is never unmapped while a reader holds a [View] of it. With a Reaper, Release never waits
+// for a system call.
 //
 // # Concurrency
 //

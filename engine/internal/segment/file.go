@@ -31,7 +31,6 @@ type File struct {
 	shortOnDisk    atomic.Bool // cleared by lengthen
 	noReadAhead    atomic.Bool // see DisableReadAhead
 	hasWriteAdvice atomic.Bool // Options.WriteAdvice is in effect
-	revoked        atomic.Bool
 	modTimeStale   atomic.Bool // see AdvanceModTime
 	zeroFills      atomic.Bool // see ZeroFills
 

@@ -60,11 +60,11 @@ func TestReaper_ShrinksOnlyFilesWithoutAName(t *testing.T) {
 			if err := c.link(f.Path(), filepath.Join(t.TempDir(), "other")); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := f.Destroy(start, UnlimitedGrace); err != nil {
+			if _, err := f.Destroy(); err != nil {
 				t.Fatal(err)
 			}
 			d.run(t)
-			if gone, err := f.Destroy(start, UnlimitedGrace); !gone || err != nil {
+			if gone, err := f.Destroy(); !gone || err != nil {
 				t.Errorf("gone %v, %v", gone, err)
 			}
 			info, err := witness.Stat()
@@ -91,7 +91,7 @@ func TestReaper_ShrinksEveryFileOfAPassUnlessHurried(t *testing.T) {
 			f := newFileAt(t, d.Options, i*size)
 			witness := watchSize(t, f)
 			witnesses = append(witnesses, witness)
-			if _, err := f.Destroy(start, UnlimitedGrace); err != nil {
+			if _, err := f.Destroy(); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -117,7 +117,7 @@ func TestReaper_ReportsThePausesOfAGradualTruncation(t *testing.T) {
 		d.Reaper.opt.Gradual = gradual
 		f := newFileAt(t, d.Options, 0)
 		skipUnlessTruncatable(t, f)
-		if _, err := f.Destroy(start, UnlimitedGrace); err != nil {
+		if _, err := f.Destroy(); err != nil {
 			t.Fatal(err)
 		}
 		d.run(t)
@@ -149,7 +149,7 @@ func TestReaper_ReportsThatAnotherUsersFileIsFreedAtOnce(t *testing.T) {
 	if err := unix.Capset(&header, &capabilities[0]); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := f.Destroy(start, UnlimitedGrace); err != nil {
+	if _, err := f.Destroy(); err != nil {
 		t.Fatal(err)
 	}
 	d.run(t)

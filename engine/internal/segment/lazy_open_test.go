@@ -154,11 +154,11 @@ func TestLazyOpen_OnlyUnlinksAnUnusedFile(t *testing.T) {
 			q := newLazyList(t, d.Options, 2)
 			before := len(d.heap.Trace())
 			f := q.Files()[0]
-			if _, err := f.Destroy(start, UnlimitedGrace); err != nil {
+			if _, err := f.Destroy(); err != nil {
 				t.Fatal(err)
 			}
 			d.run(t)
-			gone, err := f.Destroy(start, 0)
+			gone, err := f.Destroy()
 			if !gone || err != nil || exists(f.Path()) || d.Reaper.FreedBytes() != f.Size() {
 				t.Errorf("gone %v (%v), name there %v, %d bytes freed",
 					gone, err, exists(f.Path()), d.Reaper.FreedBytes())
@@ -185,7 +185,7 @@ func TestLazyOpen_NeverOpensANewerFileOfTheSameName(t *testing.T) {
 	if !f.refs.tryAcquire() {
 		t.Fatal("closed")
 	}
-	if gone, err := f.Destroy(start, UnlimitedGrace); gone || err != nil {
+	if gone, err := f.Destroy(); gone || err != nil {
 		t.Fatalf("destroyed under a reader: %v, %v", gone, err)
 	}
 	if err := os.WriteFile(f.Path(), make([]byte, testFileBytes), 0o644); err != nil {
@@ -194,11 +194,8 @@ func TestLazyOpen_NeverOpensANewerFileOfTheSameName(t *testing.T) {
 	if err := f.ensureOpen(); !errors.Is(err, ErrClosed) {
 		t.Errorf("first use: %v", err)
 	}
-	if _, err := f.Destroy(start, 0); err != nil || f.revoked.Load() {
-		t.Errorf("by force: %v, revoked %v", err, f.revoked.Load())
-	}
 	f.release()
-	if gone, err := f.Destroy(start, 0); !gone || err != nil || count(heap, mmaptest.OpMap) != mapped {
+	if gone, err := f.Destroy(); !gone || err != nil || count(heap, mmaptest.OpMap) != mapped {
 		t.Errorf("gone %v (%v), %d mappings", gone, err, count(heap, mmaptest.OpMap)-mapped)
 	}
 	if !exists(f.Path()) {

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"commitlab/engine/fsutil"
 )
@@ -211,7 +210,7 @@ func destroyAfter(files []*File, end int64) (keptFiles []*File, err error) {
 		if lastFile.base <= end && !emptyPlaceholder {
 			break
 		}
-		if _, err := lastFile.Destroy(time.Now(), noGrace); err != nil {
+		if _, err := lastFile.Destroy(); err != nil {
 			return nil, err
 		}
 		files = files[:len(files)-1]

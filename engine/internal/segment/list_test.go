@@ -42,7 +42,7 @@ func TestFind_ReturnsTheFileWithTheOffset(t *testing.T) {
 	if q.MinOffset() != base || q.Last() != q.Files()[2] {
 		t.Errorf("min %d, last %v", q.MinOffset(), q.Last().Path())
 	}
-	if _, err := q.Files()[0].Destroy(start, UnlimitedGrace); err != nil {
+	if _, err := q.Files()[0].Destroy(); err != nil {
 		t.Fatal(err)
 	}
 	if q.MinOffset() != base+testFileBytes {

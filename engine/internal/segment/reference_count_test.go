@@ -1,13 +1,13 @@
 package segment
 
 import (
+	"bytes"
 	"errors"
 	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"commitlab/engine/mmap/mmaptest"
 )
@@ -80,8 +80,7 @@ func TestLifetime_ReportsOneLastReleaseUnderContention(t *testing.T) {
 	}
 }
 
-// In apache/rocketmq#2094, forced cleanup unmapped a file that was still being read. Here a forced
-// Destroy frees the disk space, while readers can still read and release their views safely.
+// In apache/rocketmq#2094, forced cleanup unmapped a file that was still being read.
 func TestDestroy_NeverUnmapsAHeldFile(t *testing.T) {
 	o, heap := newOptions()
 	f := newFileAt(t, o, 0)
@@ -94,8 +93,7 @@ func TestDestroy_NeverUnmapsAHeldFile(t *testing.T) {
 		}
 		views = append(views, v)
 	}
-	const force = 500 * time.Millisecond
-	if gone, err := f.Destroy(start, force); gone || err != nil {
+	if gone, err := f.Destroy(); gone || err != nil {
 		t.Fatalf("first destroy: gone %v, %v; three readers hold the file", gone, err)
 	}
 	if exists(f.Path()) {
@@ -104,32 +102,12 @@ func TestDestroy_NeverUnmapsAHeldFile(t *testing.T) {
 	if _, err := f.View(0, 1); !errors.Is(err, ErrClosed) {
 		t.Errorf("view of a destroyed file: got %v, want ErrClosed", err)
 	}
-	if gone, err := f.Destroy(start.Add(force-1), force); gone || err != nil || count(heap, mmaptest.OpReplace) != 0 {
-		t.Errorf("second destroy came too early and yet: gone %v, %v, %d replaced",
-			gone, err, count(heap, mmaptest.OpReplace))
-	}
-	if views[0].Revoked() {
-		t.Error("view was revoked before the time")
-	}
-	for range 2 { // the second call has nothing to do
-		if gone, err := f.Destroy(start.Add(force), force); gone || err != nil {
-			t.Fatalf("forced destroy: gone %v, %v", gone, err)
-		}
-	}
-	if n := count(heap, mmaptest.OpReplace); n != 1 {
-		t.Errorf("pages were replaced %d times, want once", n)
-	}
 	for i := range views {
-		if !views[i].Revoked() {
-			t.Error("the view is not marked as revoked")
+		if gone, err := f.Destroy(); gone || err != nil {
+			t.Fatalf("destroy under %d readers: gone %v, %v", len(views)-i, gone, err)
 		}
-		var sum int
-		// Reading must not fault. The simulated mapping may show old bytes or zeros.
-		for _, b := range views[i].Bytes() {
-			sum += int(b)
-		}
-		if sum != 0 && sum != 7000 {
-			t.Errorf("view reads bytes of neither the file nor zeros: sum %d", sum)
+		if !bytes.Equal(views[i].Bytes(), bytes.Repeat([]byte{7}, 1000)) {
+			t.Errorf("view %d has changed", i)
 		}
 		views[i].Release()
 		views[i].Release() // does nothing
@@ -137,7 +115,7 @@ func TestDestroy_NeverUnmapsAHeldFile(t *testing.T) {
 	if n := count(heap, mmaptest.OpUnmap); n != 1 {
 		t.Errorf("unmapped %d times, want once", n)
 	}
-	if gone, err := f.Destroy(start.Add(time.Hour), force); !gone || err != nil {
+	if gone, err := f.Destroy(); !gone || err != nil {
 		t.Errorf("destroy after the last release: gone %v, %v", gone, err)
 	}
 }
@@ -151,7 +129,7 @@ func TestView_OutlivesItsFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := f.Destroy(start, time.Hour); err != nil {
+	if _, err := f.Destroy(); err != nil {
 		t.Fatal(err)
 	}
 	runtime.GC()
@@ -175,7 +153,7 @@ func TestDestroy_CompletesImmediatelyWithoutReaders(t *testing.T) {
 	o, _ := newOptions()
 	f := newFileAt(t, o, 0)
 	for range 2 {
-		if gone, err := f.Destroy(start, 0); !gone || err != nil {
+		if gone, err := f.Destroy(); !gone || err != nil {
 			t.Fatalf("gone %v, %v", gone, err)
 		}
 	}
@@ -190,36 +168,14 @@ func TestDestroy_RetriesAFailedUnlink(t *testing.T) {
 		o, heap := newOptions()
 		f := newFileAt(t, o, 0)
 		heap.Fail(errInjected, 1, op)
-		if gone, err := f.Destroy(start, 0); gone || !errors.Is(err, errInjected) {
+		if gone, err := f.Destroy(); gone || !errors.Is(err, errInjected) {
 			t.Errorf("%s failed: gone %v, %v", op, gone, err)
 		}
-		if gone, err := f.Destroy(start, 0); !gone || err != nil {
+		if gone, err := f.Destroy(); !gone || err != nil {
 			t.Errorf("after %s failed once: gone %v, %v", op, gone, err)
 		}
 		if exists(f.Path()) {
 			t.Errorf("after %s failed once: the name is still there", op)
 		}
-	}
-}
-
-// If the pages cannot be replaced, nothing changes and the next Destroy tries again.
-func TestDestroy_RetriesAFailedPageReplacement(t *testing.T) {
-	o, heap := newOptions()
-	f := newFileAt(t, o, 0)
-	appendBytes(t, f, 10, 1)
-	v, err := f.View(0, 10)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer v.Release()
-	if _, err := f.Destroy(start, 0); err != nil {
-		t.Fatal(err)
-	}
-	heap.Fail(errInjected, 1, mmaptest.OpReplace)
-	if _, err := f.Destroy(start, 0); !errors.Is(err, errInjected) || v.Revoked() {
-		t.Errorf("replace failed: %v, revoked %v", err, v.Revoked())
-	}
-	if _, err := f.Destroy(start, 0); err != nil || !v.Revoked() {
-		t.Errorf("second try: %v, revoked %v", err, v.Revoked())
 	}
 }

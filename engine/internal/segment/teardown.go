@@ -17,8 +17,6 @@ const (
 	serving       state = iota // in normal use
 	unlinkPending              // Destroy was called, but the file is not deleted yet
 	unnamed                    // deleted, or kept on disk after Shutdown
-	revoked                    // pages replaced with zeros; the descriptor still holds the blocks
-	blocksFreed                // descriptor closed; readers still hold the zero pages
 	unmapped                   // no readers and no mapping
 	closed                     // all resources released
 )
@@ -27,24 +25,22 @@ const (
 type action int
 
 const (
-	noAction     action = iota
-	removeName          // unlink the file
-	replacePages        // replace the pages that readers hold with zeros
-	unmap               // remove the mapping
-	closeFile           // close the descriptor, which frees the blocks
-	markClosed          // no system call, because the file was never opened
+	noAction   action = iota
+	removeName        // unlink the file
+	unmap             // remove the mapping
+	closeFile         // close the descriptor, which frees the blocks
+	markClosed        // no system call, because the file was never opened
 )
 
 // runsInDestroy reports whether this cleanup action runs on the goroutine that calls Destroy. All
 // other actions are left to the Reaper, the background service that unmaps and closes files.
-func (a action) runsInDestroy() bool { return a == removeName || a == replacePages }
+func (a action) runsInDestroy() bool { return a == removeName }
 
 // An actor is the role in which a goroutine performs teardown actions.
 type actor int
 
 const (
-	// destroyCaller deletes the file and replaces its pages. A failure is returned, and the next
-	// call tries again.
+	// destroyCaller deletes the file. A failure is returned, and the next call tries again.
 	destroyCaller actor = iota
 	// reaperOrLastReader unmaps and closes the file. A failure is saved for Destroy to return.
 	reaperOrLastReader
@@ -54,7 +50,6 @@ const (
 type conditions struct {
 	unreferenced bool
 	opened       bool // the file is mapped; files of a LazyOpen list may not be
-	graceExpired bool
 }
 
 // nextAction returns the next action needed to release a file in state s, and the state that the
@@ -68,12 +63,6 @@ func nextAction(s state, file conditions) (step action, nextState state) {
 		return markClosed, closed
 	case s == unnamed && file.unreferenced:
 		return unmap, unmapped
-	case s == unnamed && file.graceExpired && file.opened:
-		return replacePages, revoked
-	case s == revoked: // the readers see only zeros, so the disk blocks can be freed
-		return closeFile, blocksFreed
-	case s == blocksFreed && file.unreferenced: // the last of those readers has finished
-		return unmap, closed
 	case s == unmapped:
 		return closeFile, closed
 	}
@@ -87,19 +76,11 @@ type teardown struct {
 	shrinkFile       *os.File    // used only by the action in progress; see openForShrink
 	destroyRequested atomic.Bool // Destroy or RejectReaders was called
 
-	mu           sync.Mutex
-	state        state        // guarded by mu
-	stepRunning  bool         // guarded by mu
-	graceExpired bool         // guarded by mu
-	firstRequest *destroyCall // set once, under mu and before destroyRequested
-	err          error        // guarded by mu; errors from unmapping and closing
-}
-
-// A destroyCall records when the deletion of a file was first requested, by a call to Destroy or
-// RejectReaders. The grace period for the file's readers starts at that time.
-type destroyCall struct {
-	callerTime time.Time // the time that the caller passed
-	realTime   time.Time
+	mu          sync.Mutex
+	state       state      // guarded by mu
+	stepRunning bool       // guarded by mu
+	requestedAt *time.Time // set once, under mu and before destroyRequested
+	err         error      // guarded by mu; errors from unmapping and closing
 }
 
 // nextTeardownStep returns the file's next teardown action and the resulting state. The caller
@@ -109,13 +90,12 @@ func (f *File) nextTeardownStep() (step action, nextState state) {
 	return nextAction(t.state, conditions{
 		unreferenced: f.refs.allReleased(),
 		opened:       f.opened.Load(),
-		graceExpired: t.graceExpired,
 	})
 }
 
 // runTeardownStep performs the next action needed to release the file, if that action belongs to
-// the given role. A destroyCaller unlinks the file and replaces its pages with zeros. A
-// reaperOrLastReader unmaps and closes it. Nothing is done while another action is in progress.
+// the given role. A destroyCaller unlinks the file. A reaperOrLastReader unmaps and closes it.
+// Nothing is done while another action is in progress.
 //
 // acted is true if an action was attempted, even if it failed.
 func (f *File) runTeardownStep(role actor) (acted bool, freedBytes int64, err error) {
@@ -142,13 +122,13 @@ func (f *File) runTeardownStep(role actor) (acted bool, freedBytes int64, err er
 	t.state = nextState
 	t.mu.Unlock()
 	if nextState == closed && f.teardown.destroyRequested.Load() {
-		f.reportPhase(PhaseTotal, t.firstRequest.realTime, noPause)
+		f.reportPhase(PhaseTotal, *t.requestedAt, noPause)
 	}
 	return true, freedBytes, nil
 }
 
-// tearDown unmaps and closes the file, as far as its remaining readers allow. It returns the number
-// of disk bytes freed.
+// tearDown unmaps and closes the file, unless readers still hold it. It returns the number of
+// disk bytes freed.
 func (f *File) tearDown() (freedBytes int64) {
 	for {
 		acted, n, _ := f.runTeardownStep(reaperOrLastReader) // errors are saved for Destroy
@@ -188,6 +168,6 @@ func (f *File) release() {
 // when the last reference is released, possibly on a reader's goroutine.
 func (f *File) onLastRelease() {
 	if f.teardown.destroyRequested.Load() {
-		f.reportPhase(PhaseWait, f.teardown.firstRequest.realTime, noPause)
+		f.reportPhase(PhaseWait, *f.teardown.requestedAt, noPause)
 	}
 }

@@ -16,8 +16,6 @@ var stateNames = map[state]string{
 	serving:       "serving",
 	unlinkPending: "unlinkPending",
 	unnamed:       "unnamed",
-	revoked:       "revoked",
-	blocksFreed:   "blocksFreed",
 	unmapped:      "unmapped",
 	closed:        "closed",
 }
@@ -26,8 +24,8 @@ var stateNames = map[state]string{
 // without readers eventually reaches the closed state.
 func TestTeardown_IsSafeAndTerminates(t *testing.T) {
 	for s := serving; s <= closed; s++ {
-		for bits := range 8 {
-			by := conditions{unreferenced: bits&1 > 0, opened: bits&2 > 0, graceExpired: bits&4 > 0}
+		for bits := range 4 {
+			by := conditions{unreferenced: bits&1 > 0, opened: bits&2 > 0}
 			due, to := nextAction(s, by)
 			at := fmt.Sprintf("%s, %+v: action %d to %s", stateNames[s], by, due, stateNames[to])
 			if due == noAction && to != s || due != noAction && to <= s {
@@ -36,16 +34,10 @@ func TestTeardown_IsSafeAndTerminates(t *testing.T) {
 			if (due == unmap || due == markClosed) && !by.unreferenced {
 				t.Errorf("%s: readers hold the mapping", at)
 			}
-			if due == closeFile && !by.unreferenced && s != revoked && s != unmapped {
+			if due == closeFile && !by.unreferenced && s != unmapped {
 				t.Errorf("%s: readers hold the pages of the file", at)
 			}
-			if due == replacePages && (by.unreferenced || !by.graceExpired || !by.opened) {
-				t.Errorf("%s: nobody is to be revoked", at)
-			}
-			revocable := by.graceExpired && by.opened
-			keepsPages := s == unnamed && !revocable
-			needsRelease := s == blocksFreed || keepsPages
-			waitsForReader := !by.unreferenced && needsRelease
+			waitsForReader := s == unnamed && !by.unreferenced
 			waits := s == serving || s == closed || waitsForReader
 			if waits != (due == noAction) {
 				t.Errorf("%s: want an action: %v", at, !waits)
@@ -77,32 +69,17 @@ func TestTeardown_FollowsTheStateDiagram(t *testing.T) {
 			"hold fail:remove destroy release destroy", "unlinkPending unlinkPending closed", "", false,
 		},
 		{"a reader", "hold destroy release", "unnamed closed", "", false},
-		{
-			"a reader is revoked",
-			"hold destroy destroy destroy release", "unnamed blocksFreed blocksFreed closed", "", false,
-		},
-		{
-			"the pages cannot be replaced",
-			"hold destroy fail:replace destroy destroy release", "unnamed unnamed blocksFreed closed", "", false,
-		},
-		{
-			"the pages cannot be replaced, and the reader finishes",
-			"hold destroy fail:replace destroy release", "unnamed unnamed closed", "", true,
-		},
+		{"destroyed again under a reader", "hold destroy destroy release", "unnamed unnamed closed", "", false},
 		{"unmap fails", "fail:unmap destroy destroy", "closed closed", "", true},
 		{"close fails", "close destroy destroy", "closed closed", "", true},
-		{
-			"close fails under a revoked reader",
-			"hold close destroy destroy release destroy", "unnamed blocksFreed closed closed", "", true,
-		},
 		{"withdrawn", "withdraw destroy", "serving closed", "", false},
 		{
 			"withdrawn from a reader",
 			"hold withdraw release withdraw destroy", "serving serving serving closed", "", false,
 		},
 		{
-			"withdrawn from a reader, who is revoked",
-			"hold withdraw destroy destroy release", "serving unnamed blocksFreed closed", "", false,
+			"withdrawn and destroyed under a reader",
+			"hold withdraw destroy destroy release", "serving unnamed unnamed closed", "", false,
 		},
 		{
 			"withdrawn under a reader, then shutdown",
@@ -137,9 +114,9 @@ func TestTeardown_FollowsTheStateDiagram(t *testing.T) {
 				for call := range strings.FieldsSeq(c.script) {
 					switch op, _ := strings.CutPrefix(call, "fail:"); call {
 					case "destroy":
-						_, err = f.Destroy(start, 0)
+						_, err = f.Destroy()
 					case "withdraw":
-						if held := f.RejectReaders(start, UnlimitedGrace); held != f.Held() {
+						if held := f.RejectReaders(); held != f.Held() {
 							t.Errorf("held: %v", held)
 						}
 					case "shutdown":
@@ -185,51 +162,47 @@ func TestTeardown_FollowsTheStateDiagram(t *testing.T) {
 // Neither Release nor the state queries wait for a teardown system call on another goroutine. The
 // test blocks that goroutine in the observer callback until the reader is done.
 func TestRelease_NeverWaitsForASystemCall(t *testing.T) {
-	for _, during := range []string{PhaseUnlink, PhaseReplace, PhaseClose} {
-		t.Run(during, func(t *testing.T) {
-			d := newDestroying(t, DestroyBackground)
-			reached, goOn := make(chan struct{}), make(chan struct{})
-			var once sync.Once
-			observe := d.Reaper.opt.Observe
-			d.Reaper.opt.Observe = func(s DestroyPhase) {
-				if observe(s); s.Name == during {
-					once.Do(func() { close(reached); <-goOn })
-				}
+	d := newDestroying(t, DestroyBackground)
+	reached, goOn := make(chan struct{}), make(chan struct{})
+	var once sync.Once
+	observe := d.Reaper.opt.Observe
+	d.Reaper.opt.Observe = func(s DestroyPhase) {
+		if observe(s); s.Name == PhaseUnlink {
+			once.Do(func() { close(reached); <-goOn })
+		}
+	}
+	f := newFileAt(t, d.Options, 0)
+	appendBytes(t, f, 10, 1)
+	view, err := f.View(0, 10)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var destroyer sync.WaitGroup
+	destroyer.Go(func() {
+		for range 2 {
+			if _, err := f.Destroy(); err != nil {
+				t.Error(err)
 			}
-			f := newFileAt(t, d.Options, 0)
-			appendBytes(t, f, 10, 1)
-			view, err := f.View(0, 10)
-			if err != nil {
-				t.Fatal(err)
+			for n := 1; n > 0; {
+				n, _ = d.Reaper.Step(time.Time{})
 			}
-			var destroyer sync.WaitGroup
-			destroyer.Go(func() {
-				for range 2 {
-					if _, err := f.Destroy(start, 0); err != nil {
-						t.Error(err)
-					}
-					for n := 1; n > 0; {
-						n, _ = d.Reaper.Step(time.Time{})
-					}
-				}
-			})
-			<-reached
-			view.Release()
-			if !f.Destroying() || f.AwaitsReaper() != !f.Held() {
-				t.Errorf("destroying %v, held %v, waiting %v", f.Destroying(), f.Held(), f.AwaitsReaper())
-			}
-			close(goOn)
-			destroyer.Wait()
-			d.run(t)
-			if gone, err := f.Destroy(start, 0); !gone || err != nil || f.teardown.state != closed {
-				t.Errorf("gone %v, %v", gone, err)
-			}
-			if n := count(d.heap, mmaptest.OpUnmap); n != 1 || d.Reaper.FreedBytes() != f.Size() {
-				t.Errorf("unmapped %d times, %d bytes freed, steps %v", n, d.Reaper.FreedBytes(), d.names())
-			}
-			if got := strings.Fields(d.names()); slices.Index(got, PhaseTotal) != len(got)-1 {
-				t.Errorf("steps %v", got)
-			}
-		})
+		}
+	})
+	<-reached
+	view.Release()
+	if !f.Destroying() || f.AwaitsReaper() != !f.Held() {
+		t.Errorf("destroying %v, held %v, waiting %v", f.Destroying(), f.Held(), f.AwaitsReaper())
+	}
+	close(goOn)
+	destroyer.Wait()
+	d.run(t)
+	if gone, err := f.Destroy(); !gone || err != nil || f.teardown.state != closed {
+		t.Errorf("gone %v, %v", gone, err)
+	}
+	if n := count(d.heap, mmaptest.OpUnmap); n != 1 || d.Reaper.FreedBytes() != f.Size() {
+		t.Errorf("unmapped %d times, %d bytes freed, steps %v", n, d.Reaper.FreedBytes(), d.names())
+	}
+	if got := strings.Fields(d.names()); slices.Index(got, PhaseTotal) != len(got)-1 {
+		t.Errorf("steps %v", got)
 	}
 }

@@ -20,12 +20,6 @@ func HeapView(b []byte) View { return View{bytes: b} }
 // modified.
 func (v *View) Bytes() []byte { return v.bytes }
 
-// Revoked reports whether the view's file was deleted and its pages were replaced with zeros while
-// the view was still held. If so, the view's bytes may read as zeros.
-func (v *View) Revoked() bool {
-	return v.file != nil && v.file.revoked.Load()
-}
-
 // Release releases the view's reference to its file. A second call on the same View does nothing.
 // Never release both a View and its copy: that panics, or takes another reader's reference.
 func (v *View) Release() {

@@ -198,35 +198,11 @@ func TestRegion_RejectsCallsAfterUnmap(t *testing.T) {
 				t.Errorf("%s: got %v, want ErrUnmapped", name, err)
 			}
 		}
-		if err := r.ReplaceWithZeros(); !errors.Is(err, mmap.ErrUnmapped) {
-			t.Errorf("ReplaceWithZeros: got %v, want ErrUnmapped", err)
-		}
 		if err := r.Unmap(); !errors.Is(err, mmap.ErrUnmapped) {
 			t.Errorf("second Unmap: got %v, want ErrUnmapped", err)
 		}
 		if r.Bytes() != nil {
 			t.Error("Bytes of an unmapped region are not nil")
-		}
-	})
-}
-
-func TestRegion_RejectsCallsAfterReplaceWithZeros(t *testing.T) {
-	onBoth(t, func(t *testing.T, m mmap.Mapper) {
-		r, _ := newRegion(t, m)
-		r.Bytes()[0] = 1
-		if err := r.ReplaceWithZeros(); err != nil {
-			t.Fatal(err)
-		}
-		for name, call := range calls(r) {
-			if err := call(0, 1); !errors.Is(err, mmap.ErrReplaced) {
-				t.Errorf("%s: got %v, want ErrReplaced", name, err)
-			}
-		}
-		if !bytes.Equal(r.Bytes(), make([]byte, fileBytes)) {
-			t.Error("the mapping does not show zeros")
-		}
-		if err := r.Unmap(); err != nil {
-			t.Errorf("Unmap after replacement: %v", err)
 		}
 	})
 }

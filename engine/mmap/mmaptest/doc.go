@@ -27,9 +27,6 @@
 // Unmapping the last Region of a file fills its memory with 0xDE, so a use after Unmap shows up as
 // a data race or as that byte pattern.
 //
-// ReplaceWithZeros does not change slices that Bytes has already returned. Later calls to Bytes
-// return zeros.
-//
 // Writes and truncations that bypass the Region become visible only when the file is mapped again.
 // Accesses never fault.
 //

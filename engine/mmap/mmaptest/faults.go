@@ -180,11 +180,6 @@ func (r *faultyRegion) Lock(off, n int64) error {
 	return r.intercept(OpLock, off, n, r.Region.Lock)
 }
 
-func (r *faultyRegion) ReplaceWithZeros() error {
-	length := int64(len(r.Bytes()))
-	return r.intercept(OpReplace, 0, length, func(int64, int64) error { return r.Region.ReplaceWithZeros() })
-}
-
 func (r *faultyRegion) Unmap() error {
 	return r.intercept(OpUnmap, 0, int64(len(r.Bytes())), func(int64, int64) error { return r.Region.Unmap() })
 }

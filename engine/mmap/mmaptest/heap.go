@@ -44,14 +44,13 @@ type file struct {
 	// has no link at first, but is not deleted.
 	awaitsName bool
 
-	osFile          *os.File    // private descriptor, which also prevents reuse of the inode
-	info            os.FileInfo // for os.SameFile
-	mappedData      []byte      // nil while no Region is mapped
-	mappingCount    int         // number of Regions not yet unmapped or replaced
-	mayBeModified   bool        // mappedData has had a writable mapping
-	hasStaleReaders bool        // readers of a replaced Region may still use mappedData
-	syncedData      []byte      // bytes past the end of the slice are zero
-	lengthSynced    bool        // whether the length of the file is durable
+	osFile        *os.File    // private descriptor, which also prevents reuse of the inode
+	info          os.FileInfo // for os.SameFile
+	mappedData    []byte      // nil while no Region is mapped
+	mappingCount  int         // number of Regions not yet unmapped
+	mayBeModified bool        // mappedData has had a writable mapping
+	syncedData    []byte      // bytes past the end of the slice are zero
+	lengthSynced  bool        // whether the length of the file is durable
 }
 
 // Map simulates mmap.OS.Map. The first mapping of a file loads it into a buffer, which all its

@@ -58,28 +58,6 @@ func TestHeap_ExposesUseAfterUnmap(t *testing.T) {
 	}
 }
 
-func TestHeap_KeepsReadersOfAReplacedRegionSafe(t *testing.T) {
-	r, f := newRegion(t, mmaptest.NewHeap())
-	view := r.Bytes()
-	copy(view, "record")
-	if err := r.ReplaceWithZeros(); err != nil {
-		t.Fatal(err)
-	}
-	if err := r.Unmap(); err != nil {
-		t.Fatal(err)
-	}
-	if string(view[:6]) != "record" {
-		t.Errorf("reader sees %q", view[:6])
-	}
-	got, err := os.ReadFile(f.Name())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !bytes.HasPrefix(got, []byte("record")) {
-		t.Error("stores before the replacement are missing in the file")
-	}
-}
-
 func TestFail_StopsAfterTheGivenNumberOfCalls(t *testing.T) {
 	h := mmaptest.NewHeap()
 	f := newFile(t, filepath.Join(t.TempDir(), "file"), fileBytes)

@@ -15,17 +15,17 @@ const unmappedByte = 0xDE
 // region is a simulated mapping of a file. Its mutable fields are guarded by memory.mu. Its errors
 // omit the operation and the file name, because the Faults wrapper adds them.
 type region struct {
-	memory    *memory
-	file      *file
-	bytes     []byte // the mapped part of file.mappedData, or zeros after ReplaceWithZeros
-	writable  bool
-	closedErr error // nil, mmap.ErrReplaced or mmap.ErrUnmapped
+	memory   *memory
+	file     *file
+	bytes    []byte // the mapped part of file.mappedData
+	writable bool
+	unmapped bool
 }
 
 func (r *region) Bytes() []byte {
 	r.memory.mu.Lock()
 	defer r.memory.mu.Unlock()
-	if r.closedErr == mmap.ErrUnmapped {
+	if r.unmapped {
 		return nil
 	}
 	return r.bytes
@@ -96,34 +96,16 @@ func (r *region) Unlock(off, n int64) error                        { return r.wi
 
 func noOp([]byte) error { return nil }
 
-// ReplaceWithZeros detaches the region from its file, and makes later calls of Bytes return zeros.
-// Unlike with a real mapping, slices that Bytes has already returned keep their contents.
-func (r *region) ReplaceWithZeros() error {
-	// With an empty range, withRange only takes the lock and checks that r is still mapped.
-	return r.withRange(0, 0, func([]byte) error {
-		// Keep detach from overwriting the slices that Bytes has returned.
-		r.file.hasStaleReaders = true
-		if err := r.detach(); err != nil {
-			return err
-		}
-		r.bytes = make([]byte, len(r.bytes))
-		r.closedErr = mmap.ErrReplaced
-		return nil
-	})
-}
-
 func (r *region) Unmap() error {
 	r.memory.mu.Lock()
 	defer r.memory.mu.Unlock()
-	if r.closedErr == mmap.ErrUnmapped {
-		return r.closedErr
+	if r.unmapped {
+		return mmap.ErrUnmapped
 	}
-	if r.closedErr == nil { // otherwise ReplaceWithZeros has already detached it
-		if err := r.detach(); err != nil {
-			return err
-		}
+	if err := r.detach(); err != nil {
+		return err
 	}
-	r.closedErr = mmap.ErrUnmapped
+	r.unmapped = true
 	return nil
 }
 
@@ -141,17 +123,13 @@ func (r *region) detach() error {
 			return err
 		}
 	}
-	// Overwrite the buffer, so that tests notice a use after Unmap. After ReplaceWithZeros,
-	// however, readers may still use it legally.
-	if !f.hasStaleReaders {
-		for i := range f.mappedData {
-			f.mappedData[i] = unmappedByte
-		}
+	// Overwrite the buffer, so that tests notice a use after Unmap.
+	for i := range f.mappedData {
+		f.mappedData[i] = unmappedByte
 	}
 	f.mappingCount = 0
 	f.mappedData = nil
 	f.mayBeModified = false
-	f.hasStaleReaders = false
 	return nil
 }
 
@@ -160,8 +138,8 @@ func (r *region) detach() error {
 func (r *region) withRange(off, n int64, call func(mapped []byte) error) error {
 	r.memory.mu.Lock()
 	defer r.memory.mu.Unlock()
-	if r.closedErr != nil {
-		return r.closedErr
+	if r.unmapped {
+		return mmap.ErrUnmapped
 	}
 	length := int64(len(r.bytes))
 	negative := off < 0 || n < 0

@@ -25,14 +25,13 @@ const (
 	OpPopulate  Op = "populate"
 	OpLock      Op = "lock"
 	OpUnlock    Op = "unlock"
-	OpReplace   Op = "replace"
 	OpUnmap     Op = "unmap"
 )
 
 // MemoryOnly reports whether op affects only the mapping and not the file. That is true of all
 // Region operations except syncs and writes.
 func (op Op) MemoryOnly() bool {
-	return slices.Contains([]Op{OpAdvise, OpPopulate, OpLock, OpUnlock, OpReplace, OpUnmap}, op)
+	return slices.Contains([]Op{OpAdvise, OpPopulate, OpLock, OpUnlock, OpUnmap}, op)
 }
 
 // An Event records one call. It is recorded when the call begins, whether or not the call succeeds.

@@ -176,7 +176,6 @@ func (c *checker) readAndVerify(offset int64) (storedRecord, error) {
 	if err != nil {
 		return storedRecord{}, err
 	}
-	defer view.Release()
 	c.counts.Records++
 	r, err := c.content.verifyRecord(&view.Record)
 	if err != nil {
@@ -241,7 +240,6 @@ func (c *checker) checkEntries(queue engine.QueueName, ledgerIndexes []int, minO
 		if err != nil || result.Status != engine.Found || !rightBounds {
 			c.failf("read of queue %v at offset %d returned status %v, offset range %d to %d, error %v; want range %d to %d",
 				queue, queueOffset, result.Status, result.Min, result.Max, err, minOffset, len(ledgerIndexes))
-			result.Release()
 			return
 		}
 		for i := range result.Messages {
@@ -257,7 +255,6 @@ func (c *checker) checkEntries(queue engine.QueueName, ledgerIndexes []int, minO
 		if result.Next != int64(queueOffset) {
 			c.failf("read of queue %v returned next offset %d, want %d", queue, result.Next, queueOffset)
 		}
-		result.Release()
 	}
 }
 
@@ -280,7 +277,6 @@ func (c *checker) checkTagFilter(queue engine.QueueName, ledgerIndexes []int, be
 		for i := range result.Messages {
 			got = append(got, result.Messages[i].PhysicalOffset)
 		}
-		result.Release()
 		if err != nil || result.Next <= at {
 			c.failf("read of queue %v at offset %d with a tag filter failed or made no progress: status %v, next offset %d, error %v",
 				queue, at, result.Status, result.Next, err)
@@ -327,7 +323,6 @@ const queryLimit = 100_000
 // stored in the given time range. A failed query is a violation.
 func (c *checker) queryOffsets(want storedRecord, key string, beginMs, endMs int64) (offsets []int64) {
 	var found engine.QueryResult
-	defer found.Release()
 	err := c.store.Query(&found, engine.Query{
 		Topic:   want.Queue.Topic,
 		Key:     key,

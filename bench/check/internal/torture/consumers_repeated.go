@@ -58,7 +58,6 @@ func (c *child) checkSavedAreFlushed(s *engine.Store) {
 		relay.checkResultsAreFlushed(saved[id], flushedEnd)
 	}
 	var got engine.GetResult
-	defer got.Release()
 	for id, next := range saved {
 		_ = s.Get(&got, id.Queue.Topic, id.Queue.ID, max(next-1, 0), 1, nil) // the message may have expired
 		for _, m := range got.Messages {

@@ -36,7 +36,6 @@ func (c *checker) checkConsumerNearCorruption(ctx context.Context, id consumerID
 	from, end := records[0].QueueOffset, records[len(records)-1].QueueOffset+1
 	records = slices.DeleteFunc(records, func(r storedRecord) bool { // a filter cannot match a lost tag
 		view, err := c.store.At(r.Offset)
-		defer view.Release()
 		return c.corruption.overlaps(r) && err == nil && !id.wants(view.Properties)
 	})
 	err := c.store.SetPosition(id.consumer(), from)

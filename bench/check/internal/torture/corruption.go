@@ -141,7 +141,6 @@ func betweenIndexFiles(store string, from, to int64) (between bool, err error) {
 func (c *checker) checkNearCorruption(want storedRecord) {
 	overlaps := c.corruption.overlaps(want)
 	var got engine.GetResult
-	defer got.Release()
 	err := c.store.Get(&got, want.Queue.Topic, want.Queue.ID, want.QueueOffset, 1, nil)
 	m := c.content.message(want.ID)
 	switch {
@@ -165,12 +164,10 @@ func (c *checker) checkNearCorruption(want storedRecord) {
 
 // checkLookupsReportCorruption checks that At and Query both report the record as corrupt.
 func (c *checker) checkLookupsReportCorruption(record storedRecord, properties message.Properties) {
-	view, err := c.store.At(record.Offset)
-	view.Release()
+	_, err := c.store.At(record.Offset)
 	c.wantCorruption(record, "At", err)
 
 	var found engine.QueryResult
-	defer found.Release()
 	key, _ := properties.Get(message.PropertyUniqueKey) // every generated message has one
 	err = c.store.Query(&found, engine.Query{Topic: record.Queue.Topic, Key: string(key), Limit: 1})
 	c.wantCorruption(record, "Query", err)

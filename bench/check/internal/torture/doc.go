@@ -47,7 +47,7 @@
 // messages must stay readable. The original bytes are restored before the next round.
 //
 // With some option sets, a reader in the child process checks the oldest records while the writers
-// run. It reads them through the page cache and the block cache, and holds one of them until its
+// run. It reads them through the page cache and the block cache, and keeps one of them until its
 // file has been deleted.
 //
 // # Which messages must survive

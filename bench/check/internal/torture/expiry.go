@@ -108,7 +108,6 @@ func (r *run) checkExpiry(ctx context.Context, v *violations, options engine.Opt
 // message, or report it as missed if it lies before the start of the log.
 func (c *checker) checkStoredOrExpired(ack put, at queuePosition, logStart int64) {
 	var got engine.GetResult
-	defer got.Release()
 	err := c.store.Get(&got, at.queue.Topic, at.queue.ID, at.offset, 1, nil)
 	c.counts.ByQueue++
 	var asExpected bool

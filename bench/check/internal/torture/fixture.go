@@ -206,13 +206,11 @@ func (f *fixture) checkMessages(v *violations, counts *Checks, s *engine.Store, 
 			v.failf("queue %v does not return the expected message at queue offset %d: status %v, error %v",
 				m.QueueName, m.QueueOffset, got.Status, err)
 		}
-		got.Release()
 		var found engine.QueryResult
 		err = s.Query(&found, engine.Query{Topic: m.Topic, Key: m.key, Limit: 1})
 		if err != nil || len(found.Messages) != 1 {
 			unindexed++
 		}
-		found.Release()
 		counts.ByQueue++
 		counts.ByKey++
 	}

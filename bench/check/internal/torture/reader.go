@@ -18,7 +18,7 @@ const (
 type reader struct {
 	*child
 	store       *engine.Store
-	heldRecord  engine.View // a record of the oldest file
+	keptRecord  engine.View // a copy of a record of the oldest file
 	blockCached bool        // a block of that file was loaded
 }
 
@@ -32,7 +32,6 @@ func (c *child) startReader(s *engine.Store) {
 	r := &reader{child: c, store: s}
 	r.readOldest()
 	go func() {
-		defer r.heldRecord.Release()
 		for {
 			select {
 			case <-c.crashDue:
@@ -48,33 +47,33 @@ func (c *child) startReader(s *engine.Store) {
 // summary which read paths the store used.
 func (r *reader) readOldest() {
 	before := r.store.Snapshot().CommitLog
-	r.releaseIfDeleted(before.MinOffset)
+	r.forgetIfDeleted(before.MinOffset)
 	r.readQueues()
 	r.scanFile(before.MinOffset)
 	after := r.store.Snapshot().CommitLog
 	if after.DirectBlockBytes > before.DirectBlockBytes {
-		r.blockCached = true // stays set until releaseIfDeleted sees that the file is deleted
+		r.blockCached = true // stays set until forgetIfDeleted sees that the file is deleted
 	}
 	r.reportCoveredIf(readBlocks, after.DirectBlockBytes > 0)
 }
 
-// holdsRecord reports whether r.heldRecord is set.
-func (r *reader) holdsRecord() bool { return r.heldRecord.Bytes() != nil }
+// keepsRecord reports whether r.keptRecord is set.
+func (r *reader) keepsRecord() bool { return r.keptRecord.Bytes() != nil }
 
-// releaseIfDeleted releases r.heldRecord, which an earlier scanFile has kept, once retention has
-// deleted the record's file. It first checks that the held record is still intact, and that a new
+// forgetIfDeleted clears r.keptRecord, which an earlier scanFile has kept, once retention has
+// deleted the record's file. It first checks that the copy is still intact, and that a new
 // lookup of its log offset fails.
-func (r *reader) releaseIfDeleted(logStart int64) {
-	if !r.holdsRecord() || r.heldRecord.PhysicalOffset >= logStart {
+func (r *reader) forgetIfDeleted(logStart int64) {
+	if !r.keepsRecord() || r.keptRecord.PhysicalOffset >= logStart {
 		return
 	}
-	r.verify(&r.heldRecord.StoredMessage)
-	if v, err := r.store.At(r.heldRecord.PhysicalOffset); err == nil {
+	r.verify(&r.keptRecord.StoredMessage)
+	if v, err := r.store.At(r.keptRecord.PhysicalOffset); err == nil {
 		r.reportViolation("the record at log offset %d can be read although the log starts at %d",
 			v.PhysicalOffset, logStart)
 	}
 	r.reportCoveredIf(deletedCached, r.blockCached)
-	r.heldRecord.Release()
+	r.keptRecord = engine.View{}
 	r.blockCached = false
 }
 
@@ -82,7 +81,6 @@ func (r *reader) releaseIfDeleted(logStart int64) {
 func (r *reader) readQueues() {
 	const messagesPerGet = 8
 	var got engine.GetResult
-	defer got.Release()
 	for _, q := range r.store.Queues() {
 		got.Next, _ = r.store.QueueBounds(q.Topic, q.ID) // start at the queue's first offset
 		// Read several times, because only a Get that continues another is sure to use the block cache.
@@ -97,7 +95,7 @@ func (r *reader) readQueues() {
 }
 
 // scanFile verifies every record of the log file that starts at the given log offset. If
-// r.heldRecord is empty, it keeps the last record there, to be verified again after the file is
+// r.keptRecord is empty, it keeps the last record there, to be verified again after the file is
 // deleted.
 func (r *reader) scanFile(offset int64) {
 	var last engine.View
@@ -116,14 +114,11 @@ func (r *reader) scanFile(offset int64) {
 			break
 		}
 		r.verify(&view.StoredMessage)
-		last.Release()
 		last = view
 		offset += int64(view.Size)
 	}
-	if !r.holdsRecord() {
-		r.heldRecord = last
-	} else {
-		last.Release()
+	if !r.keepsRecord() {
+		r.keptRecord = last
 	}
 }
 
