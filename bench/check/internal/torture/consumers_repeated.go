@@ -24,7 +24,7 @@ const (
 	// retryTicks are added for a shortage of descriptors, in which a save fails and is repeated.
 	retryTicks = 6
 	// slowStartTicks is the length of Session.SlowStart.
-	slowStartTicks = saveTicks + 6
+	slowStartTicks = saveTicks + 8
 )
 
 // runClock reports each tick, checks the saved positions, and ends the slow start. It runs until the

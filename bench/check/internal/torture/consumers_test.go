@@ -89,8 +89,8 @@ func TestRun_TellsConsumersOfExpiredMessages(t *testing.T) {
 }
 
 // savesOnlyInBackground reports whether a round has one long session, in which neither Backup nor Close
-// saves the positions.
+// saves the positions, and no shortage delays them.
 func savesOnlyInBackground(r Round) bool {
 	s := r.Sessions[0]
-	return len(r.Sessions) == 1 && s.SlowStart && s.Backup == "" && !s.CrashInClose
+	return len(r.Sessions) == 1 && s.SlowStart && s.Backup == "" && !s.CrashInClose && s.Shortage == Shortage{}
 }
