@@ -85,16 +85,15 @@ func (h *history) dueSteps() (due []step) {
 	if h.Session.Shortage.Resource == descriptors {
 		allowed += retryTicks
 	}
-	if len(h.ticks) <= allowed {
-		return nil
-	}
-	recent := h.ticks[len(h.ticks)-1-allowed:]
-	for i, later := range recent[flushTicks:] {
-		if later.flushedEnd < recent[i].appendedEnd {
-			return nil
+	inTime := 0 // for how many ticks the flushes have kept up
+	for i := range h.ticks {
+		if i >= flushTicks && h.ticks[i].flushedEnd < h.ticks[i-flushTicks].appendedEnd {
+			inTime = 0
+		} else if inTime++; inTime > allowed {
+			due = h.steps[:h.ticks[i-allowed].steps]
 		}
 	}
-	return h.steps[:recent[0].steps]
+	return due
 }
 
 // compareSaved checks that the consumers will repeat only recent messages after a session. before
