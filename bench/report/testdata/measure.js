@@ -7,6 +7,9 @@
   for (const row of innerWidth > 640 ? document.querySelectorAll(".latencies tbody tr") : []) {
     if (row.innerText.includes("\n")) faults.add(`a copy of the row ${short(row.innerText)} has several lines`)
   }
+  for (const verdict of document.querySelectorAll(".latencies .verdict")) {
+    if (verdict.getBoundingClientRect().right > verdict.parentElement.getBoundingClientRect().right + 1) faults.add(`${short(verdict.innerText)} leaves its cell`)
+  }
 
   function texts(root) {
     const out = [], walker = document.createTreeWalker(root, NodeFilter.SHOW_TEXT)
