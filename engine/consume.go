@@ -46,7 +46,7 @@ func (s *Store) Consume(ctx context.Context, c Consumer, handle func(*StoredMess
 		}
 		defer func() {
 			if next, known := p.Next(); !known && s.hasArrived(c.Topic, c.QueueID, next) {
-				p.Start(next) // its topic was deleted, but is in use again
+				p.Restart(next)
 			}
 			if saveErr := p.Save(); saveErr != nil && err != nil { // err is nil during a panic
 				err = fmt.Errorf("%w; the position is not saved: %w", err, classify(saveErr))
@@ -69,6 +69,9 @@ func (s *Store) consume(ctx context.Context, c Consumer, p *consumer.Position, h
 		}
 		if err != nil {
 			return err
+		}
+		if len(reader.batch.Messages) > 0 && p.Restart(next) {
+			_ = p.Save() // like that of a new consumer
 		}
 		if err := reader.deliver(ctx, p, handle); err != nil {
 			return err

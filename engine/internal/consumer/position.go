@@ -80,6 +80,23 @@ func (p *Position) note() bool {
 // flush.
 func (p *Position) Start(oldest int64) { p.move(oldest, oldest) }
 
+// Restart gives the consumer a position again, because its deleted topic has a new message at next. It
+// reports false and does nothing if the consumer has one, or if that message was deleted too.
+func (p *Position) Restart(next int64) bool {
+	if p.noted.Load() {
+		return false
+	}
+	p.table.mu.Lock()
+	defer p.table.mu.Unlock()
+	if p.known || next != p.workFrom {
+		return false
+	}
+	p.next.Store(next)
+	p.known, p.samples = true, nil
+	p.list()
+	return true
+}
+
 // Set moves the position, and saves it.
 func (p *Position) Set(next int64) error {
 	p.move(next, 0)

@@ -117,6 +117,32 @@ func TestDeleteTopic_LeavesAConsumerAtTheFirstNewMessageIfThatFails(t *testing.T
 	wantSaved(t, s, 20)
 }
 
+// A handler may wait for hours, and a crash in that time must not make the consumer a new one.
+func TestDeleteTopic_LeavesAConsumerAtTheFirstNewMessageWhileThatIsHandled(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := openStore(t, scratch(t), small(Options{}))
+		putMany(t, s, "t", 20)
+		proceed := make(chan struct{})
+		defer close(proceed)
+		runConsumer(t, s, billing, func(m *StoredMessage) error {
+			if m.QueueOffset == 20 {
+				<-proceed
+			}
+			return nil
+		})
+		synctest.Wait()
+		noErrors(t, s.DeleteTopic("t"))
+		putMany(t, s, "t", 50)
+		dispatched(t, s)
+		synctest.Wait()
+		want := []ConsumerStatus{{Consumer: billing, Next: 20, Lag: 50}}
+		if got := s.Consumers(); !slices.Equal(got, want) {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
+		wantSaved(t, s, 20)
+	})
+}
+
 // A message that the consumer had already picked when DeleteTopic returned may still reach the handler.
 func TestDeleteTopic_RacesWithAConsumerWithoutHidingANewMessage(t *testing.T) {
 	t.Parallel()
