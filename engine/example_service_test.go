@@ -30,7 +30,7 @@ func runBilling(ctx context.Context, store *engine.Store) error {
 	for id := range int32(orderQueues) {
 		consumers.Go(func() {
 			err := store.Consume(ctx, engine.Consumer{Name: "billing", Topic: "orders", QueueID: id}, bill)
-			if !errors.Is(err, context.Canceled) {
+			if !errors.Is(err, ctx.Err()) { // not context.Canceled, which a handler's own context can cause too
 				failures[id] = err
 				stop() // the other consumers
 			}
