@@ -16,7 +16,7 @@ func BenchmarkWrite(b *testing.B) { benchtest.RunWrite(b, jobStores...) }
 
 // BenchmarkReplay reads with Consume. Creating a consumer costs one sync, and so does SetPosition.
 // Both happen before the measurement, here and in BenchmarkPipeline. The regular saving of the
-// positions is measured, and so is the sync with which each call of Consume ends.
+// positions is measured, and so is the sync that the consumers share when they stop.
 func BenchmarkReplay(b *testing.B) { benchtest.RunReplay(b, jobStores...) }
 
 func BenchmarkPipeline(b *testing.B) { benchtest.RunPipeline(b, jobStores...) }

@@ -209,7 +209,7 @@ func (c *cursor) addMessages(entries *consumequeue.Entries, source *recordSource
 				return nil
 			}
 		}
-		ahead.beforeCopy(source, entries, i)
+		ahead.advance(source, entries, i)
 		if !entry.IsMessage() {
 			return c.endWithoutRecord(entry)
 		}
@@ -225,13 +225,10 @@ func (c *cursor) addMessages(entries *consumequeue.Entries, source *recordSource
 			return nil
 		}
 		m := r.nextSlot()
-		record := source.next(entry)
-		if record != nil {
-			record = buffer.Copy(record)
-		}
-		ahead.afterCopy()
-		intact := record != nil && commitlog.Decode(&m.Record, record, entry.PhysicalOffset) == nil &&
-			m.Size == len(record) && isMessageAt(&m.Record, c.queue.Topic, c.queue.ID, r.Next)
+		original := source.next(entry)
+		record := buffer.Next(len(original))
+		intact := commitlog.Copy(&m.Record, record, original, ahead.upcoming, entry.PhysicalOffset) &&
+			isMessageAt(&m.Record, c.queue.Topic, c.queue.ID, r.Next)
 		if !intact { // a read of this record alone loads it, or finds out what is wrong
 			var err error
 			if record, err = c.store.reader.ReadQueued(&m.Record, buffer, c.queue, r.Next, entry); err != nil {

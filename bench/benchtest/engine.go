@@ -56,7 +56,7 @@ func (l *engineLog) Do(step Step) error {
 	case Rewind: // costs a sync for each consumer
 		return l.eachConsumer(func(c engine.Consumer) error { return l.SetPosition(c, 0) })
 	case Replay:
-		return l.eachConsumer(func(c engine.Consumer) error { return l.consume(ctx, c) })
+		return l.replay(ctx)
 	case Pipeline:
 		return l.pipeline(ctx)
 	case Find:
@@ -108,14 +108,35 @@ func (l *engineLog) put(to engine.Consumer, first int) (err error) {
 
 var errEndOfQueue = errors.New("end of the queue")
 
-// consume reads a whole queue.
-func (l *engineLog) consume(ctx context.Context, c engine.Consumer) error {
+// replay reads one queue after the other. The consumers then stop together, as those of a service do, and
+// share the sync that saves their positions.
+func (l *engineLog) replay(ctx context.Context) error {
+	errs := make([]error, len(l.consumers))
+	var consumers sync.WaitGroup
+	stop := make(chan struct{})
+	for i, c := range l.consumers {
+		finished := make(chan struct{})
+		finish := sync.OnceFunc(func() { close(finished) })
+		consumers.Go(func() {
+			defer finish()
+			errs[i] = l.consume(ctx, c, func() { finish(); <-stop })
+		})
+		<-finished
+	}
+	close(stop)
+	consumers.Wait()
+	return errors.Join(errs...)
+}
+
+// consume reads a whole queue, and calls atEnd before its consumer stops.
+func (l *engineLog) consume(ctx context.Context, c engine.Consumer, atEnd func()) error {
 	next, last := int64(0), l.lastOffset()
 	err := l.Consume(ctx, c, func(m *engine.StoredMessage) error {
 		if m.QueueOffset != next || len(m.Body) != l.load.BodyBytes {
 			return fmt.Errorf("got %d bytes, want message %d with %d", len(m.Body), next, l.load.BodyBytes)
 		}
 		if next == last {
+			atEnd()
 			return errEndOfQueue
 		}
 		next++
@@ -137,7 +158,7 @@ func (l *engineLog) pipeline(ctx context.Context) error {
 	}
 	var consumers sync.WaitGroup
 	for _, c := range l.consumers {
-		consumers.Go(func() { stopOnError(l.consume(ctx, c)) })
+		consumers.Go(func() { stopOnError(l.consume(ctx, c, func() {})) })
 	}
 	stopOnError(l.write(ctx))
 	consumers.Wait()

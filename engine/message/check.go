@@ -128,20 +128,36 @@ func newCheckError(defect Defect, got, want int64) *CheckError {
 // that CheckOptions.Position and CheckOptions.BlankSize enable two additional checks.
 func Check(b []byte, o CheckOptions) (size int, kind Kind, err error) {
 	var rec Record
-	return rec.check(b, o)
+	return rec.check(b, o, prefixSum{})
 }
 
 // CheckRecord combines [Check] and [DecodeInto] in one pass. It fills in rec if kind is KindRecord
 // and leaves rec unchanged if kind is KindBlank.
 func CheckRecord(rec *Record, b []byte, o CheckOptions) (kind Kind, err error) {
-	_, kind, err = rec.check(b, o)
+	_, kind, err = rec.check(b, o, prefixSum{})
+	return kind, err
+}
+
+// CopyRecord copies src to dst, which must have the same length, and is then like [CheckRecord] of dst. If
+// src is exactly one record, that is faster than the two steps. upcoming may be nil, or what the caller
+// will read soon, which the CPU can then prefetch.
+func CopyRecord(rec *Record, dst, src, upcoming []byte, o CheckOptions) (kind Kind, err error) {
+	var sum prefixSum
+	if n := len(src) - crcPropertyBytes; n >= 0 && string(src[n:][:len(PropertyRecordCRC)]) == PropertyRecordCRC {
+		sum = prefixSum{bytes: int32(n), crc: copyAndSum(dst, src[:n], upcoming) & crcMask}
+		property := [crcPropertyBytes]byte(src[n:]) // a local variable is copied without a call
+		*(*[crcPropertyBytes]byte)(dst[n:]) = property
+	} else {
+		copy(dst, src)
+	}
+	_, kind, err = rec.check(dst, o, sum)
 	return kind, err
 }
 
 // check validates the record at the start of b and decodes it into r. A blank record, the padding
 // at the end of a log file, gives KindBlank and size 0. Invalid bytes also give size 0, unless the
 // only defect is that the fields do not add up to the size. See Check.
-func (r *Record) check(b []byte, o CheckOptions) (size int, kind Kind, err error) {
+func (r *Record) check(b []byte, o CheckOptions, sum prefixSum) (size int, kind Kind, err error) {
 	bytesToFileEnd := o.BlankSize
 	knowsFileEnd := bytesToFileEnd > 0
 	if knowsFileEnd && bytesToFileEnd < BlankBytes { // no header fits, so the rest is padding
@@ -166,7 +182,7 @@ func (r *Record) check(b []byte, o CheckOptions) (size int, kind Kind, err error
 	if o.Position && r.PhysicalOffset != o.PhysicalOffset {
 		return 0, KindInvalid, newCheckError(DefectPosition, r.PhysicalOffset, o.PhysicalOffset)
 	}
-	if fault := r.verifyChecksum(b[:lastFieldEnd], o.Checksum); fault != nil {
+	if fault := r.verifyChecksum(b[:lastFieldEnd], o.Checksum, sum); fault != nil {
 		return 0, KindInvalid, fault
 	}
 	if lastFieldEnd != size { // all other checks have passed, so a reader may skip size bytes

@@ -44,8 +44,23 @@ func hideRecordCRC(p Properties) (_ Properties, required bool) {
 	return p[len(crcMark):end:end], true
 }
 
+// A prefixSum is the Checksum32 of the first bytes of a record, which is known already. The zero
+// value is that of no bytes.
+type prefixSum struct {
+	bytes int32
+	crc   uint32
+}
+
+// of returns the Checksum32 of b, which starts with the record.
+func (s prefixSum) of(b []byte) uint32 {
+	if int(s.bytes) == len(b) {
+		return s.crc
+	}
+	return Checksum32(b)
+}
+
 // verifyChecksum verifies the selected checksum of r, whose fields were parsed from b.
-func (r *Record) verifyChecksum(b []byte, checksum Checksum) *CheckError {
+func (r *Record) verifyChecksum(b []byte, checksum Checksum, sum prefixSum) *CheckError {
 	switch checksum {
 	case ChecksumNone:
 		return nil
@@ -56,7 +71,7 @@ func (r *Record) verifyChecksum(b []byte, checksum Checksum) *CheckError {
 	got, stored := int64(-1), int64(0) // -1: the record has no CRC
 	// The CRC must be at the very end of the record.
 	if crc, ok := parseRecordCRC(b); ok && len(b) == r.Size {
-		if got, stored = int64(Checksum32(b[:len(b)-crcPropertyBytes])), crc; got == stored {
+		if got, stored = int64(sum.of(b[:len(b)-crcPropertyBytes])), crc; got == stored {
 			return nil // it covers the body too
 		}
 	}

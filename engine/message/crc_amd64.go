@@ -34,21 +34,42 @@ func updateCRC(crc uint32, b []byte) uint32 {
 		n := len(b)&^(foldBlockBytes-1) - foldBlockBytes
 		crc, b = crc32.Update(crc, crc32.IEEETable, b[:n]), b[n:]
 	}
-	return ^foldCRC(^crc, b, &foldFactors)
+	return ^foldCRC(^crc, b, &foldFactors[foldBlocks], nil, nil)
 }
 
-// foldCRC returns the state of a CRC after b, which has foldBlockBytes to maxFoldBytes.
+// copyAndSum copies src to dst, which is at least as long, and returns the CRC-32 of the copy. In one pass, the
+// CPU computes while it waits for memory, and prefetches the start of upcoming.
+func copyAndSum(dst, src, upcoming []byte) uint32 {
+	dst = dst[:len(src)]
+	if len(src) < foldBlockBytes || !canFold {
+		copy(dst, src)
+		return crc32.ChecksumIEEE(dst)
+	}
+	const partBytes = maxFoldBytes + 1 - foldBlockBytes // which leaves at least one block
+	state := ^uint32(0)
+	for ; len(src) > maxFoldBytes; dst, src = dst[partBytes:], src[partBytes:] {
+		state = foldCRC(state, src[:partBytes], &foldFactors[foldBlocks], &dst[0], &src[partBytes])
+	}
+	if len(upcoming) == 0 {
+		upcoming = src
+	}
+	return ^foldCRC(state, src, &foldFactors[foldBlocks], &dst[0], &upcoming[0])
+}
+
+// foldCRC returns the state of a CRC after b, which has foldBlockBytes to maxFoldBytes. Unless copyTo is nil,
+// it also copies b there, and prefetches as many bytes at the address prefetch.
 //
 //go:noescape
-func foldCRC(state uint32, b []byte, factors *factorTable) uint32
+func foldCRC(state uint32, b []byte, factorsEnd *[2]uint64, copyTo, prefetch *byte) uint32
 
-// A factorTable has, at index i, the factors for the two halves of a block that i blocks follow.
-type factorTable [maxFoldBytes/foldBlockBytes + 1][2]uint64
+// foldBlocks is the most blocks of one call of foldCRC, with the incomplete first one.
+const foldBlocks = maxFoldBytes/foldBlockBytes + 1
 
-var foldFactors = func() (factors factorTable) {
+// foldFactors has the factors for the two halves of each block. The last element only marks the end.
+var foldFactors = func() (factors [foldBlocks + 1][2]uint64) {
 	const stateBytes, halfBytes = 4, foldBlockBytes / 2
-	for i := range factors {
-		after := i*foldBlockBytes + stateBytes
+	for i := range foldBlocks {
+		after := (foldBlocks-1-i)*foldBlockBytes + stateBytes
 		// The shift aligns a product of 95 bits with the end of a value of 96.
 		factors[i] = [2]uint64{uint64(crcShift(after+halfBytes)) << 1, uint64(crcShift(after)) << 1}
 	}

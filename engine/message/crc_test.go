@@ -1,11 +1,13 @@
 package message
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"hash/crc32"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"syscall"
 	"testing"
 )
@@ -18,7 +20,7 @@ func randomBytes(n int) []byte {
 
 func TestUpdateCRC_AgreesWithTheStandardLibrary(t *testing.T) {
 	const start = 0x12345678
-	b := randomBytes(2200)
+	b := randomBytes(4200)
 	for n := range b {
 		checkCRC(t, start, b[:n])
 	}
@@ -28,6 +30,12 @@ func checkCRC(t *testing.T, start uint32, b []byte) {
 	t.Helper()
 	if got, want := updateCRC(start, b), crc32.Update(start, crc32.IEEETable, b); got != want {
 		t.Errorf("%d bytes after the CRC %#x: got %#x, want %#x", len(b), start, got, want)
+	}
+	const margin = 32
+	dst, zeros := make([]byte, margin+len(b)+margin), make([]byte, margin)
+	got, want := copyAndSum(dst[margin:], b, b[len(b)/2:]), crc32.ChecksumIEEE(b)
+	if got != want || !bytes.Equal(dst, slices.Concat(zeros, b, zeros)) {
+		t.Errorf("a copy of %d bytes has the CRC %#x, want %#x and the same bytes", len(b), got, want)
 	}
 }
 
@@ -45,7 +53,8 @@ func FuzzUpdateCRC(f *testing.F) {
 	}
 	for n := range 50 {
 		f.Add(uint32(n)<<26, randomBytes(n))
-		f.Add(uint32(n), randomBytes(1000+2*n+n/25))
+		f.Add(uint32(n), randomBytes(1030+n))
+		f.Add(uint32(n), randomBytes(2020+n))
 	}
 	page := pages[pageBytes : 2*pageBytes]
 	f.Fuzz(func(t *testing.T, start uint32, b []byte) {

@@ -21,6 +21,12 @@ func FuzzCheck(f *testing.F) {
 		if again, bothErr := CheckRecord(&both, b, o); again != kind || fmt.Sprint(bothErr) != fmt.Sprint(err) {
 			t.Fatalf("checked: %v, %v, with decoding: %v, %v", kind, err, again, bothErr)
 		}
+		var copied Record
+		dst := make([]byte, len(b))
+		again, copyErr := CopyRecord(&copied, dst, b, nil, o)
+		if again != kind || fmt.Sprint(copyErr) != fmt.Sprint(err) || string(dst) != string(b) || !reflect.DeepEqual(copied, both) {
+			t.Fatalf("checked: %v, %v, with a copy: %v, %v", kind, err, again, copyErr)
+		}
 		switch kind {
 		case KindRecord:
 			r, decodeErr := Decode(b)

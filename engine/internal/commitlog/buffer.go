@@ -1,10 +1,5 @@
 package commitlog
 
-import (
-	"bytes"
-	"slices"
-)
-
 // A Buffer is reusable memory for copies of records. The zero value is ready for use. With a nil
 // Buffer, each copy is an allocation of its own.
 type Buffer struct {
@@ -14,18 +9,15 @@ type Buffer struct {
 // copyAlignment makes each copy start in a cache line of its own, which is faster.
 const copyAlignment = 64
 
-// Copy returns a copy of record, which the next call overwrites unless Keep is called first.
-func (b *Buffer) Copy(record []byte) []byte {
+// Next returns n bytes for a copy, which the next call returns again unless Keep is called first.
+func (b *Buffer) Next(n int) []byte {
 	if b == nil {
-		return slices.Clip(bytes.Clone(record))
+		return make([]byte, n)
 	}
-	if len(record) > cap(b.chunk)-len(b.chunk) {
-		b.grow(len(record))
+	if n > cap(b.chunk)-len(b.chunk) {
+		b.grow(n)
 	}
-	start := len(b.chunk)
-	dst := b.chunk[start : start+len(record) : start+len(record)]
-	copy(dst, record)
-	return dst
+	return b.chunk[len(b.chunk):][:n:n]
 }
 
 // Keep protects the last copy, which has n bytes, until Reset.

@@ -138,26 +138,37 @@ func (l *Log) Unreadable(err error) error {
 	return fmt.Errorf("%w: %w", ErrUnreadable, err)
 }
 
-// Decode decodes the record at the start of b, and verifies its size, magic number, field lengths,
-// log offset and checksum. If b is mapped, the caller must guard against memory faults.
+// checksAt returns what every read verifies of the record at a log offset, apart from its size, magic number
+// and field lengths.
+func checksAt(offset int64) message.CheckOptions {
+	return message.CheckOptions{Checksum: message.ChecksumStrongest, Position: true, PhysicalOffset: offset}
+}
+
+// Decode decodes and verifies the record at the start of b, which is that at a log offset. If b is mapped,
+// the caller must guard against memory faults.
 func Decode(rec *message.Record, b []byte, offset int64) error {
-	checks := message.CheckOptions{Checksum: message.ChecksumStrongest, Position: true, PhysicalOffset: offset}
-	kind, err := message.CheckRecord(rec, b, checks)
+	kind, err := message.CheckRecord(rec, b, checksAt(offset))
 	if kind == message.KindBlank {
 		return errBlank
 	}
 	return err
 }
 
+// Copy copies src to dst, and decodes the copy. It reports whether that is exactly one record, which Decode
+// accepts. If src is mapped, the caller must guard against memory faults. See message.CopyRecord for upcoming.
+func Copy(rec *message.Record, dst, src, upcoming []byte, offset int64) bool {
+	kind, _ := message.CopyRecord(rec, dst, src, upcoming, checksAt(offset))
+	return kind == message.KindRecord && rec.Size == len(dst)
+}
+
 var errBlank = &message.CheckError{Defect: message.DefectMagic, Got: int64(message.MagicBlank), Want: int64(message.MagicV1)}
 
-// copyAndDecode copies the record at the start of mapped to a buffer, and passes the copy to Decode. It
+// copyAndDecode copies the record at the start of mapped to a buffer, and decodes the copy. It
 // returns a memory fault as an error, and errPadding for a blank record that extends to the end of the file.
 func copyAndDecode(rec *message.Record, to *Buffer, mapped []byte, offset, bytesToFileEnd int64) (_ []byte, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	if size := recordSize(mapped); 0 < size && size <= int64(len(mapped)) {
-		record := to.Copy(mapped[:size])
-		if Decode(rec, record, offset) == nil {
+		if record := to.Next(int(size)); Copy(rec, record, mapped[:size], nil, offset) {
 			return record, nil
 		}
 	}

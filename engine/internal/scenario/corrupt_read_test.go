@@ -476,3 +476,22 @@ func TestAuditQuery_FindsKeysInAnOpenStore(t *testing.T) {
 		}
 	}
 }
+
+// The cursor prefetches the record of an entry before it checks the entry, in a way that depends on the size.
+func TestGet_EndsBeforeAZeroedEntryWhateverTheSizeOfTheMessages(t *testing.T) {
+	t.Parallel()
+	for _, size := range []int{10, 300, 1000, 3000} {
+		s := openUnaudited(t, scratch(t), small(Options{CommitLogFileBytes: 1 << 20}), "the test corrupts it")
+		put(t, s, newMessage("other", 0, ""))
+		for range 20 {
+			put(t, s, newMessage("t", 0, text("x", size)))
+		}
+		dispatched(t, s)
+		file, position := partsOf(s).Queues.Get("t", 0).FilePosition(7)
+		overwrite(t, file, position, make([]byte, consumequeue.EntryBytes))
+		if r, err := tryGet(s, "t", 0, 0, 32, nil); err != nil || len(r.Messages) != 7 {
+			t.Errorf("%d bytes: got %d messages and the error %v, want 7", size, len(r.Messages), err)
+		}
+		_ = s.Close() // fails, because dispatch has stopped
+	}
+}
