@@ -30,10 +30,10 @@ func IsInside(path string, store storedir.Layout) bool {
 		}
 	}
 	for path, _ = filepath.Abs(path); ; path = filepath.Dir(path) {
-		if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		if resolved, err := fsutil.RealPath(path); err == nil {
 			path = resolved
 		}
-		info, err := os.Stat(path)
+		info, err := fsutil.Stat(path)
 		for _, dir := range own {
 			if err == nil && os.SameFile(info, dir) {
 				return true
@@ -50,36 +50,20 @@ func IsInside(path string, store storedir.Layout) bool {
 func Create(path string, store storedir.Layout) (*Destination, error) {
 	d := &Destination{created: storedir.Layout(path).Missing()}
 	if d.created {
-		if err := makeDirLike(path, store); err != nil {
+		if err := storedir.Layout(path).MakeLike(store); err != nil {
 			return nil, err
 		}
 	}
 	err := d.claim(path)
 	if err != nil && d.created {
-		_ = os.Remove(path) // fails if another program has begun to use it
+		_ = fsutil.Unlink(path) // fails if another program has begun to use it
 	}
 	return d, err
 }
 
-// makeDirLike durably creates a directory that gives its group no more access than that of store does.
-func makeDirLike(path string, store storedir.Layout) error {
-	original, err := fsutil.Stat(string(store))
-	if err != nil {
-		return err
-	}
-	parent := filepath.Dir(path)
-	if err := storedir.Layout(parent).Make(); err != nil {
-		return err
-	}
-	if err := os.Mkdir(path, 0o700|original.Mode()&0o070); err != nil {
-		return err
-	}
-	return fsutil.SyncDir(parent)
-}
-
 // claim locks and marks the directory if it is empty. After an error, it is unchanged.
 func (d *Destination) claim(path string) (err error) {
-	entries, err := os.ReadDir(path)
+	entries, err := fsutil.List(path)
 	if err != nil {
 		return err
 	}
@@ -118,14 +102,19 @@ func (d *Destination) Finish() error {
 
 // Discard removes all that the backup has written, and unlocks the directory.
 func (d *Destination) Discard() error {
-	if err := errors.Join(d.remove(), d.Release()); err != nil {
+	path, pathErr := fsutil.RealPath(string(d.Dir()))
+	err := errors.Join(pathErr, d.empty(), d.Release())
+	if err == nil && d.created {
+		err = fsutil.Unlink(path) // which is possible only now that it is not pinned
+	}
+	if err != nil {
 		return fmt.Errorf("remove the unfinished backup: %w", err)
 	}
 	return nil
 }
 
-// remove empties the directory, and removes it if it is new. The marker is the last file to go.
-func (d *Destination) remove() error {
+// empty removes the contents of the directory. The marker is the last file to go.
+func (d *Destination) empty() error {
 	root, marker := string(d.Dir()), d.Dir().BackupMarkerPath()
 	entries, err := fsutil.List(root)
 	if err != nil {
@@ -143,14 +132,7 @@ func (d *Destination) remove() error {
 	if err := fsutil.SyncDir(root); err != nil {
 		return err
 	}
-	if err := fsutil.RemoveAll(marker); err != nil || !d.created {
-		return err
-	}
-	path, err := fsutil.RealPath(root)
-	if err != nil {
-		return err
-	}
-	return os.Remove(path)
+	return fsutil.RemoveAll(marker)
 }
 
 // maxSeparateSyncs is the number of files and directories above which one sync of the file system

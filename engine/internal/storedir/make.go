@@ -38,3 +38,19 @@ func (l Layout) Make() error {
 	}
 	return nil
 }
+
+// MakeLike durably creates the directory, which gives its group no more access than that of store does.
+func (l Layout) MakeLike(store Layout) error {
+	original, err := fsutil.Stat(string(store))
+	if err != nil {
+		return err
+	}
+	parent := filepath.Dir(string(l))
+	if err := Layout(parent).Make(); err != nil {
+		return err
+	}
+	if err := os.Mkdir(string(l), 0o700|original.Mode()&0o070); err != nil {
+		return err
+	}
+	return fsutil.SyncDir(parent)
+}
