@@ -203,3 +203,26 @@ func FuzzConsumers(f *testing.F) {
 		}
 	})
 }
+
+// Any file of remembered options must either fail to load or survive being saved and loaded again.
+func FuzzOptions(f *testing.F) {
+	golden := configFormats[optionsFile].golden
+	f.Add(golden)
+	f.Add(golden[:len(golden)-9])
+	f.Add(`{"delayLevels":"\ud800","indexSlots":-1}`)
+	f.Add(`{}`)
+	f.Fuzz(func(t *testing.T, content string) {
+		l := Layout(t.TempDir())
+		stray(t, l.configFile(optionsFile), []byte(content))
+		options, err := l.LoadOptions()
+		if err != nil {
+			return
+		}
+		if err := l.SaveOptions(options); err != nil {
+			t.Fatal(err)
+		}
+		if again, err := l.LoadOptions(); err != nil || again != options {
+			t.Fatalf("loaded %+v, then %+v (%v)", options, again, err)
+		}
+	})
+}
