@@ -311,7 +311,7 @@ func TestBackup_KeepsUnconfirmedMessagesHidden(t *testing.T) {
 func TestBackup_CopiesTheStoresOfOtherPrograms(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{
-		"releases/0.4-killed", "releases/0.8-closed", "rocketmq-broker/timer-delivered", "rocketmq-peer/v5.5.1-deleted",
+		"releases/0.3-killed", "releases/0.8-closed", "rocketmq-broker/timer-delivered", "rocketmq-peer/v5.5.1-deleted",
 		"rocketmq-4.x/v4.9.4-expired", "rocketmq-4.x/v4.9.4-killed-damaged-middle",
 	} {
 		unpacked := dirtest.Unpack(t, filepath.Join(archives, name+".tar.gz"))
