@@ -12,8 +12,7 @@ import (
 // defaultFileReserved is the retention time of a new store.
 const defaultFileReserved = 72 * time.Hour
 
-// A memory is what a store remembers of its options, so that a tool need not know them. Replicated is
-// not part of it, because the checkpoint records that with the confirmed offset.
+// A memory is what a store remembers of its options, so that a tool need not know them.
 type memory struct {
 	fileReserved time.Duration // 0 if none
 	storedir.RememberedOptions
@@ -58,11 +57,15 @@ func (o *Options) adoptMemory(dir storedir.Layout) (err error) {
 		return err
 	}
 	m := &o.memory.to
+	// The checkpoint has the last word, because earlier releases also keep it, and it needs no free space.
+	if checkpoint, _ := dir.ReadCheckpoint(); checkpoint.Positions.Known { // recovery reports the error
+		m.Replicated = checkpoint.Replicated
+	}
 	if o.ForgetOptions {
 		m.RememberedOptions = storedir.RememberedOptions{}
-	} else if checkpoint, _ := dir.ReadCheckpoint(); checkpoint.Replicated && !o.Replicated { // recovery reports the error
-		o.Replicated, o.memory.replicated = true, true
 	}
+	o.memory.replicated = m.Replicated && !o.Replicated
+	merge(&o.Replicated, false, &m.Replicated)
 	merge(&o.DelayLevels, o.filledIn.delayLevels, &m.DelayLevels)
 	merge(&o.DeleteWhen, o.filledIn.deleteWhen, &m.DeleteWhen)
 	merge(&o.DiskMaxUsedPercent, o.filledIn.diskMaxUsedPercent, &m.DiskMaxUsedPercent)
@@ -82,6 +85,13 @@ func merge[T comparable](option *T, filledIn T, remembered *T) {
 		*remembered = cmp.Or(*option, *remembered)
 	}
 	*option = *remembered
+}
+
+// hasNeverStored reports whether the checkpoint in dir, if there is one, knows of no record. An Open that
+// is killed can leave such a checkpoint before the store has remembered anything.
+func hasNeverStored(dir storedir.Layout) bool {
+	checkpoint, _ := dir.ReadCheckpoint() // recovery reports the error
+	return checkpoint.CommitLogMs == 0 && checkpoint.Positions.LogDurable == 0
 }
 
 // adoptRetention notes a FileReserved that is set in o.memory. It replaces a default one with the
@@ -108,15 +118,19 @@ func (s *Store) dropOutdatedMemory() error {
 	if change.outdated {
 		return s.dir.ForgetOptions()
 	}
-	if change.to.fileReserved > change.from.fileReserved {
-		return s.dir.SaveRetention(0)
+	from, to := change.from.fileReserved, change.to.fileReserved
+	if isTooShort := from != 0 && from < to; isTooShort && s.dir.SaveRetention(to) != nil {
+		return s.dir.SaveRetention(0) // needs no free space
 	}
 	return nil
 }
 
-// saveMemory saves the options that have changed. A failure is only logged, because Open must work on a
-// full disk.
+// saveMemory saves the options that have changed. The first failure is only logged, because Open must
+// work on a full disk. The watch loop and Close then try again.
 func (s *Store) saveMemory() {
+	if s.memorySaved {
+		return
+	}
 	from, to := s.opt.memory.from, s.opt.memory.to
 	var err error
 	if to.fileReserved != from.fileReserved {
@@ -125,9 +139,10 @@ func (s *Store) saveMemory() {
 	if to.RememberedOptions != from.RememberedOptions {
 		err = errors.Join(err, s.dir.SaveOptions(to.RememberedOptions))
 	}
-	if err != nil {
-		s.opt.Logger.Warn("the store cannot remember its options; the next Open with the same options tries again", "err", err)
+	if err != nil && !s.memoryWarned {
+		s.opt.Logger.Warn("the store cannot remember its options, and tries again until it is closed", "err", err)
 	}
+	s.memorySaved, s.memoryWarned = err == nil, err != nil
 }
 
 // warnOfMemory logs what a program may not expect of the options that it has not set.

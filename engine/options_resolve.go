@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/budget"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
@@ -197,7 +196,7 @@ func (o Options) resolveForDir(dir storedir.Layout) (Options, error) {
 	if err != nil {
 		return o, err
 	}
-	o.adoptRetention(!hasLogFiles && !o.memory.outdated && !fsutil.MayExist(dir.CheckpointPath()))
+	o.adoptRetention(!hasLogFiles && !o.memory.outdated && hasNeverStored(dir))
 	if sizesChosen {
 		o.rememberFileSizes()
 	}

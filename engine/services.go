@@ -131,10 +131,11 @@ func (s *Store) jobs() []job {
 			beforeStep: s.waitWhileOverloaded,
 			afterStop:  s.delivery.Finish,
 		},
-		{ // measures disk usage and dispatch lag
+		{ // measures disk usage and dispatch lag, and writes what Open had no room for
 			service:    watch{s.diskWatch, dispatch.NewLagWatch(s.dispatch, s.opt.Logger)},
 			interval:   min(s.opt.CleanInterval, dispatch.LagWarning),
-			beforeStep: s.retryInUseMarker,
+			beforeStep: func() { s.retryInUseMarker(); s.saveMemory() },
+			afterStop:  func() error { s.saveMemory(); return nil },
 		},
 		{ // deletes old files
 			service:   s.cleaner,

@@ -66,6 +66,8 @@ type Store struct {
 	indexIncomplete bool
 	// unmarked is set while the in-use marker is missing. After Open, only the watch loop uses it.
 	unmarked bool
+	// These belong to saveMemory. After Open, only the watch loop and then Close call it.
+	memorySaved, memoryWarned bool
 
 	closing    chan struct{} // closed when Close begins
 	closeBegun atomic.Bool   // set just after that, for a check that must be cheaper

@@ -50,6 +50,28 @@ func TestOpen_ToolLeavesUnconfirmedMessagesHidden(t *testing.T) {
 	}
 }
 
+// An error of Repair advises to remove the checkpoint, and the confirmed offset goes with it.
+func TestRepair_StoreStaysReplicatedWithoutItsCheckpoint(t *testing.T) {
+	t.Parallel()
+	dir := scratch(t)
+	var confirmed int64
+	using(t, dir, small(Options{Replicated: true}), func(s *Store) {
+		confirmed = put(t, s, newMessage("t", 0, "confirmed")).End()
+		noErrors(t, s.Confirm(confirmed))
+		put(t, s, newMessage("t", 0, "unconfirmed"))
+	})
+	remove(t, filepath.Join(dir, "checkpoint"))
+	_, err := Repair(t.Context(), dir, asTool())
+	noErrors(t, err)
+	using(t, dir, asTool(), func(s *Store) {
+		noErrors(t, s.Confirm(confirmed))
+		noErrors(t, s.Wait(t.Context(), "t", 0, 0))
+		if got := bodies(t, s, "t", 0); len(got) != 1 {
+			t.Errorf("readers see %q, want only the confirmed message", got)
+		}
+	})
+}
+
 // The log does not record delays, so the queue of a delayed message is rebuilt from the delay levels.
 func TestOpen_ToolKeepsTheDelaysOfTheService(t *testing.T) {
 	resolved, err := asTool().Resolve()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	. "commitlab/engine"
+	"commitlab/engine/message"
 )
 
 const day = 24 * hour
@@ -256,4 +257,67 @@ func TestDeleteExpired_FreesAFullDiskWithoutWaiting(t *testing.T) {
 			}
 		})
 	})
+}
+
+// openUnableToRemember opens a new store that cannot save its retention time until mend is called
+// for its directory, or for a copy.
+func openUnableToRemember(t *testing.T) (s *Store, dir string, mend func(dir string)) {
+	dir = scratch(t)
+	create(t, dir, "config/retention.json.tmp/obstacle", "x")
+	s = openUnaudited(t, dir, small(asTool()), "an audit would open it again")
+	return s, dir, func(dir string) { noErrors(t, os.RemoveAll(filepath.Join(dir, "config/retention.json.tmp"))) }
+}
+
+func wantRetentionTime(t *testing.T, dir string, want time.Duration) {
+	t.Helper()
+	using(t, dir, small(asTool()), func(s *Store) {
+		if got := s.Options().FileReserved; got != want {
+			t.Errorf("the retention time is %v, want %v", got, want)
+		}
+	})
+}
+
+func TestRetention_NewStoreRemembers72HoursIfItsFirstOpenCouldNot(t *testing.T) {
+	for name, end := range map[string]func(t *testing.T, s *Store, dir string, mend func(string)) string{
+		"killed in Open": func(t *testing.T, s *Store, _ string, mend func(string)) string {
+			synctest.Wait()
+			dir := kill(t, s)
+			remove(t, filepath.Join(dir, "commitlog", "00000000000000000000")) // it is created after Open
+			mend(dir)
+			return dir
+		},
+		"killed later": func(t *testing.T, s *Store, dir string, mend func(string)) string {
+			mend(dir)
+			put(t, s, newMessage("t", 0, "one"))
+			time.Sleep(time.Minute)
+			return kill(t, s)
+		},
+		"closed": func(t *testing.T, s *Store, dir string, mend func(string)) string {
+			synctest.Wait()
+			mend(dir)
+			put(t, s, newMessage("t", 0, "one"))
+			noErrors(t, s.Close())
+			return dir
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s, dir, mend := openUnableToRemember(t)
+				wantRetentionTime(t, end(t, s, dir, mend), 72*hour)
+			})
+		})
+	}
+}
+
+func TestRetention_LongerTimeSurvivesAKillDuringOpen(t *testing.T) {
+	t.Parallel()
+	dir, killed := scratch(t), scratch(t)
+	using(t, dir, small(asTool()), func(s *Store) { put(t, s, newMessage("t", 0, "one")) })
+	remove(t, filepath.Join(dir, "consumequeue"))
+	o := small(Options{FileReserved: 30 * day})
+	o.OnArrived = func(message.Topic, int32, int64) { // Open is rebuilding the queue
+		noErrors(t, os.CopyFS(killed, os.DirFS(dir)))
+	}
+	using(t, dir, o, doNothing)
+	wantRetentionTime(t, killed, 30*day)
 }

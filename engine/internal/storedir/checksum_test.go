@@ -79,10 +79,10 @@ var configFormats = map[string]configFormat{
 	},
 	"options.json": {
 		save: func(l Layout) error {
-			return l.SaveOptions(RememberedOptions{"1s 2h", "02;14", 80, true, true, true, 4096, 20, 8192, 5, 7})
+			return l.SaveOptions(RememberedOptions{"1s 2h", "02;14", 80, true, true, true, true, 4096, 20, 8192, 5, 7})
 		},
 		load:   func(l Layout) (any, error) { return l.LoadOptions() },
-		golden: `{"crc32":"3171dceb",` + sampleOptions,
+		golden: `{"crc32":"2b6b34de",` + sampleOptions,
 		old:    `{` + sampleOptions,
 	},
 	"delayOffset.json": {
@@ -94,7 +94,7 @@ var configFormats = map[string]configFormat{
 }
 
 const sampleOptions = `"delayLevels":"1s 2h","deleteWhen":"02;14","diskMaxUsedPercent":80,` +
-	`"consumeQueueExt":true,"disableIndex":true,"indexTags":true,"commitLogFileBytes":4096,` +
+	`"consumeQueueExt":true,"disableIndex":true,"indexTags":true,"replicated":true,"commitLogFileBytes":4096,` +
 	`"consumeQueueFileBytes":20,"consumeQueueExtFileBytes":8192,"indexSlots":5,"indexItems":7}`
 
 // loadFrom writes content to the file with the given name, and returns what loading it gives.

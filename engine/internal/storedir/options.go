@@ -16,6 +16,7 @@ type RememberedOptions struct {
 	ConsumeQueueExt bool `json:"consumeQueueExt,omitempty"`
 	DisableIndex    bool `json:"disableIndex,omitempty"`
 	IndexTags       bool `json:"indexTags,omitempty"`
+	Replicated      bool `json:"replicated,omitempty"` // counts only if the checkpoint is lost
 
 	// These sizes count only while no file shows them.
 	CommitLogFileBytes       int64 `json:"commitLogFileBytes,omitempty"`
