@@ -62,7 +62,7 @@ func (s *Store) consume(ctx context.Context, c Consumer, p *consumer.Position, h
 	for {
 		next, _ := p.Next()
 		err := reader.await(ctx, next)
-		if isSkippable(err) {
+		if reader.canSkip(err) {
 			p.Advance(reader.stoppedAt) // the filter has rejected the messages before a corrupt one
 			return fmt.Errorf("%w; the consumer stays at offset %d until SetPosition moves it to %d",
 				err, reader.stoppedAt, reader.batch.Next)

@@ -50,9 +50,9 @@ func (c *waitingCursor) await(ctx context.Context, offset int64) error {
 	return err
 }
 
-// isSkippable reports whether a reader can continue after an error of a cursor, at the batch's Next.
-func isSkippable(err error) bool {
-	if err == nil {
+// canSkip reports whether the reader can continue at the batch's Next after await has failed with err.
+func (c *waitingCursor) canSkip(err error) bool {
+	if err == nil || c.batch == nil || c.batch.Next <= c.stoppedAt {
 		return false
 	}
 	_, missed := errors.AsType[*MissedError](err)

@@ -39,7 +39,7 @@ func (s *Store) Follow(ctx context.Context, topic string, queueID int32, from in
 		c.zeroMeansOldest, c.keepsMessages = true, true
 		for next := from; ; next = c.batch.Next {
 			err := c.await(ctx, next)
-			if isSkippable(err) {
+			if c.canSkip(err) {
 				var last StoredMessage
 				last.QueueOffset = c.batch.Next - 1
 				if !yield(last, err) {
