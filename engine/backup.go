@@ -101,6 +101,7 @@ func (s *Store) backupSource() backup.Source {
 		Dir:        s.dir,
 		Log:        s.log,
 		Deleted:    s.deleted,
+		Queues:     s.queues,
 		QueueEnds:  s.queueEnds,
 		Checkpoint: s.checkpoint.Latest,
 		Policy:     s.opt.retentionPolicy(),

@@ -12,6 +12,7 @@ package backup
 
 import (
 	"errors"
+	"io/fs"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -31,6 +32,7 @@ type Source struct {
 	Dir        storedir.Layout
 	Log        *commitlog.Log
 	Deleted    *deleted.Topics
+	Queues     *consumequeue.Table
 	QueueEnds  *retention.QueueEnds
 	Checkpoint func() storedir.Checkpoint // returns the current one
 	Policy     retention.Policy
@@ -74,10 +76,10 @@ func (j *job) prepare() error {
 // copyQueues copies the queues that existed at the cut. It leaves out those that have lost a file or
 // were deleted since, which recovery then rebuilds from the log.
 func (j *job) copyQueues() error {
-	for _, end := range j.queues {
+	for i, end := range j.queues {
 		name := filepath.Join(end.Topic, strconv.Itoa(int(end.ID)))
 		entries, extension := filepath.Join(j.dest.ConsumeQueueDir(), name), filepath.Join(j.dest.ConsumeQueueExtDir(), name)
-		err := j.copyEntries(filepath.Join(j.src.Dir.ConsumeQueueDir(), name), entries, end.NextOffset)
+		err := j.copyEntries(filepath.Join(j.src.Dir.ConsumeQueueDir(), name), entries, j.queueStarts[i], end.NextOffset)
 		if err == nil {
 			err = j.copyTree(filepath.Join(j.src.Dir.ConsumeQueueExtDir(), name), extension)
 		}
@@ -91,8 +93,9 @@ func (j *job) copyQueues() error {
 	return nil
 }
 
-// copyEntries copies the entries of one queue that precede the queue offset next.
-func (j *job) copyEntries(fromDir, toDir string, next int64) error {
+// copyEntries copies the entries of one queue that precede the queue offset next. The error is
+// fs.ErrNotExist if retention has deleted some of those from the offset first on.
+func (j *job) copyEntries(fromDir, toDir string, first, next int64) error {
 	files, err := fsutil.List(fromDir)
 	if err != nil {
 		return err
@@ -101,10 +104,15 @@ func (j *job) copyEntries(fromDir, toDir string, next int64) error {
 		return err
 	}
 	endByte := next * consumequeue.EntryBytes
+	hasFirst := false
 	for _, f := range files {
 		base, ok := segment.ParseFileName(f.Name())
 		if !ok || base >= endByte {
 			continue
+		}
+		// The files are sorted. Recovery does not always notice that a queue begins too late.
+		if hasFirst = hasFirst || base <= first*consumequeue.EntryBytes; !hasFirst {
+			return fs.ErrNotExist
 		}
 		if err := j.copyPath(filepath.Join(fromDir, f.Name()), filepath.Join(toDir, f.Name()), endByte-base); err != nil {
 			return err

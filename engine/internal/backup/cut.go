@@ -15,12 +15,13 @@ import (
 // A Cut is the state of a store that a backup restores. It keeps the log files open that are not copied
 // yet. Retention can delete them as usual, but their space is freed only when they are closed.
 type Cut struct {
-	src        Source
-	checkpoint storedir.Checkpoint
-	config     map[string]configFile // by name
-	configDirs []string              // subdirectories of config/, which only RocketMQ writes
-	queues     []storedir.QueueEnd
-	start, end int64 // of the log
+	src         Source
+	checkpoint  storedir.Checkpoint
+	config      map[string]configFile // by name
+	configDirs  []string              // subdirectories of config/, which only RocketMQ writes
+	queues      []storedir.QueueEnd
+	queueStarts []int64 // the first queue offset of each of those
+	start, end  int64   // of the log
 
 	logFiles []logFile // those that are not copied yet, oldest first
 	held     int       // how many of the first logFiles are open
@@ -47,6 +48,12 @@ func NewCut(src Source) (*Cut, error) {
 		return nil, err
 	}
 	c.queues = src.QueueEnds.All()
+	c.queueStarts = make([]int64, len(c.queues))
+	for i, end := range c.queues {
+		if q := src.Queues.Get(end.Topic, end.ID); q != nil {
+			c.queueStarts[i] = q.Min()
+		}
+	}
 	c.start, c.end = src.Log.MinOffset(), src.Log.Appended()
 
 	entries, err := fsutil.List(src.Dir.CommitLogDir())

@@ -475,3 +475,24 @@ func TestBackup_ThatWasKilledIsRejected(t *testing.T) {
 		wantConsumed(t, openStore(t, filepath.Join(parent, "store"), small(Options{})), billing, 0, 67)
 	}
 }
+
+// Retention deletes the first file of a queue before the backup reaches it. The entries of the second file
+// are not written yet, so its copy does not show that earlier ones are missing.
+func TestBackup_RebuildsAQueueWhoseFirstFileIsDeletedMeanwhile(t *testing.T) {
+	t.Parallel()
+	const perFile, entryBytes = 16, 20
+	p := newPausedBackup(t, Options{ConsumeQueueFileBytes: perFile * entryBytes})
+	putMany(t, p.Store, "a", 1) // is copied first
+	putMany(t, p.Store, "t", perFile+2)
+	dispatched(t, p.Store)
+	second, _ := partsOf(p.Store).Queues.Get("t", 0).FilePosition(perFile)
+	entries, err := os.ReadFile(second)
+	noErrors(t, err)
+	noErrors(t, p.run(t, "consumequeue/a/0/*", func() {
+		expireAll(t, p.Store)
+		overwrite(t, second, 0, make([]byte, len(entries)))
+	}))
+	overwrite(t, second, 0, entries)
+	mustVerify(t, p.dir)
+	wantConsumed(t, openBackup(t, p.dir), billing, 0, perFile+2)
+}
