@@ -204,7 +204,8 @@ func (c *cursor) addMessages(entries *consumequeue.Entries, source *recordSource
 		entry := entries.At(i)
 		// The first message always fits.
 		if count, bytes := len(r.Messages)+1, r.Bytes+int64(entry.Size); count > 1 {
-			if !limit.allows(count, bytes) || entry.PhysicalOffset >= source.cachedBefore && c.isTooCold(entry, count, bytes, source) {
+			uncached := entry.PhysicalOffset >= source.cachedBefore
+			if !limit.allows(count, bytes) || uncached && c.isTooCold(entry, count, bytes, source) {
 				c.prefetchedTo = c.start + int64(ahead.next)
 				return nil
 			}

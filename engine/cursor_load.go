@@ -45,7 +45,8 @@ func (c *cursor) loadUnlessCached(entries *consumequeue.Entries, limit batchLimi
 	s, continues := c.store, c.catchingUp
 	g := coldBatches.Get().(*coldBatch)
 	source.cold = g
-	g.log, g.queue, g.filter, g.start, g.lookAheadEntries = s.log, c.queue.Queue, c.filter, c.start, s.readLimits.entriesToExamine
+	g.log, g.lookAheadEntries = s.log, s.readLimits.entriesToExamine
+	g.queue, g.filter, g.start = c.queue.Queue, c.filter, c.start
 	g.needed, _ = g.appendRecords(g.needed[:0], entries, c.start, limit)
 	if len(g.needed) == 0 {
 		return continues

@@ -29,7 +29,7 @@ func (g *group) extendRead(queue int, get read) {
 	g.reads[queue].add(get)
 }
 
-// readNeedsMore reports whether the read of a queue lacks messages that the queue has.
+// readNeedsMore reports whether the read of a queue is missing messages that the queue has.
 func (g *group) readNeedsMore(queue int) bool {
 	return g.reads[queue].messages < g.messagesPerRead() && g.nextOffsets[queue] < g.ledger.queues[queue].visibleEnd
 }

@@ -11,7 +11,8 @@ import (
 // goroutines.
 //
 // The log is divided into zones. After the answer "cached", readers may read trustedPages of that zone
-// before the next question. Pages that were read too fast to have come from a disk do not count. A miss puts the zone in doubt, and every reader then asks.
+// before the next question. Pages that were read too fast to have come from a disk do not count. A miss puts
+// the zone in doubt, and every reader then asks.
 //
 // It is safe for concurrent use. Concurrent updates can overwrite each other, which only moves a
 // question.

@@ -259,9 +259,9 @@ func TestDeleteExpired_FreesAFullDiskWithoutWaiting(t *testing.T) {
 	})
 }
 
-// openUnableToRemember opens a new store that cannot save its retention time until mend is called
+// openUnableToRemember opens a new store that cannot save its retention time until repair is called
 // for its directory, or for a copy.
-func openUnableToRemember(t *testing.T) (s *Store, dir string, mend func(dir string)) {
+func openUnableToRemember(t *testing.T) (s *Store, dir string, repair func(dir string)) {
 	dir = scratch(t)
 	create(t, dir, "config/retention.json.tmp/obstacle", "x")
 	s = openUnaudited(t, dir, small(asTool()), "an audit would open it again")
@@ -278,23 +278,23 @@ func wantRetentionTime(t *testing.T, dir string, want time.Duration) {
 }
 
 func TestRetention_NewStoreRemembers72HoursIfItsFirstOpenCouldNot(t *testing.T) {
-	for name, end := range map[string]func(t *testing.T, s *Store, dir string, mend func(string)) string{
-		"killed in Open": func(t *testing.T, s *Store, _ string, mend func(string)) string {
+	for name, end := range map[string]func(t *testing.T, s *Store, dir string, repair func(string)) string{
+		"killed in Open": func(t *testing.T, s *Store, _ string, repair func(string)) string {
 			synctest.Wait()
 			dir := kill(t, s)
 			remove(t, filepath.Join(dir, "commitlog", "00000000000000000000")) // it is created after Open
-			mend(dir)
+			repair(dir)
 			return dir
 		},
-		"killed later": func(t *testing.T, s *Store, dir string, mend func(string)) string {
-			mend(dir)
+		"killed later": func(t *testing.T, s *Store, dir string, repair func(string)) string {
+			repair(dir)
 			put(t, s, newMessage("t", 0, "one"))
 			time.Sleep(time.Minute)
 			return kill(t, s)
 		},
-		"closed": func(t *testing.T, s *Store, dir string, mend func(string)) string {
+		"closed": func(t *testing.T, s *Store, dir string, repair func(string)) string {
 			synctest.Wait()
-			mend(dir)
+			repair(dir)
 			put(t, s, newMessage("t", 0, "one"))
 			noErrors(t, s.Close())
 			return dir
@@ -302,8 +302,8 @@ func TestRetention_NewStoreRemembers72HoursIfItsFirstOpenCouldNot(t *testing.T) 
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s, dir, mend := openUnableToRemember(t)
-				wantRetentionTime(t, end(t, s, dir, mend), 72*hour)
+				s, dir, repair := openUnableToRemember(t)
+				wantRetentionTime(t, end(t, s, dir, repair), 72*hour)
 			})
 		})
 	}
