@@ -78,7 +78,7 @@ measure() {
     production) "${production[@]}" --blocks 6 --disk $ext4 ;;
     discard) on_ext4 discard measure_discard ;;
     own-disk) "${production[@]}" --config plain,tuned --blocks 6 ;; # ours has discard and no journal
-    writer) "${production[@]}" "${half[@]}" --config plain,tuned --pressure page-writer=100MB/s --disk $ext4 ;;
+    writer) "${production[@]}" "${half[@]}" --config plain,tuned --pressure page-writer=100MB/s --blocks 6 --disk $ext4 ;;
     queues) "${production[@]}" --workload scripts/2000-queues.yaml --config plain,tuned --disk $ext4 ;;
     stale-cache) "${production[@]}" "${fits[@]}" --config plain,file,tuned --disk $ext4 ;;
     rocketmq-*) measure_rocketmq "${1#rocketmq-}" "${out[@]}" ;;
@@ -178,10 +178,10 @@ save() {
 }
 
 # save_summaries PART DIRECTORY keeps what the tables need: the plan, and a line for each run.
-# Histograms would make every clone much larger, so only one study keeps them.
+# Histograms would make every clone much larger, so only two studies keep them.
 save_summaries() {
   local raw histograms=false
-  [ "$1" != stores-ext4 ] || histograms=true
+  case $1 in stores-ext4 | writer) histograms=true ;; esac
   raw=$(latest "$1")
   cp "$raw/study.json" "$2"
   go run ./scripts/summarize -histograms=$histograms "$raw" > "$2/runs.jsonl"
