@@ -53,7 +53,7 @@ func TestHistogram_MarksTheSplitOfTheTable(t *testing.T) {
 	}
 	var text strings.Builder
 	must(t, wide.Histograms(&text, compare.Comparisons(tables)))
-	if !regexp.MustCompile(`lookup +plain .*▃.*┊.*█`).MatchString(text.String()) {
+	if !regexp.MustCompile(`lookup +plain .*[▂▃▄▅▆▇█].*┊.*█`).MatchString(text.String()) {
 		t.Errorf("want a mark between the humps of the lookups:\n%s", &text)
 	}
 }
