@@ -6,8 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"commitlab/engine/internal/checkpoint"
-	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumer"
 	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/retention"
@@ -67,7 +65,7 @@ func (s *Store) jobs() []job {
 		},
 		{ // syncs the consume queues
 			service:   queueSyncer,
-			interval:  min(checkpoint.GrowthInterval, s.opt.FlushIntervalConsumeQueue),
+			interval:  time.Millisecond,
 			idle:      queueSyncer.Idle,
 			waker:     s.wakers.queues,
 			afterStop: s.finishQueues,
@@ -104,23 +102,15 @@ func (s *Store) jobs() []job {
 			waker:    log.Commit.Waker,
 		},
 		{ // syncs the log
-			service:  log.Flush.Service,
-			interval: time.Millisecond,
-			idle:     log.Flush.Idle,
-			waker:    log.Flush.Waker,
-		},
-		{ // detects a stalled append
-			service:    log.Pulse.Service,
-			interval:   commitlog.PulseInterval,
-			idle:       log.Pulse.Idle,
-			waker:      log.Pulse.Waker,
+			service:    log.Flush.Service,
+			interval:   time.Millisecond,
+			idle:       log.Flush.Idle,
+			waker:      log.Flush.Waker,
 			beforeStop: s.rejectAppends,
 		},
 		{ // writes new data back, and tells the kernel which data is old
 			service:  s.log.PageCache(s.dispatch.NextOffset),
 			disabled: !s.opt.managesPageCache(),
-			interval: commitlog.PageCacheInterval,
-			idle:     s.idleUntilGrowth,
 			waker:    s.wakers.pageCache,
 		},
 		{ // delivers delayed messages
@@ -148,8 +138,7 @@ func (s *Store) jobs() []job {
 }
 
 // watch is the service that notices what the cleaner and the dispatcher cannot report while they
-// hang: a full disk, and dispatch lag. Both measurements may wait for the disk, so they cannot run
-// in the log's pulse, which must detect a stalled append.
+// hang: a full disk, and dispatch lag.
 type watch struct {
 	disk *retention.DiskWatch
 	lag  *dispatch.LagWatch
@@ -236,20 +225,10 @@ func (w wakers) queuesSynced() {
 	w.checkpoint.Wake()
 }
 
-// idleUntilGrowth returns the sleep time (service.Options.Idle) of a job whose only work comes from
-// new records. The time is 0 while records are being appended or dispatched. Otherwise it is
-// service.Forever, and the log wakes the job when it grows again.
-func (s *Store) idleUntilGrowth() time.Duration {
-	if s.log.Growing() || s.dispatchPending() {
-		return 0
-	}
-	return service.Forever
-}
-
 // idleUntilDelivery returns how long the job that delivers delayed messages may sleep; see
 // service.Options.Idle.
 func (s *Store) idleUntilDelivery() time.Duration {
-	if s.dispatchPending() {
+	if s.dispatch.NextOffset() < s.log.Appended() {
 		return 0 // the undispatched records may include delayed messages
 	}
 	// Puts do not wake the job, so it must wake before a message that is put now can be due.
@@ -263,11 +242,6 @@ func (s *Store) idleUntilDelivery() time.Duration {
 func (s *Store) waitWhileOverloaded() {
 	// Without a deadline (nil), the wait fails only during Close or after dispatch has stopped.
 	_ = s.writer.Gate.Wait(nil)
-}
-
-// dispatchPending reports whether the dispatcher has yet to reach the end of the log.
-func (s *Store) dispatchPending() bool {
-	return s.dispatch.NextOffset() < s.log.Appended()
 }
 
 // rejectAppends makes all further puts fail, during Close. It always returns nil.

@@ -38,7 +38,6 @@ func init() {
 			Admission:     s.admission,
 			DiskWatch:     s.diskWatch,
 			Reaper:        s.reaper,
-			UntilGrowth:   s.idleUntilGrowth,
 			UntilDelivery: s.idleUntilDelivery,
 			LogOptions:    func() commitlog.Options { return s.opt.logOptions(s.optionalCalls, s.reaper) },
 			Loop: func(name string) *service.Loop {

@@ -331,7 +331,6 @@ func (s *Store) newQueueSyncer() *checkpoint.QueueSyncer {
 		Dispatched:      s.dispatch.CompleteBelow,
 		LogBytesPerSync: s.queues.LogBytesPerSync,
 		Interval:        s.opt.FlushIntervalConsumeQueue,
-		UntilGrowth:     s.idleUntilGrowth,
 	})
 }
 

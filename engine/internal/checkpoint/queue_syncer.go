@@ -8,9 +8,6 @@ import (
 	"commitlab/engine/internal/service"
 )
 
-// GrowthInterval is how often the QueueSyncer checks how far a growing log has been dispatched.
-const GrowthInterval = 10 * time.Millisecond
-
 // A Flusher syncs the consume queues; see consumequeue.Flusher.
 type Flusher interface {
 	Step(now time.Time) (int, error)
@@ -21,11 +18,10 @@ type Flusher interface {
 // SyncerConfig lists what a QueueSyncer works with.
 type SyncerConfig struct {
 	Flusher         Flusher
-	DurableBelow    int64                // as in the saved checkpoint; recovery does not sync what it rebuilds
-	Dispatched      func() int64         // the log offset below which the queues are complete
-	LogBytesPerSync func() int64         // how much new log justifies a sync of all queues
-	Interval        time.Duration        // between the periodic runs of the Flusher
-	UntilGrowth     func() time.Duration // for how long nothing new will be dispatched
+	DurableBelow    int64         // as in the saved checkpoint; recovery does not sync what it rebuilds
+	Dispatched      func() int64  // the log offset below which the queues are complete
+	LogBytesPerSync func() int64  // how much new log justifies a sync of all queues
+	Interval        time.Duration // between the periodic runs of the Flusher
 }
 
 // A QueueSyncer is the service that runs the flusher of the consume queues: periodically, and for
@@ -50,9 +46,9 @@ func NewQueueSyncer(cfg SyncerConfig) *QueueSyncer {
 // Name implements service.Service.
 func (q *QueueSyncer) Name() string { return "queue-flush" }
 
-// Idle returns how long the syncer may sleep: until the log grows or the next periodic run is due.
-// It implements service.Options.Idle.
-func (q *QueueSyncer) Idle() time.Duration { return min(q.cfg.UntilGrowth(), time.Until(q.nextRun)) }
+// Idle returns the time until the next periodic run. It implements service.Options.Idle. The log
+// wakes the syncer as it grows.
+func (q *QueueSyncer) Idle() time.Duration { return time.Until(q.nextRun) }
 
 // Step syncs all queues if the log has grown enough, and runs the flusher if its interval has
 // passed.

@@ -3,6 +3,7 @@ package commitlog
 import (
 	"fmt"
 	"sync/atomic"
+	"time"
 
 	"commitlab/engine/internal/putwait"
 	"commitlab/engine/internal/segment"
@@ -52,12 +53,13 @@ func (l *Log) Append(m *message.Message, plan *message.Plan, d *putwait.Deadline
 	return pos, nil
 }
 
-// lockForAppend acquires the append lock, or fails at the deadline. If another append has stalled
-// while holding the lock, a caller without a context fails at once instead of waiting.
+// lockForAppend acquires the append lock and reads the clock, or fails at the deadline. If another
+// append has stalled while holding the lock, a caller without a context fails at once instead of
+// waiting. Stalls are timed with the monotonic clock, so setting the wall clock does not cause one.
 func (l *Log) lockForAppend(d *putwait.Deadline) error {
 	if !l.lock.TryLock() {
 		hasContext := d != nil && d.Context != nil
-		if l.appendStalled.Load() && !hasContext {
+		if !hasContext && l.lock.heldFor(time.Since(l.clock.start)) > l.opt.AppendStallTimeout {
 			return fmt.Errorf("%w: another append has been stalled for more than %v",
 				ErrOverloaded, l.opt.AppendStallTimeout)
 		}
@@ -65,21 +67,21 @@ func (l *Log) lockForAppend(d *putwait.Deadline) error {
 			return d.Err(putwait.Lock)
 		}
 	}
-	// The pulse service, which detects such stalls, sleeps while there are no appends.
-	if !l.pulseAwake.Load() {
-		l.pulseAwake.Store(true)
-		l.services.Pulse.Waker.Wake()
-	}
+	l.lock.startTiming(l.clock.update())
 	return nil
 }
 
-// unlockAndWake releases the append lock, and then wakes the dispatcher if that can read new records
-// at once. Waking a thread takes microseconds, for which other appends need not wait.
+// unlockAndWake releases the append lock, and then wakes the services that have new work. Waking a
+// thread takes microseconds, for which other appends need not wait.
 func (l *Log) unlockAndWake() {
+	from, to := l.sampleGrowth()
 	l.lock.Unlock()
 	readableNow := l.buffers == nil && !l.opt.SyncFlush // no commit or flush has to come first
 	if readableNow {
 		l.opt.DispatchWaker.Wake()
+	}
+	if to > from {
+		l.announceGrowth(from, to)
 	}
 }
 
@@ -98,7 +100,7 @@ func (l *Log) append(m *message.Message, plan *message.Plan, d *putwait.Deadline
 	}
 	pos = Position{
 		PhysicalOffset: tail.Base() + l.appendPosition(tail),
-		StoreTimestamp: l.clock.nowMs(),
+		StoreTimestamp: l.clock.ms,
 		Size:           int32(size),
 	}
 	nextQueueOffset := l.queueOffset(m.Topic, m.QueueID)

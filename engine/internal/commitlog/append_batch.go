@@ -50,7 +50,7 @@ func (l *Log) appendBatch(
 	first = Position{
 		PhysicalOffset: tail.Base() + l.appendPosition(tail),
 		QueueOffset:    *nextQueueOffset,
-		StoreTimestamp: l.clock.nowMs(),
+		StoreTimestamp: l.clock.ms,
 		Size:           int32(plans[0].Size),
 	}
 	l.beginEncoding(totalBytes)

@@ -1,6 +1,7 @@
 package commitlog
 
 import (
+	"math"
 	"sync/atomic"
 	"time"
 
@@ -13,6 +14,8 @@ const (
 	lockSpins = 2000
 	// starvedAfter is how long new appends may overtake a waiting one.
 	starvedAfter = time.Millisecond
+
+	lockFree, lockUntimed = 0, math.MaxInt64
 )
 
 // An appendLock is a mutex for which one can stop waiting. A plain channel would hand the lock to a
@@ -20,9 +23,9 @@ const (
 // goroutine may instead overtake the waiting ones for a while. After a stall, such as a wait for
 // the next file or for a buffer, all those that have waited through it are served first.
 type appendLock struct {
-	held           atomic.Bool
-	firstIsStarved atomic.Bool // the first waiter may no longer be overtaken
-	firstIsAsleep  atomic.Bool // the first waiter needs a wake-up
+	heldSince      atomic.Int64 // lockFree, lockUntimed, or the argument of startTiming
+	firstIsStarved atomic.Bool  // the first waiter may no longer be overtaken
+	firstIsAsleep  atomic.Bool  // the first waiter needs a wake-up
 	line           *putwait.Line
 	wake           chan struct{}
 }
@@ -33,7 +36,20 @@ func newAppendLock() appendLock {
 
 // acquireIfFree acquires the lock if it is free, even if other goroutines are waiting. Loading
 // before swapping avoids a write to the cache line of a held lock.
-func (m *appendLock) acquireIfFree() bool { return !m.held.Load() && !m.held.Swap(true) }
+func (m *appendLock) acquireIfFree() bool {
+	return m.heldSince.Load() == lockFree && m.heldSince.CompareAndSwap(lockFree, lockUntimed)
+}
+
+// startTiming is called by the holder of the lock. It starts the time that heldFor returns.
+func (m *appendLock) startTiming(now time.Duration) { m.heldSince.Store(max(int64(now), lockFree+1)) }
+
+// heldFor returns the time since the current holder has called startTiming, or 0 without such a call.
+func (m *appendLock) heldFor(now time.Duration) time.Duration {
+	if since := m.heldSince.Load(); since != lockFree {
+		return max(now-time.Duration(since), 0)
+	}
+	return 0
+}
 
 // TryLock acquires the lock if it is free and no waiting goroutine has priority.
 func (m *appendLock) TryLock() bool {
@@ -95,7 +111,7 @@ func (m *appendLock) lockAsFirst(waitStart time.Time, d *putwait.Deadline) bool 
 
 // Unlock releases the lock, and wakes the first waiter if it is asleep.
 func (m *appendLock) Unlock() {
-	m.held.Store(false)
+	m.heldSince.Store(lockFree)
 	if m.claimWakeUp() {
 		select {
 		case m.wake <- struct{}{}:

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"commitlab/engine/internal/putwait"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap/mmaptest"
@@ -17,7 +18,6 @@ import (
 // rejected as busy.
 func TestAppend_LeavesNoStateAfterFailure(t *testing.T) {
 	l, heap := newLog(t, nil)
-	p := &pulse{log: l, stallTimeout: l.opt.AppendStallTimeout}
 	for name, fail := range map[string]func() error{
 		"too large": func() error {
 			_, err := tryAppend(t, l, testFileBytes)
@@ -57,8 +57,6 @@ func TestAppend_LeavesNoStateAfterFailure(t *testing.T) {
 		if !lockIsFree(l) {
 			t.Fatalf("%s: append lock is held", name)
 		}
-		p.Step(start)
-		p.Step(start.Add(2 * time.Second))
 		after := mustAppend(t, l, 10)
 		if want := before.Appends; after.QueueOffset < want {
 			t.Errorf("%s: queue offset %d is given twice", name, after.QueueOffset)
@@ -136,51 +134,56 @@ func TestRoll_DeletesTheNextFileIfSealingFails(t *testing.T) {
 	}
 }
 
-// In apache/rocketmq#6448, a clock correction during a write made the store report itself busy.
-// Only the monotonic clock decides whether an append is slow, and the busy state ends with the
-// append.
+// appendWhileLocked returns the error of an append that may wait for a millisecond, and whether it did.
+func appendWhileLocked(t *testing.T, l *Log) (waited bool, err error) {
+	t.Helper()
+	m, began := newMessage(10), time.Now()
+	plan, err := message.Prepare(m, message.Limits{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = l.Append(m, &plan, &putwait.Deadline{Timeout: time.Millisecond})
+	return time.Since(began) > 0, err
+}
+
+// An append is rejected at once only while another one has held the lock for too long. That needs no
+// background service, and no earlier append that has waited.
 func TestBusy_LastsAsLongAsASlowAppend(t *testing.T) {
-	l, _ := newLog(t, nil)
-	mustAppend(t, l, 10)
-	p := &pulse{log: l, stallTimeout: l.opt.AppendStallTimeout}
-	l.lock.Lock() // simulate a slow append
-	for _, beat := range []struct {
-		after time.Duration
-		busy  bool
-	}{{0, false}, {time.Millisecond, false}, {time.Second, false}, {time.Second + 1, true}} {
-		p.Step(start.Add(beat.after))
-		if got := l.appendStalled.Load(); got != beat.busy {
-			t.Errorf("%v after it was seen first: busy %v, want %v", beat.after, got, beat.busy)
+	synctest.Test(t, func(t *testing.T) {
+		l, _ := newLog(t, nil)
+		for held, wantWait := range map[time.Duration]bool{0: true, time.Second: true, time.Second + 1: false} {
+			time.Sleep(time.Hour) // neither a pause nor the previous stall counts
+			if err := l.lockForAppend(nil); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(held)
+			if waited, err := appendWhileLocked(t, l); waited != wantWait || !errors.Is(err, ErrOverloaded) {
+				t.Errorf("after %v: waited %v and got %v, want %v and ErrOverloaded", held, waited, err, wantWait)
+			}
+			l.unlockAndWake()
+			mustAppend(t, l, 10)
 		}
-	}
-	if _, err := tryAppend(t, l, 10); !errors.Is(err, ErrOverloaded) {
-		t.Errorf("concurrent append: got %v, want ErrOverloaded", err)
-	}
-	l.lock.Unlock()
-	mustAppend(t, l, 10) // succeeds immediately, even before the next pulse
-	p.Step(start.Add(3 * time.Second))
-	if l.appendStalled.Load() {
-		t.Error("busy after the slow append is over")
-	}
+	})
 }
 
-// Many consecutive appends are not mistaken for one slow append.
-func TestBusy_IgnoresManyFastAppends(t *testing.T) {
-	l, _ := newLog(t, nil)
-	p := &pulse{log: l, stallTimeout: l.opt.AppendStallTimeout}
-	for i := range 20 {
+// The flusher also takes the lock, and an append takes it before it reads the clock. The time of the
+// previous append must not count then.
+func TestBusy_IgnoresEarlierAppends(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, _ := newLog(t, nil)
 		mustAppend(t, l, 10)
+		time.Sleep(time.Hour)
 		l.lock.Lock()
-		p.Step(start.Add(time.Duration(i) * 900 * time.Millisecond))
-		l.lock.Unlock()
-		if l.appendStalled.Load() {
-			t.Fatalf("busy at pulse %d, although appends make progress", i)
+		defer l.lock.Unlock()
+		if waited, err := appendWhileLocked(t, l); !waited {
+			t.Errorf("rejected at once: %v", err)
 		}
-	}
+	})
 }
 
-// A program that keeps all CPUs busy delays the pulse; compare scylladb/seastar#1568.
-func TestAppend_ReadsTheClockWhileThePulseIsLate(t *testing.T) {
+// No background service provides the time, because a busy program would delay it; compare
+// scylladb/seastar#1568.
+func TestAppend_ReadsTheClockItself(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, _ := newLog(t, nil)
 		for range 3 {
@@ -192,22 +195,7 @@ func TestAppend_ReadsTheClockWhileThePulseIsLate(t *testing.T) {
 	})
 }
 
-func TestPulse_SleepsBetweenAppends(t *testing.T) {
-	l, _ := newLog(t, nil)
-	p := &pulse{log: l}
-	mustAppend(t, l, 1)
-	if p.Step(start); p.idleDuration() != 0 {
-		t.Error("idle just after an append")
-	}
-	if p.Step(start); p.idleDuration() == 0 {
-		t.Error("not idle after an interval without an append")
-	}
-	if mustAppend(t, l, 1); p.idleDuration() != 0 {
-		t.Error("idle after it was woken")
-	}
-}
-
-// The pulse and the flusher also take the append lock, and may be descheduled while they hold it.
+// The flusher also takes the append lock, and may be descheduled while it holds it.
 func TestSnapshot_CountsEveryAppendWhileTheLockIsHeld(t *testing.T) {
 	l, _ := newLog(t, nil)
 	p := mustAppend(t, l, 100)

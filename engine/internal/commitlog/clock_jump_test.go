@@ -1,7 +1,7 @@
 package commitlog
 
 import (
-	"errors"
+	"strings"
 	"testing"
 	"time"
 	"unsafe"
@@ -27,30 +27,17 @@ func stepped(t testing.TB, now time.Time, by time.Duration) time.Time {
 }
 
 // In apache/rocketmq#6448, a clock correction during a write made the store report itself busy.
-// Here the wall clock jumps 5 s in each direction during a 1 ms append.
+// Here the wall clock jumps 5 h in each direction while an append holds the lock.
 func TestBusy_IgnoresWallClockJumps(t *testing.T) {
-	for _, by := range []time.Duration{5 * time.Second, -5 * time.Second} {
-		l, _ := newLog(t, nil)
-		p := &pulse{log: l, stallTimeout: l.opt.AppendStallTimeout}
-		mustAppend(t, l, 10)
-		began := time.Now() // has a monotonic reading, unlike start
-		l.lock.Lock()
-		for _, beat := range []struct {
-			after time.Duration
-			by    time.Duration
-			busy  bool
-		}{{0, 0, false}, {time.Millisecond, by, false}, {time.Second, by, false}, {time.Second + 1, by, true}} {
-			now := stepped(t, began.Add(beat.after), beat.by)
-			p.Step(now)
-			if got := l.appendStalled.Load(); got != beat.busy {
-				t.Errorf("clock set by %v: %v after it was seen first: busy %v, want %v",
-					by, beat.after, got, beat.busy)
-			}
+	for _, by := range []time.Duration{5 * time.Hour, -5 * time.Hour} {
+		l, _ := newLog(t, func(o *Options) { o.AppendStallTimeout = time.Hour })
+		if err := l.lockForAppend(nil); err != nil {
+			t.Fatal(err)
 		}
-		if _, err := tryAppend(t, l, 10); !errors.Is(err, ErrOverloaded) {
-			t.Errorf("clock set by %v: concurrent append: got %v, want ErrOverloaded", by, err)
+		l.clock.start = stepped(t, l.clock.start, by) // as if the clock had been set since
+		if _, err := appendWhileLocked(t, l); err == nil || strings.Contains(err.Error(), "stalled") {
+			t.Errorf("clock set by %v: got %v, want a timeout", -by, err)
 		}
-		l.lock.Unlock()
-		mustAppend(t, l, 10)
+		l.unlockAndWake()
 	}
 }

@@ -6,13 +6,12 @@ import (
 	"time"
 )
 
-// appendAndStep appends a record, and then runs the pulse and the flusher once. It returns the
-// record's position.
+// appendAndStep appends a record, and then runs the flusher once. It returns the record's position.
 func appendAndStep(t *testing.T, l *Log, bodyBytes int) Position {
 	t.Helper()
-	time.Sleep(PulseInterval)
+	time.Sleep(time.Millisecond)
 	pos := mustAppend(t, l, bodyBytes)
-	step(t, l.services.Pulse, l.services.Flush)
+	step(t, l.services.Flush)
 	return pos
 }
 

@@ -49,16 +49,14 @@ type Log struct {
 	blockCache     *blockcache.Cache // nil unless old records are read with direct I/O
 	maxAppendBytes int64             // immutable; for a record or a batch
 	skippedRanges  Ranges            // immutable after ApplyRecovery
-	appendStalled  atomic.Bool       // an append has held the lock for too long; written by the pulse
-	growing        atomic.Bool       // see Growing; written by the pulse
-	pulseAwake     atomic.Bool       // written under lock
 
 	lock appendLock
-	// The append lock guards the following four fields.
+	// The append lock guards the following fields.
 	nextQueueOffsets QueueMap[int64]
 	resumeQueueAt    func(topic string, id int32) int64 // see ResumeQueuesAt; may be nil
 	allocationDone   chan error                         // see allocate; nil if no allocation is in progress
 	unfinishedBytes  int64                              // see eraseUnfinished
+	lastSample       flushPoint                         // see sampleGrowth
 	clock            storeClock
 
 	bulk bulkWriter
@@ -92,8 +90,8 @@ type Log struct {
 }
 
 // Services are the background work of a log. Its owner runs them after Start, and ends them in this
-// order: RejectAppends, Pulse, Flush, Commit, Window, StopPrealloc, Prealloc, Finish.
-type Services struct{ Prealloc, Window, Commit, Flush, Pulse Background }
+// order: RejectAppends, Flush, Commit, Window, StopPrealloc, Prealloc, Finish.
+type Services struct{ Prealloc, Window, Commit, Flush Background }
 
 // A Background is a service together with the service.Options that the log provides for it.
 type Background struct {
@@ -110,13 +108,12 @@ func (l *Log) Services() Services { return l.services }
 func Open(dir string, o Options) (*Log, error) {
 	l := &Log{opt: o, skippedRanges: o.Skipped, lock: newAppendLock(), policy: newFlushPolicy(&o)}
 	flushService := &flusher{log: l, nextFlushAt: time.Now().Add(o.FlushInterval)}
-	pulseService := &pulse{log: l, stallTimeout: o.AppendStallTimeout}
+	l.clock.start = time.Now()
 	l.services = Services{
 		Prealloc: Background{Waker: service.NewWaker()},
 		Window:   Background{Waker: service.NewWaker()},
 		Commit:   Background{Waker: service.NewWaker()},
 		Flush:    Background{Service: flushService, Waker: service.NewWaker(), Idle: flushService.idleDuration},
-		Pulse:    Background{Service: pulseService, Waker: service.NewWaker(), Idle: pulseService.idleDuration},
 	}
 	l.bulk.from.Store(noBulkLoad)
 	l.opt.Files.AllocateWhole = o.WarmUp || o.MemoryLock
@@ -203,10 +200,6 @@ func (l *Log) Committed() int64 {
 
 // Flushed returns the log offset up to which records are durable.
 func (l *Log) Flushed() int64 { return l.flushedOffset.Load() }
-
-// Growing reports whether the log has recently grown by megabytes or by a whole file. Services
-// whose work is proportional to that growth can sleep while it is false; see Options.GrowthWakers.
-func (l *Log) Growing() bool { return l.growing.Load() }
 
 // DurableMs returns a Unix time in milliseconds such that all records with an earlier store time
 // are durable, or 0 before the first sync. If the wall clock is set back, the value decreases at

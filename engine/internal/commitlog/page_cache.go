@@ -8,9 +8,6 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// PageCacheInterval is how often a PageCache needs to run while the log is growing.
-const PageCacheInterval = 10 * time.Millisecond
-
 // maxChunkBytes is the most that one system call covers.
 const maxChunkBytes = 8 * StrideBytes
 

@@ -80,10 +80,9 @@ func TestIdleStore_SleepsUntilADelayedMessageIsDue(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		synctest.Wait()
 		for name, idle := range map[string]func() time.Duration{
-			"dispatch":   partsOf(s).Dispatcher.Idle,
-			"page cache": partsOf(s).UntilGrowth,
-			"delivery":   partsOf(s).UntilDelivery,
-			"cleaner":    partsOf(s).Cleaner.Idle,
+			"dispatch": partsOf(s).Dispatcher.Idle,
+			"delivery": partsOf(s).UntilDelivery,
+			"cleaner":  partsOf(s).Cleaner.Idle,
 		} {
 			if got := idle(); got < time.Second {
 				t.Errorf("%s sleeps for %v", name, got)

@@ -45,7 +45,7 @@ type Options struct {
 	Interval time.Duration
 	// Idle, if not nil, returns for how long the service will have no work. If that is more than
 	// Interval, the loop sleeps that long, but at most a second. Whoever creates work earlier must
-	// then call [Waker.WakeIfIdle]. Idle is called between steps.
+	// then call [Waker.Wake]. Idle is called between steps.
 	Idle func() time.Duration
 	// Waker wakes the loop. Set it if the Waker must exist before the Loop does. If it is nil, the
 	// loop creates its own.
@@ -137,7 +137,6 @@ func (l *Loop) run() {
 		case <-l.waker.C():
 			woken = true
 		}
-		l.waker.idle.Store(false) // WakeIfIdle need not wake a working loop
 		now := time.Now()
 		if timerAligned && !woken {
 			// Give the service the time at which the timer was due, so that it sees whole
@@ -165,19 +164,16 @@ func (l *Loop) run() {
 //
 //   - Without Options.Idle, the loop waits until the next multiple of its interval.
 //   - If Idle expects no work for more than an interval, the loop waits that long, but at most
-//     until the next tick. It stays marked as idle, so that WakeIfIdle can end the wait.
+//     until the next tick.
 //   - Otherwise it waits one interval.
 func (l *Loop) nextWait(sinceStartTick time.Duration) time.Duration {
 	if l.opt.Idle == nil {
 		return l.opt.Interval - sinceStartTick%l.opt.Interval
 	}
-	// Set the mark before calling Idle, so that work that Idle misses wakes the loop.
-	l.waker.idle.Store(true)
 	if idleFor := l.opt.Idle(); idleFor > l.opt.Interval {
 		untilNextTick := tick - sinceStartTick%tick
 		return min(idleFor, untilNextTick)
 	}
-	l.waker.idle.Store(false)
 	return l.opt.Interval
 }
 

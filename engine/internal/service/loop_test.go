@@ -100,7 +100,7 @@ func TestLoop_ReportsErrorsAndContinues(t *testing.T) {
 }
 
 // An idle loop runs once per tick, and at once when it is woken. A loop that is not idle runs once
-// per interval and ignores WakeIfIdle.
+// per interval.
 func TestLoop_SleepsWhileIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		j, w := &job{}, NewWaker()
@@ -121,15 +121,13 @@ func TestLoop_SleepsWhileIdle(t *testing.T) {
 			}
 		}
 		expect("idle", 3*tick+tick/2, 3)
-		w.WakeIfIdle()
+		w.Wake()
 		expect("woken", 0, 1)
 		idle.Store(int64(tick / 10))
 		expect("the tick is not shifted by the wake-up", tick/2, 1)
 		expect("idle for a limited time", tick/2, 5)
 		idle.Store(0)
 		expect("busy", tick/10+tick/2, 51)
-		w.WakeIfIdle()
-		expect("woken while busy", 0, 0)
 	})
 }
 

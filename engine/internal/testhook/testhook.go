@@ -58,8 +58,8 @@ type Parts struct {
 	Restart func(stopped *service.Loop)
 	// LogOptions returns the options with which the store opens its commit log.
 	LogOptions func() commitlog.Options
-	// UntilGrowth and UntilDelivery return how long the services that wait for these may sleep.
-	UntilGrowth, UntilDelivery func() time.Duration
+	// UntilDelivery returns how long the service that delivers delayed messages may sleep.
+	UntilDelivery func() time.Duration
 
 	// These must not be called during a put or a read.
 	SetPutTimeouts func(time.Duration)
