@@ -136,6 +136,7 @@ func (t *Table) evaluate(configs []string, runs []*result.Run) {
 		}
 	}
 	t.compareConfigs()
+	t.rank()
 	t.addNotes(runs)
 }
 

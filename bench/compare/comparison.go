@@ -28,7 +28,8 @@ type Comparison struct {
 	Sides []Side // the first is the baseline
 	Rows  []LatencyRow
 
-	doubts []Doubt // only in a comparison of Sources
+	doubts  []Doubt  // only in a comparison of Sources
+	ranking *ranking // only for three or more configurations of a study
 }
 
 // ByTag reports whether c compares logs by their tags. It then has no load and no counters.

@@ -49,9 +49,11 @@ func (r Ratio) pValue() float64 {
 
 // weight returns the ratio's share in the risk of a false verdict. Large differences get most of it,
 // since they matter most and are mostly found in noisy rows. A factor of 2 has the full weight.
-func (r Ratio) weight() float64 {
-	size := min(r.lower.Size, r.upper.Size, math.Ln2)
-	return math.Pow(max(size, leastDifference), 3)
+func (r Ratio) weight() float64 { return math.Pow(r.size(), 3) * (1 - r.discount) }
+
+// size returns the usual difference of the runs in either direction, as a logarithm of at most ln 2.
+func (r Ratio) size() float64 {
+	return max(min(r.lower.Size, r.upper.Size, math.Ln2), leastDifference)
 }
 
 // claimsOf returns the claims of the comparisons. Each counts once, and nil is skipped.
@@ -62,6 +64,7 @@ func claimsOf(comparisons ...*Comparison) (claims []claim) {
 			continue
 		}
 		seen[c] = true
+		claims = append(claims, c.ranking.claims()...)
 		for i := range c.Sides {
 			claims = append(claims, claim{c.Sides[i].writes.Ratio, &c.Sides[i].writes.Verdict})
 		}

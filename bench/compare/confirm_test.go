@@ -13,6 +13,7 @@ import (
 )
 
 var equalStudy = flag.String("equal-study", "", "check the rule for verdicts on this result, whose columns are equal")
+var shuffles = flag.Int("shuffles", 0, "check the rule for winners on this many shuffles of each stored study")
 
 // A noise holds the logarithms of the values of equal columns, by block, column and row.
 type noise [][][]float64
@@ -94,21 +95,36 @@ func equalNoise(columns int) []float64 { return slices.Repeat([]float64{1}, colu
 // answer shuffles the runs of each block, and compares a column for each of the factors, which multiplies its
 // noise. In the second column, the row slowRow is twice as slow, unless it is -1.
 func (n noise) answer(random *rand.Rand, factors []float64, slowRow int, paired bool) *Comparison {
-	columns := len(factors)
-	var statistics []Statistic
+	c := n.compare(random, n.statistics(), len(factors), paired, func(column, row int, logarithm float64) float64 {
+		logarithm *= factors[column]
+		if column == 1 && row == slowRow {
+			logarithm += math.Ln2
+		}
+		return logarithm
+	})
+	confirm(claimsOf(c))
+	return c
+}
+
+// statistics returns a statistic with a metric of its own for each row.
+func (n noise) statistics() (statistics []Statistic) {
 	for row := range n[0][0] {
 		statistics = append(statistics, Statistic{Metric: result.Metric(fmt.Sprint(row)), Percentile: 99})
 	}
+	return statistics
+}
+
+// compare shuffles the runs of each block, and evaluates that many columns after it has changed their values.
+func (n noise) compare(random *rand.Rand, statistics []Statistic, columns int, paired bool,
+	change func(column, row int, logarithm float64) float64,
+) *Comparison {
 	sides := make([]Side, columns)
 	for block, runs := range n {
 		for column, drawn := range random.Perm(len(runs))[:columns] {
 			latency := map[result.Metric]result.Summary{}
 			for row, logarithm := range runs[drawn] {
-				logarithm *= factors[column]
-				if column == 1 && row == slowRow {
-					logarithm += math.Ln2
-				}
-				latency[statistics[row].Metric] = result.Summary{Count: 1000, P99: time.Duration(1e6 * math.Exp(logarithm))}
+				p99 := time.Duration(1e6 * math.Exp(change(column, row, logarithm)))
+				latency[statistics[row].Metric] = result.Summary{Count: 1000, P99: p99}
 			}
 			run := &result.Run{Block: block + 1, Steps: []result.Step{{Latency: latency}}}
 			sides[column].runs = append(sides[column].runs, run)
@@ -116,7 +132,6 @@ func (n noise) answer(random *rand.Rand, factors []float64, slowRow int, paired 
 	}
 	c := &Comparison{Paired: paired}
 	c.evaluate(sides, statistics)
-	confirm(claimsOf(c))
 	return c
 }
 

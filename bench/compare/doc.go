@@ -13,6 +13,8 @@
 // inconclusive. Fewer than six blocks give no verdict. The reported [Ratio] is the quotient of the two
 // medians. Better and worse require that it agrees.
 //
+// Three or more configurations can have a [Winner]. For that, all pairs of them are compared by the same rule.
+//
 // A latency with several humps is compared by its parts: the share of the slow operations, and the
 // median of each [Part]. A percentile that lies in different humps for two sides gets no verdict.
 //

@@ -21,6 +21,9 @@ func (c *Comparison) SidesToConclude() []int {
 	return append(defaults, others...)
 }
 
+// HasDefaults reports whether s is the Go store with nothing changed.
+func (s Side) HasDefaults() bool { return s.hasDefaults }
+
 // Change returns the factor by which a cell differs from the baseline, in either direction. It must have a Ratio.
 func (c Cell) Change() float64 { return max(c.Ratio.Value, 1/c.Ratio.Value) }
 
@@ -76,7 +79,8 @@ type Finding struct {
 	Side int
 }
 
-func (f Finding) cell() Cell { return f.Row.Cells[f.Side] }
+// Cell returns the cell that was found.
+func (f Finding) Cell() Cell { return f.Row.Cells[f.Side] }
 
 // LargestUnconfirmed returns the one Unconfirmed difference that an answer mentions outside of its tables. That
 // is a large loss, or else any difference of a side that has no clear one. It is zero if there is none.
@@ -98,7 +102,7 @@ func LargestUnconfirmed(comparisons []*Comparison) Finding {
 	}
 	for _, found := range [][]Finding{losses, others} {
 		if len(found) > 0 {
-			return slices.MaxFunc(found, func(a, b Finding) int { return cmp.Compare(a.cell().Change(), b.cell().Change()) })
+			return slices.MaxFunc(found, func(a, b Finding) int { return cmp.Compare(a.Cell().Change(), b.Cell().Change()) })
 		}
 	}
 	return Finding{}

@@ -36,6 +36,7 @@ type Ratio struct {
 	// such as "at least 100". lower assumes the lowest possible ratios, and upper the highest.
 	lower, upper stat.Estimate
 	rounding     float64 // the largest error of ln(ratio) that comes from rounded samples
+	discount     float64 // the part of its weight that the ratio gives up, from 0 to 1
 	confirmed    bool    // the runs differ by the rule for verdicts; see confirm
 }
 

@@ -65,23 +65,75 @@ func inMegabytes(t *compare.Table, row compare.Row) string {
 // withoutRate is a value for the last argument of latencyConclusion.
 const withoutRate = false
 
-// latencyConclusion returns a paragraph for each side that is compared with a baseline.
-func latencyConclusion(comparisons []*compare.Comparison, withRate bool) (paragraphs []string) {
+// latencyConclusion returns the text of the latencyParagraphs.
+func latencyConclusion(comparisons []*compare.Comparison, withRate bool) (texts []string) {
+	for _, p := range latencyParagraphs(comparisons, withRate) {
+		texts = append(texts, p.text)
+	}
+	return texts
+}
+
+// A paragraph is a part of the conclusion on a comparison.
+type paragraph struct {
+	text       string
+	comparison *compare.Comparison
+	side       int // that it compares with the baseline; 0 if it is about all sides
+}
+
+// latencyParagraphs names the winners of each comparison, and compares its sides with the baseline.
+func latencyParagraphs(comparisons []*compare.Comparison, withRate bool) (paragraphs []paragraph) {
 	doubtful := compare.LargestUnconfirmed(comparisons)
 	for _, c := range comparisons {
+		qualified := func(name string) string { return qualify(name, c, len(comparisons) > 1, withRate) }
+		for _, text := range winnerParagraphs(c, qualified) {
+			paragraphs = append(paragraphs, paragraph{text, c, 0})
+		}
+		winners, open := c.Winners()
+		undecided, alike := len(winners) == 0 && len(open) > 0, 0
 		for i, side := range c.SidesToConclude() {
-			text := sideConclusion(c, side)
-			if stalls := unequalStalls(c, side, i == 0); stalls != "" {
-				text = stalls + " Otherwise, " + text
-			}
-			text += extraWrites(c, side)
-			if doubtful.Comparison == c && doubtful.Side == side {
+			text := sideParagraph(c, side, i == 0, winners)
+			if doubtful.Comparison == c && doubtful.Side == side && len(winners) == 0 {
 				text += " " + unconfirmed(doubtful)
 			}
-			paragraphs = append(paragraphs, qualify(versus(c, side), c, len(comparisons) > 1, withRate)+": "+text)
+			switch {
+			case undecided && len(c.Sides) > maxSideBySide && (text == noClearDifference+"." || text == noConfirmedDifference+"."):
+				alike++
+			case text != "":
+				paragraphs = append(paragraphs, paragraph{qualified(versus(c, side)) + ": " + text, c, side})
+			}
+		}
+		if undecided {
+			paragraphs = append(paragraphs, paragraph{qualified(noWinner) + likeBaseline(c, alike) + ".", c, 0})
 		}
 	}
 	return paragraphs
+}
+
+// likeBaseline returns a clause on the sides that have no paragraph, because there is nothing to say about them.
+func likeBaseline(c *compare.Comparison, count int) string {
+	switch count {
+	case 0:
+		return ""
+	case len(c.Sides) - 1:
+		return ", and none differs clearly from " + sideName(c.Sides[0])
+	}
+	return ", and no other differs clearly from " + sideName(c.Sides[0])
+}
+
+// sideParagraph compares a side with the baseline. If there is a winner among many sides, only the store's
+// defaults get that in full. For the others, it has what the overview does not show, and can be empty.
+func sideParagraph(c *compare.Comparison, side int, isFirst bool, winners []compare.Winner) string {
+	stalls := unequalStalls(c, side, isFirst)
+	if len(winners) > 0 && len(c.Sides) > maxSideBySide && !c.Sides[side].HasDefaults() {
+		if isWinner(winners, side) {
+			return strings.TrimSpace(stalls + extraWrites(c, side))
+		}
+		return stalls
+	}
+	if stalls != "" {
+		stalls += " Otherwise, "
+	}
+	return stalls + sideConclusion(c, side) + extraWrites(c, side)
 }
 
 // unequalStalls returns a sentence if a side stalled in more or fewer runs than the baseline. Only the first
@@ -130,8 +182,14 @@ func versus(c *compare.Comparison, side int) string {
 	return sideName(c.Sides[side]) + " vs " + sideName(c.Sides[0])
 }
 
+const (
+	noClearDifference     = "no clear difference"
+	noConfirmedDifference = "no confirmed difference"
+)
+
 // sideConclusion gives the main gains and losses of a side, inside the store and for a client. Any
-// loss is in the first sentence. If no row has a verdict, it gives the estimates.
+// loss is in the first sentence. If no row has a verdict, it gives the estimates. It does not repeat
+// what the conclusion says about a winner.
 func sideConclusion(c *compare.Comparison, side int) string {
 	anyCell := func(rows []compare.LatencyRow, wanted func(compare.Cell) bool) bool {
 		return slices.ContainsFunc(rows, func(row compare.LatencyRow) bool { return wanted(row.Cells[side]) })
@@ -156,17 +214,25 @@ func sideConclusion(c *compare.Comparison, side int) string {
 		return "not compared, because their runs have no latency in common."
 	}
 	estimates := !anyCell(c.Rows, hasVerdict)
-	text, nothing, counts := "", "no clear difference", hasVerdict
+	text, nothing, counts := "", noClearDifference, hasVerdict
 	if estimates {
 		text, nothing, counts = "as an estimate only, ", "little difference", hasRatio
 	}
+	winners, open := c.Winners()
+	isTold := func(row compare.LatencyRow) bool { return toldByWinners(winners, row, side) }
 	store, client := storeAndClientRows(c)
+	store, client = slices.DeleteFunc(store, isTold), slices.DeleteFunc(client, isTold)
 	inStore, storeChange := gainAndLoss(store, side, estimates, storePhrase)
 	forClient, clientChange := gainAndLoss(client, side, estimates, clientPhrase)
 	doubts := strings.Join(reservations(c, side, estimates), " ")
 	nothingAtAll := nothing
-	if anyCell(c.Rows, isUnconfirmed) {
-		nothingAtAll = "no confirmed difference"
+	if slices.ContainsFunc(c.Rows, isTold) {
+		nothingAtAll = "no clear difference inside the store"
+		if slices.ContainsFunc(c.Rows, func(row compare.LatencyRow) bool { return isTold(row) && !row.IsResponseTime() }) {
+			nothingAtAll = "no other clear difference"
+		}
+	} else if anyCell(c.Rows, isUnconfirmed) {
+		nothingAtAll = noConfirmedDifference
 	}
 	clientFirst := clientChange > storeChange
 	if anyCell(client, hasLoss) != anyCell(store, hasLoss) {
@@ -185,7 +251,7 @@ func sideConclusion(c *compare.Comparison, side int) string {
 		text += "clients see " + forClient + "."
 	case clientFirst:
 		text += "clients see " + forClient + ". Inside the store, " + inStore + "."
-	case forClient != "" || anyCell(client, counts) && !anyCell(client, isUnconfirmed):
+	case forClient != "" || len(winners)+len(open) == 0 && anyCell(client, counts) && !anyCell(client, isUnconfirmed):
 		text += "inside the store, " + inStore + ". Clients see " + cmp.Or(forClient, nothing) + "."
 	default:
 		text += "inside the store, " + inStore + "."
@@ -196,7 +262,7 @@ func sideConclusion(c *compare.Comparison, side int) string {
 	_, baselineStalls, stalls := c.UnequalStalls(side)
 	mayLose := anyCell(c.Rows, func(v compare.Cell) bool { return isUnconfirmed(v) && v.Ratio.Value > 1 })
 	switch {
-	case estimates || anyCell(c.Rows, hasLoss) || c.Sides[side].DidLessWork() || stalls.Count > baselineStalls.Count:
+	case estimates || len(winners) > 0 || anyCell(c.Rows, hasLoss) || c.Sides[side].DidLessWork() || stalls.Count > baselineStalls.Count:
 		return text
 	case mayLose:
 		return text + " No loss is confirmed."
@@ -217,10 +283,7 @@ func gainAndLoss(rows []compare.LatencyRow, side int, estimates bool, phrase phr
 		for _, row := range selected {
 			phrases = append(phrases, describeRow(row, side, phrase))
 		}
-		part := phrases[len(phrases)-1]
-		if len(phrases) > 1 {
-			part = strings.Join(phrases[:len(phrases)-1], ", ") + " and " + part
-		}
+		part := enumerate(phrases, "and")
 		if change := selected[0].Cells[side].Change(); change > largest {
 			parts, largest = slices.Insert(parts, 0, part), change
 		} else {

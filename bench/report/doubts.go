@@ -86,10 +86,12 @@ func unprovenLoss(c *compare.Comparison, side int) string {
 }
 
 // unconfirmed returns a sentence on a difference that may be chance.
-func unconfirmed(f compare.Finding) string {
-	phrase := describeRow(f.Row, f.Side, storePhrase)
+func unconfirmed(f compare.Finding) string { return "Not confirmed: " + describeFinding(f) + "." }
+
+// describeFinding returns a clause on a difference inside the store or for a client.
+func describeFinding(f compare.Finding) string {
 	if f.Row.IsResponseTime() || f.Row.Metric == compare.CatchUp {
-		phrase = "clients see " + describeRow(f.Row, f.Side, clientPhrase)
+		return "clients see " + describeRow(f.Row, f.Side, clientPhrase)
 	}
-	return "Not confirmed: " + phrase + "."
+	return describeRow(f.Row, f.Side, storePhrase)
 }

@@ -18,7 +18,7 @@ import (
 
 // Export writes the tables of a study in one of these formats:
 //
-//	json      the latencies, the study and its tables; for a single run also its steps, and its
+//	json      the latencies, the winners, the study and its tables; for a single run also its steps, and its
 //	          highest_rate if it searched for one
 //	csv       a line for each disk, configuration, step and metric
 //	bench     the Go benchmark format, with one sample for each run, for benchstat
@@ -143,6 +143,7 @@ func newSingleRun(tables []*compare.Table) *singleRun {
 // jsonStudy is the whole export. Its lists are never null.
 type jsonStudy struct {
 	Latencies   []jsonLatency      `json:"latencies"`
+	Winners     []jsonWinner       `json:"winners"`
 	NotInEffect []result.Shortfall `json:"not_in_effect"`
 	Notes       []string           `json:"notes"`
 	*singleRun
@@ -156,6 +157,7 @@ type jsonStudy struct {
 func exportJSON(w io.Writer, tables []*compare.Table) error {
 	s := jsonStudy{
 		Latencies:   []jsonLatency{},
+		Winners:     []jsonWinner{},
 		NotInEffect: notInEffect(tables),
 		Notes:       []string{},
 		singleRun:   newSingleRun(tables),
@@ -165,6 +167,7 @@ func exportJSON(w io.Writer, tables []*compare.Table) error {
 	}
 	for _, c := range compare.Comparisons(tables) {
 		s.Latencies = append(s.Latencies, jsonLatencies(c)...)
+		s.Winners = append(s.Winners, jsonWinners(c)...)
 		s.Notes = append(s.Notes, latencyNotes(c)...)
 	}
 	s.Notes = append(s.Notes, warnings(tables)...)

@@ -13,20 +13,25 @@ type lead struct {
 }
 
 // addConclusion adds paragraphs to the conclusion of p. Each note on a comparison follows the paragraph of its
-// side. A note on the baseline or on all sides follows the comparison's last paragraph.
+// side. Any other note follows the comparison's last paragraph.
 func (p *page) addConclusion(paragraphs []string, comparisons []*compare.Comparison, withRate bool) {
 	notes := map[string][]string{}
-	ofSides := latencyConclusion(comparisons, withRate)
-	for _, c := range comparisons {
-		remaining := sideNotes(c)
-		for i, side := range c.SidesToConclude() {
-			own := slices.Concat(unequalWorkNotes(c, c.Sides[side]), stallAndMissNotes(c.Sides[side]))
-			remaining = slices.DeleteFunc(remaining, func(note string) bool { return slices.Contains(own, note) })
-			if i == len(c.Sides)-2 { // the last paragraph
-				own = append(own, remaining...)
-			}
-			notes[ofSides[0]], ofSides = own, ofSides[1:]
+	var remaining []string
+	all := latencyParagraphs(comparisons, withRate)
+	for i, paragraph := range all {
+		c := paragraph.comparison
+		if i == 0 || all[i-1].comparison != c {
+			remaining = sideNotes(c)
 		}
+		var own []string
+		if paragraph.side > 0 {
+			own = slices.Concat(unequalWorkNotes(c, c.Sides[paragraph.side]), stallAndMissNotes(c.Sides[paragraph.side]))
+		}
+		remaining = slices.DeleteFunc(remaining, func(note string) bool { return slices.Contains(own, note) })
+		if i == len(all)-1 || all[i+1].comparison != c {
+			own = append(own, remaining...)
+		}
+		notes[paragraph.text] = own
 	}
 	for _, text := range paragraphs {
 		p.Conclusion = append(p.Conclusion, lead{text, notes[text]})

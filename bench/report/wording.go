@@ -193,6 +193,15 @@ func joinNonEmpty(parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ", ")
 }
 
+// enumerate joins one or more items as in "a, b and c".
+func enumerate(items []string, conjunction string) string {
+	last := len(items) - 1
+	if last == 0 {
+		return items[0]
+	}
+	return strings.Join(items[:last], ", ") + " " + conjunction + " " + items[last]
+}
+
 // oneLine replaces each run of white space and control characters with one space, and trims the
 // ends. Text from a store or a file may contain such characters, even one that reverses what follows.
 func oneLine(s string) string {

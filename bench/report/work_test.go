@@ -63,7 +63,7 @@ func TestAnswer_QuotesTheSameRowsForEachConfiguration(t *testing.T) {
 	tables := analyze(t, oneLoad(9, threeStores...))
 	rows := tables[0].Comparison.Rows
 	rows[0].Cells[1].Ratio.Value, rows[2].Cells[2].Ratio.Value = 0.001, 0.001 // the largest gains
-	for _, sentence := range studyConclusion(tables) {
+	for _, sentence := range studyConclusion(tables)[1:] {                    // the first is on the winner
 		if !strings.Contains(sentence, "appends are") || !strings.Contains(sentence, "dispatches are") {
 			t.Errorf("want appends and dispatches in %q", sentence)
 		}
