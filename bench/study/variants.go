@@ -34,6 +34,7 @@ func (s *Spec) Vary(settings []string) error {
 		}
 		variants = combined
 	}
+	shortenNames(variants, s.Configs, settings)
 	s.Configs = slices.Concat(s.Configs[:last], variants)
 	return nil
 }
