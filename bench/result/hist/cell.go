@@ -2,10 +2,12 @@ package hist
 
 import "math/bits"
 
-// Every histogram covers the range from 1 ns to 100 s with three significant digits.
+// Every histogram covers the range from 1 ns to over a day with three significant digits. It has
+// memory for the cells above usualHighestNs only if it needs them.
 const (
 	lowestNs          = 1
-	HighestNs         = 100_000_000_000
+	usualHighestNs    = 100_000_000_000
+	HighestNs         = 1000 * usualHighestNs
 	significantDigits = 3
 )
 
@@ -17,8 +19,8 @@ const (
 	subBucketBits        = 11
 	subBucketMask        = 1<<subBucketBits - 1
 	cellsPerDoublingLog2 = subBucketBits - 1
-	widthCount           = 27 // the smallest k with 2048<<(k-1) > HighestNs
-	cellCount            = (widthCount + 1) << cellsPerDoublingLog2
+	widthCount           = 27 // the smallest k with 2048<<(k-1) > usualHighestNs
+	usualCellCount       = (widthCount + 1) << cellsPerDoublingLog2
 )
 
 // Rounding is the largest relative error of a value in a [Dist], about 0.1 %.

@@ -11,8 +11,8 @@ import (
 // The cells are encoded as they are, so they must match those of the hdrhistogram package exactly.
 func TestCells_MatchHdrHistogramLayout(t *testing.T) {
 	want := hdrhistogram.New(lowestNs, HighestNs, significantDigits)
-	if got := len(want.Export().Counts); got != cellCount {
-		t.Fatalf("library has %d cells, want %d", got, cellCount)
+	if got := len(hdrhistogram.New(lowestNs, usualHighestNs, significantDigits).Export().Counts); got != usualCellCount {
+		t.Fatalf("library has %d cells, want %d", got, usualCellCount)
 	}
 	own := new(Dist)
 	record := func(v int64) {

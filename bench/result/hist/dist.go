@@ -7,7 +7,7 @@ import (
 // Dist is a distribution of durations in nanoseconds. The zero value and a nil pointer are both
 // empty. A Dist must not be modified while another goroutine uses it.
 type Dist struct {
-	cellCounts   []int64 // cellCount elements; nil until a value is added
+	cellCounts   []int64 // at least usualCellCount elements; nil until a value is added
 	packed       []byte  // compact form of a clone, until it is modified; see pack
 	count        int64
 	max          int64
@@ -53,6 +53,9 @@ func (d *Dist) Record(ns, n int64) {
 
 // addCell adds n values to one bucket of a writable histogram.
 func (d *Dist) addCell(cell int, n int64) {
+	if cell >= len(d.cellCounts) {
+		d.cellCounts = append(d.cellCounts, make([]int64, cell+1-len(d.cellCounts))...)
+	}
 	d.cellCounts[cell] += n
 	d.count += n
 	d.usedCellsEnd = max(d.usedCellsEnd, cell+1)
@@ -65,11 +68,10 @@ func (d *Dist) makeWritable() {
 		return
 	}
 	c := d.cursor() // can still read the packed values after d.packed is cleared
-	d.cellCounts = make([]int64, cellCount)
-	d.packed = nil
+	d.cellCounts = make([]int64, usualCellCount)
+	d.packed, d.count = nil, 0
 	for c.next() {
-		d.cellCounts[c.cell] = c.count
-		d.usedCellsEnd = c.cell + 1
+		d.addCell(c.cell, c.count)
 	}
 }
 
@@ -88,7 +90,8 @@ func (d *Dist) Add(o *Dist) {
 // SetMax restores the exact maximum of a decoded distribution, which the encoding rounds up to the
 // end of its bucket. It reports whether ns lies in that bucket, and otherwise does nothing.
 func (d *Dist) SetMax(ns int64) bool {
-	if d.Count() == 0 || ns < 0 || cellOf(ns) != cellOf(d.max) {
+	// Up to version 0.8, all longer values were counted in the cell of usualHighestNs.
+	if d.Count() == 0 || ns < 0 || cellOf(ns) != cellOf(d.max) && cellOf(min(ns, usualHighestNs)) != cellOf(d.max) {
 		return false
 	}
 	d.max = ns
@@ -131,7 +134,7 @@ func (d *Dist) AscendingPercentiles() func(percent float64) (ns int64) {
 		for seen < rank && c.next() {
 			seen += c.count
 		}
-		if c.cell == cellOf(HighestNs) { // this cell also holds all values above the range
+		if seen == d.count { // the last cell also holds any values above the range
 			return d.max
 		}
 		return min(cellMaxNs(c.cell), d.max)

@@ -13,7 +13,11 @@ import (
 
 // library returns a copy of d as a histogram of the hdrhistogram package.
 func library(d *Dist) *hdrhistogram.Histogram {
-	h := hdrhistogram.New(lowestNs, HighestNs, significantDigits).Export()
+	highest := int64(usualHighestNs)
+	if d.max > usualHighestNs {
+		highest = HighestNs
+	}
+	h := hdrhistogram.New(lowestNs, highest, significantDigits).Export()
 	for c := d.cursor(); c.next(); {
 		h.Counts[c.cell] = c.count
 	}

@@ -7,7 +7,7 @@
 //
 // # Range and resolution
 //
-// Every histogram covers 1 ns to 100 s with three significant digits. All histograms have the same
+// Every histogram covers 1 ns to 27 hours with three significant digits. All histograms have the same
 // cells (HdrHistogram's buckets), so merging loses no precision. A Decoder converts the
 // histograms of other tools to these cells.
 //
@@ -17,7 +17,7 @@
 // method). It is rounded up to the end of its cell, but never above the exact maximum. The result
 // is therefore never below the true value, and at most 0.1 % above it.
 //
-// A value above 100 s is counted in the last cell. A percentile that falls into that cell is
+// A value above that range is counted in the last cell. A percentile that falls into that cell is
 // reported as the exact maximum. An empty distribution has no percentiles, so a report prints no
 // value rather than 0.
 //

@@ -81,11 +81,15 @@ func (e *Encoder) encodePlain(d *Dist) []byte {
 	if nextCell == 0 {
 		plain = append(plain, 0) // an empty histogram still encodes its first cell
 	}
+	highest := int64(usualHighestNs)
+	if nextCell > usualCellCount {
+		highest = HighestNs
+	}
 	be.PutUint32(plain, plainV2|varintCountsFlag)
 	be.PutUint32(plain[lengthAt:], uint32(len(plain)-plainHeaderBytes))
 	be.PutUint32(plain[digitsAt:], significantDigits)
 	be.PutUint64(plain[lowestAt:], lowestNs)
-	be.PutUint64(plain[highestAt:], HighestNs)
+	be.PutUint64(plain[highestAt:], uint64(highest))
 	be.PutUint64(plain[scaleAt:], math.Float64bits(1))
 	e.plain = plain
 	return plain

@@ -11,7 +11,7 @@ type Density []float64
 
 const (
 	pointsPerDecade = 10
-	pointCount      = 11*pointsPerDecade + 4 // up to HighestNs, and past the smoothing
+	pointCount      = 14*pointsPerDecade + 4 // up to HighestNs, and past the smoothing
 )
 
 // PointNs returns the round latency that stands for a point of a [Density].
