@@ -73,8 +73,9 @@ func (g Gate) CheckStudy(tables []*Table) *Findings {
 // the baseline searched for its highest rate, it adds a caveat about that omission.
 func (g Gate) CheckSources(s *Sources) *Findings {
 	f := &Findings{gate: g, undecided: slices.Clone(s.missingData), Caveats: slices.Clone(s.surplus)}
+	defer f.shorten()
+	f.checkWorkOfSources(s)
 	for _, c := range s.Comparisons {
-		f.checkWork(c)
 		f.checkLatencies(c)
 		f.checkHigherLoads(c)
 		f.checkDoubts(c)

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -30,10 +31,20 @@ type log struct {
 // hasOnlyTags reports whether l is the log of another tool or of a benchmark, and so has no steps.
 func (l log) hasOnlyTags() bool { return !l.WrittenByLab || l.tagPrefix != "" }
 
-// work returns what the run did.
-func (l log) work() work {
-	operation := strings.TrimSpace(strings.TrimSuffix(l.tagPrefix+l.Operation, "/") + " requests")
-	return work{operation: operation, succeeded: l.Served, failed: l.Failed, dropped: l.Dropped, rate: l.Rate}
+// fullTag returns the name under which a tag of the file is compared.
+func (l log) fullTag(tag string) string {
+	return strings.TrimSuffix(l.tagPrefix+l.metricPrefix+tag, "/"+Untagged)
+}
+
+// A logKind says which logs are runs of the same thing: those with the same configuration of a Go benchmark,
+// and with the same operation in their header and in their name.
+type logKind struct{ prefix, declared, named string }
+
+func kindsOf(logs []log) (kinds []logKind) {
+	for i, name := range operationNames(logs) {
+		kinds = append(kinds, logKind{logs[i].tagPrefix + logs[i].metricPrefix, logs[i].Operation, name})
+	}
+	return kinds
 }
 
 // mergeThreads merges the logs that the threads of one run of fio wrote for one metric. fio numbers the
@@ -48,11 +59,26 @@ func mergeThreads(logs []log) (runs []log) {
 			runs = append(runs, l)
 			continue
 		}
-		run := &runs[j]
-		run.threads, run.Served, run.Rate = append(run.threads, l.Thread), run.Served+l.Served, run.Rate+l.Rate
-		for tag, intervals := range l.Intervals {
-			run.Intervals[tag] = append(run.Intervals[tag], intervals...)
-			run.Resolution[tag] = run.Resolution[tag].Coarser(l.Resolution[tag])
+		runs[j].threads = append(runs[j].threads, l.Thread)
+		runs[j].Merge(l.File)
+	}
+	return runs
+}
+
+var notDigits = regexp.MustCompile(`\D+`)
+
+// mergeFailures adds each log in which YCSB records the failures of an operation to the log of the same
+// run, whose name has the same numbers.
+func mergeFailures(logs []log) (runs []log) {
+	for _, l := range logs {
+		i := slices.IndexFunc(logs, func(other log) bool {
+			return l.Operation != "" && len(l.Intervals) == 0 && len(other.Intervals) > 0 && other.Operation == l.Operation &&
+				notDigits.ReplaceAllString(other.Stem, "") == notDigits.ReplaceAllString(l.Stem, "")
+		})
+		if i < 0 {
+			runs = append(runs, l)
+		} else {
+			logs[i].Merge(l.File)
 		}
 	}
 	return runs
@@ -71,6 +97,8 @@ func (s *Sources) readLogs(source Source, options latencyfile.Options) (logs []l
 			continue
 		} else if err != nil {
 			return nil, err
+		} else if file.IsCleanup() && len(paths) > 1 {
+			continue
 		}
 		l := log{File: file}
 		if fromBenchmarks {
@@ -87,7 +115,7 @@ func (s *Sources) readLogs(source Source, options latencyfile.Options) (logs []l
 	if logs == nil {
 		return nil, noValuesError(source)
 	}
-	return mergeThreads(logs), nil
+	return mergeFailures(mergeThreads(logs)), nil
 }
 
 // admit reports whether a log can be compared, and records what is missing from it.
@@ -98,7 +126,7 @@ func (s *Sources) admit(l log) bool {
 	case l.Partial:
 		s.addNote("%s is left out, because its run has not finished.", l.Path)
 		gaps = []string{"partial"}
-	case len(l.Intervals) == 0 && l.Failed+l.Dropped == 0:
+	case len(l.Intervals) == 0 && !l.HasFailures():
 		s.addNote("%s has no values to compare.", l.Path)
 		gaps = []string{"no values"}
 	default:

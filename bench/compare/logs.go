@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"commitlab/bench/compare/internal/latencyfile"
 	"commitlab/bench/result"
 	"commitlab/bench/result/hist"
 )
@@ -55,8 +56,17 @@ func (s *Sources) compareLogs(sources []Source) error {
 	return s.compareTags(sources, logsBySource)
 }
 
-// compareTags compares each tag that the logs of all sources have.
+// compareTags compares the work of each tag, and the latencies of those that all sources have.
 func (s *Sources) compareTags(sources []Source, logsBySource [][]log) error {
+	files := make([][]*latencyfile.File, len(sources))
+	for i, logs := range logsBySource {
+		for _, l := range logs {
+			files[i] = append(files[i], l.File)
+		}
+	}
+	if note := latencyfile.MergeTags(files); note != "" {
+		s.addNote("%s", note)
+	}
 	s.separateOperations(logsBySource)
 	var groups []map[string]group
 	for i, logs := range logsBySource {
@@ -66,31 +76,51 @@ func (s *Sources) compareTags(sources []Source, logsBySource [][]log) error {
 		}
 		groups = append(groups, tags)
 	}
-	someTags := slices.MaxFunc(groups, func(a, b map[string]group) int { return len(a) - len(b) })
-	if len(someTags) == 0 {
+	if !slices.ContainsFunc(groups, func(tags map[string]group) bool { return len(tags) > 0 }) {
 		return fmt.Errorf("%w: all requests failed in %s", ErrNothing, strings.Join(s.Paths, " and "))
 	}
-	for i, tags := range groups {
-		if len(tags) == 0 { // all of its requests failed, which the comparisons must show
-			tags = someTags
-		}
-		// A server that fails some requests has more time for all others, so the work belongs to every tag.
-		for tag := range tags {
-			g := groups[i][tag]
-			for _, l := range logsBySource[i] {
-				if l.Metric == logsBySource[i][0].Metric { // fio logs each request once for each metric
-					g.work = append(g.work, l.work())
-				}
-			}
-			groups[i][tag] = g
-		}
-	}
+	s.countWork(sources, logsBySource, groups)
+	s.matchUnserved(groups)
 	return s.compareMatching(groups, byTag, func(subject string, matched []group) error {
 		c := &Comparison{Subject: subject}
 		c.evaluate(sidesOf(matched), tagStatistics)
 		s.Comparisons = append(s.Comparisons, c)
 		return nil
 	})
+}
+
+// matchUnserved deals with the tags that have no latencies on a side because it did not serve them. They are
+// left out, since the deficit says more. If no tag would remain, that side gets empty groups instead.
+func (s *Sources) matchUnserved(groups []map[string]group) {
+	lacking := func(name string) (sides []int) {
+		for i := range groups {
+			if _, ok := groups[i][name]; !ok {
+				sides = append(sides, i)
+			}
+		}
+		return sides
+	}
+	anyCommon := slices.ContainsFunc(sortedKeys(groups[0]), func(name string) bool { return lacking(name) == nil })
+	var isEmpty []bool
+	for _, tags := range groups {
+		isEmpty = append(isEmpty, len(tags) == 0)
+	}
+	for _, t := range s.Tags {
+		sides := lacking(t.Name)
+		if len(sides) == len(groups) {
+			continue
+		}
+		for _, side := range sides {
+			switch {
+			case !anyCommon && (isEmpty[side] || t.Outcomes[side].Failed > 0):
+				groups[side][t.Name] = group{}
+			case anyCommon && t.isLacking(side):
+				for _, tags := range groups {
+					delete(tags, t.Name)
+				}
+			}
+		}
+	}
 }
 
 // compareSteps converts each log that the lab wrote back to a run, and compares the runs at a load
@@ -145,15 +175,11 @@ func addIntervals(run *result.Run, step int, m result.Metric, intervals []result
 // artificial run, with one step and the one metric tagMetric.
 func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error) {
 	groups := map[string]group{}
-	// A tag is expected in every log of the same kind: the same configuration of a Go benchmark, and
-	// the same operation in its header and in its name.
-	type kind struct{ prefix, declared, named string }
-	kindsByTag := map[string][]kind{}
-	logsPerKind := map[kind]int{}
-	for i, name := range operationNames(logs) {
+	kindsByTag := map[string][]logKind{} // a tag is expected in every log of these kinds
+	logsPerKind := map[logKind]int{}
+	for i, k := range kindsOf(logs) {
 		l := logs[i]
-		k := kind{l.tagPrefix + l.metricPrefix, l.Operation, name}
-		if len(l.Intervals) > 0 {
+		if len(l.Intervals) > 0 && !l.HasAllRequests { // otherwise the counts show what is missing
 			logsPerKind[k]++
 		}
 		if l.WrittenByLab {
@@ -163,7 +189,7 @@ func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error
 			run := &result.Run{Config: filepath.Base(l.Path), Steps: []result.Step{{MetObjective: true}}}
 			addIntervals(run, 0, tagMetric, intervals)
 			missing, resolution := l.Missing[tag], l.Resolution[tag]
-			tag = strings.TrimSuffix(l.tagPrefix+l.metricPrefix+tag, "/"+Untagged)
+			tag = l.fullTag(tag)
 			kindsByTag[tag] = result.AppendNew(kindsByTag[tag], k)
 			g := groups[tag]
 			g.runs = append(g.runs, run)
@@ -178,9 +204,11 @@ func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error
 	}
 	if source.Tag != "" && len(groups) > 0 {
 		selected, ok := groups[source.Tag]
-		if !ok {
-			tags := strings.Join(sortedKeys(groups), ", ")
-			return nil, fmt.Errorf("%w: %s has no tag %q, only %s", ErrNothing, source.Path, source.Tag, tags)
+		hasFailed := func(l log) bool { return l.Kinds[source.Tag] != nil && l.Kinds[source.Tag].Served == 0 }
+		if !ok && slices.ContainsFunc(logs, hasFailed) {
+			return map[string]group{}, nil // all of its requests failed
+		} else if !ok {
+			return nil, fmt.Errorf("%w: %s has no tag %q, only %s", ErrNothing, source.Path, source.Tag, listNames(groups))
 		}
 		groups = map[string]group{source.Tag: selected}
 	}

@@ -46,8 +46,7 @@ func (s *Sources) compareMatching(
 	}
 	for i, unmatched := range groupsBySource {
 		if len(unmatched) > 0 {
-			names := strings.Join(sortedKeys(unmatched), ", ")
-			s.addNote("Not compared, because not all have the %s: %s in %s.", by.noun, names, s.Names[i])
+			s.addNote("Not compared, because not all have the %s: %s in %s.", by.noun, listNames(unmatched), s.Names[i])
 		}
 		for _, name := range sortedKeys(unmatched) {
 			if _, inBaseline := groupsBySource[0][name]; !inBaseline {
@@ -92,10 +91,23 @@ func (s *Sources) commonNames(groupsBySource []map[string]group) (namesPerCompar
 func (s *Sources) nothingInCommonError(groupsBySource []map[string]group, by grouping) error {
 	var contents []string
 	for i, groupsByName := range groupsBySource {
-		contents = append(contents, s.Paths[i]+" has "+strings.Join(sortedKeys(groupsByName), ", "))
+		contents = append(contents, s.Paths[i]+" has "+listNames(groupsByName))
 	}
 	return fmt.Errorf("%w: no %s is common to all, so choose one of each with %s: %s",
 		ErrNothing, by.noun, by.selector, strings.Join(contents, "; "))
+}
+
+func listNames(groups map[string]group) string {
+	const most = 20
+	return strings.Join(firstOf(sortedKeys(groups), most), ", ")
+}
+
+// firstOf returns at most so many items, followed by one that counts the rest.
+func firstOf(items []string, most int) []string {
+	if len(items) <= most+1 {
+		return items
+	}
+	return append(items[:most:most], fmt.Sprintf("and %d more", len(items)-most))
 }
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

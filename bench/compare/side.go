@@ -25,6 +25,7 @@ type Side struct {
 	Stalls        []Stall       // those that the percentiles hide, at most one for each operation
 	Counters      Counters
 	Deficits      []Deficit
+	Outcomes      Outcomes // of a tag
 
 	runs             []*result.Run // valid ones
 	work             []work

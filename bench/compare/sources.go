@@ -47,13 +47,27 @@ type Sources struct {
 	// Comparisons has one element for each configuration or tag that all sources have, at least
 	// one.
 	Comparisons []*Comparison
+	// These are set if files are compared by their tags. Tags and Comparisons then have the worst first.
+	// Work has no rows, but the deficits of each side in all tags, again the worst first.
+	Tags []*Tag
+	Work *Comparison
 	// Studies holds the plan of each result that a source is a part of, by its directory.
 	Studies map[string]result.Study
 	// Notes say what else a reader must know, such as what was not compared, one sentence each.
 	Notes []string
 
+	totals []*Tag // the requests of whole files
+
 	missingData []string // failed runs and missing measurements, with which no Gate passes
 	surplus     []string // what only some logs have, or only a later source; a Gate passes with a caveat
+}
+
+// WorkComparisons returns the comparisons whose sides have the deficits.
+func (s *Sources) WorkComparisons() []*Comparison {
+	if s.Work != nil {
+		return []*Comparison{s.Work}
+	}
+	return s.Comparisons
 }
 
 // Omissions lists what could not be compared, such as a failed run or a tag that only one side has.
@@ -100,6 +114,9 @@ func Compare(sources ...Source) (*Sources, error) {
 	confirm(claimsOf(s.Comparisons...))
 	for _, c := range s.Comparisons {
 		c.findDoubts()
+	}
+	if err == nil && s.Work != nil {
+		s.concludeTags()
 	}
 	return s, err
 }

@@ -2,6 +2,7 @@ package compare
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"commitlab/bench/compare/internal/stat"
@@ -13,8 +14,7 @@ import (
 // fewer of them, has more time for the rest. The rule is the same for studies and for the files of
 // other tools.
 
-// A work is what one run did of one operation. A reader of files fills in what its tool records, and
-// appends one for each run to Side.work.
+// A work is what one run did of one operation.
 type work struct {
 	operation string // a plural noun, such as "requests"
 
@@ -61,12 +61,14 @@ const leastRate = 1e-3
 type Deficit struct {
 	Kind      DeficitKind
 	Operation string // a plural noun, or CatchingUp
-	// Value is the side's rate (the median of its runs), or the share of the operations that failed or
-	// were dropped (in all runs). OtherValue is the same for the side with the index Other.
+	// Value is the side's rate (the median of its runs), the operations that it served in a run, or the share
+	// of those that failed or were dropped (in all runs). OtherValue is the same for the side with the index Other.
 	Value, OtherValue float64
 	Other             int
-	// Estimate marks a lower rate for which the runs are too few, or vary too much, to give a verdict.
+	// Estimate marks a deficit for which the runs are too few, or vary too much, to give a verdict.
 	Estimate bool
+	// Shared marks failures that are not clearly more than those of the other side.
+	Shared bool
 }
 
 // A DeficitKind says how work was left undone.
@@ -76,11 +78,16 @@ const (
 	Failed    DeficitKind = "failed"
 	Dropped   DeficitKind = "were dropped"
 	LowerRate DeficitKind = "had a lower rate"
+	Fewer     DeficitKind = "were fewer"          // on average
+	ShortRun  DeficitKind = "were fewer in a run" // than in any run of the other side
 )
+
+// IsShare reports whether the values of such a deficit are shares of the operations.
+func (k DeficitKind) IsShare() bool { return k == Failed || k == Dropped }
 
 // Factor returns how many times worse the side is than the other. It can be +Inf.
 func (d Deficit) Factor() float64 {
-	if d.Kind == LowerRate {
+	if !d.Kind.IsShare() {
 		return d.OtherValue / d.Value
 	}
 	return d.Value / d.OtherValue
@@ -113,7 +120,9 @@ func (v Verdict) IsUnequalWork() bool { return v == LessWork || v == MoreWork }
 
 // DidLessWork reports whether s has a deficit that the side it was compared with does not share.
 func (s Side) DidLessWork() bool {
-	return slices.ContainsFunc(s.Deficits, func(d Deficit) bool { return d.Factor() > 1+sameTolerance })
+	return slices.ContainsFunc(s.Deficits, func(d Deficit) bool {
+		return !d.Shared && d.Factor() > 1+sameTolerance
+	})
 }
 
 // appears reports whether a report would show the cell as Better or Worse, even if only as an estimate.
@@ -138,30 +147,24 @@ func (c *Comparison) failures(side int, operation string) (deficits []Deficit) {
 	if side == 0 && len(c.Sides) > 1 {
 		other = 1
 	}
-	own, others := c.Sides[side].undoneShares(operation), c.Sides[other].undoneShares(operation)
+	own, others := c.Sides[side].outcomes(operation), c.Sides[other].outcomes(operation)
 	for _, kind := range []DeficitKind{Failed, Dropped} {
-		if own[kind] > 0 {
+		if own.Share(kind) > 0 {
 			deficits = append(deficits,
-				Deficit{Kind: kind, Operation: operation, Value: own[kind], OtherValue: others[kind], Other: other})
+				Deficit{Kind: kind, Operation: operation, Value: own.Share(kind), OtherValue: others.Share(kind), Other: other})
 		}
 	}
 	return deficits
 }
 
-// undoneShares returns the shares of an operation that failed and that were dropped, in all runs.
-func (s Side) undoneShares(operation string) map[DeficitKind]float64 {
-	var failed, dropped, all int64
+// outcomes counts an operation in all runs.
+func (s Side) outcomes(operation string) (sum Outcomes) {
 	for _, w := range s.work {
 		if w.operation == operation {
-			failed += w.failed
-			dropped += w.dropped
-			all += w.succeeded + w.failed + w.dropped
+			sum = Outcomes{sum.Served + w.succeeded, sum.Failed + w.failed, sum.Dropped + w.dropped}
 		}
 	}
-	if all == 0 {
-		return nil
-	}
-	return map[DeficitKind]float64{Failed: float64(failed) / float64(all), Dropped: float64(dropped) / float64(all)}
+	return sum
 }
 
 // lowerRate returns a deficit if a side reached a lower rate than the baseline. The baseline has one
@@ -241,17 +244,18 @@ func (t *Table) WorkComparisons() []*Comparison {
 	return append([]*Comparison{t.Comparison}, others...)
 }
 
-// checkWork keeps a side with a deficit from passing, whatever the gate's limit. The side is worse if
-// its rate is clearly lower, or if it has more failures than the limit allows. Otherwise it is undecided.
+// checkWork keeps a side with a deficit from passing, whatever the gate's limit. The side is worse if it
+// clearly served less, or if it has more failures than the limit allows. Otherwise it is undecided.
+// No operation of the lab's runs should fail, but in the files of other tools some usually do.
 func (f *Findings) checkWork(c *Comparison) {
 	for i, side := range c.Sides {
 		for _, d := range side.Deficits {
+			isWorse := !d.Kind.IsShare() || f.exceedsLimit(d.Factor()) || d.servesLess()
 			switch reason := d.reason(); {
-			case i == 0:
-				if d.Kind != LowerRate { // that would be a gain of another side
-					f.Caveats = result.AppendNew(f.Caveats, c.label(side)+": "+reason)
-				}
-			case d.Kind == LowerRate && !d.Estimate || d.Kind != LowerRate && f.exceedsLimit(d.Factor()):
+			case i == 0 && !d.Kind.IsShare(): // that is a gain of another side
+			case i == 0 || d.Shared || !isWorse && c.ByTag():
+				f.Caveats = result.AppendNew(f.Caveats, c.label(side)+": "+reason)
+			case isWorse && !d.Estimate:
 				f.worse = result.AppendNew(f.worse, c.label(side)+": "+reason)
 			default:
 				f.addUndecided(c.label(side), reason)
@@ -260,10 +264,24 @@ func (f *Findings) checkWork(c *Comparison) {
 	}
 }
 
+// servesLess reports whether the failures alone take as much from the served requests as a lower rate must.
+func (d Deficit) servesLess() bool {
+	return d.Kind.IsShare() && 1-d.Value < result.MinAchievedShare*(1-d.OtherValue)
+}
+
 // reason describes d in the terse style of a gate.
 func (d Deficit) reason() string {
-	if d.Kind == LowerRate {
-		return fmt.Sprintf("%s reached %.2g %% of the baseline's rate", d.Operation, 100/d.Factor())
+	switch d.Kind {
+	case LowerRate:
+		return fmt.Sprintf("%s reached %.2g %% of the baseline's rate", d.Operation, math.Round(1e4/d.Factor())/100)
+	case Fewer:
+		return fmt.Sprintf("%.0f %s per run, against %.0f in the baseline", d.Value, d.Operation, d.OtherValue)
+	case ShortRun:
+		return fmt.Sprintf("%.0f %s in one run, against at least %.0f in the baseline", d.Value, d.Operation, d.OtherValue)
 	}
-	return fmt.Sprintf("%.3g %% of the %s %s", 100*d.Value, d.Operation, d.Kind)
+	percent := 100 * d.Value
+	if percent < 100 {
+		percent = min(percent, 99.9)
+	}
+	return fmt.Sprintf("%.3g %% of the %s %s", percent, d.Operation, d.Kind)
 }

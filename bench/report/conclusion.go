@@ -204,6 +204,9 @@ func sideConclusion(c *compare.Comparison, side int) string {
 	if anyCell(c.Rows, func(v compare.Cell) bool { return v.Verdict == compare.LessWork }) && !anyCell(c.Rows, mayBeLoss) {
 		return "no latency counts as faster, because it did less work."
 	}
+	if c.ByTag() && anyCell(c.Rows, func(v compare.Cell) bool { return v.Verdict == compare.MoreWork }) && !anyCell(c.Rows, hasLoss) {
+		return "no verdict on the latencies, because more requests failed in " + sideName(c.Sides[0]) + "."
+	}
 	if !anyCell(c.Rows, hasRatio) {
 		if anyCell(c.Rows, func(v compare.Cell) bool { return v.Verdict == compare.NoVerdict }) {
 			return "not compared, because one ran without its technique or without a fair memory limit; see below."

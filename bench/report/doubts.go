@@ -10,13 +10,18 @@ import (
 
 // sourcesConclusion returns the paragraphs that open a comparison of results or logs.
 func sourcesConclusion(s *compare.Sources) []string {
-	return append(workConclusion(s.Comparisons, withoutRate), sourcesLatencyConclusion(s)...)
+	return append(workConclusion(s.WorkComparisons(), withoutRate), sourcesLatencyConclusion(s)...)
 }
 
 // sourcesLatencyConclusion returns the paragraphs on the latencies, and on what was not compared.
 func sourcesLatencyConclusion(s *compare.Sources) []string {
 	const mostOmissions = 3 // the notes have them all
 	paragraphs := latencyConclusion(s.Comparisons, withoutRate)
+	if hasManyTags(s) {
+		paragraphs = tagsConclusion(s, paragraphs)
+	} else if c := s.Comparisons[0]; len(s.Comparisons) == 1 && len(s.Tags) > 1 && subjectOf(c) != "" {
+		paragraphs = prefixed(subjectOf(c)+", ", paragraphs) // it is not about all requests
+	}
 	omissions := s.Omissions()
 	if len(omissions) == 0 {
 		return paragraphs
@@ -77,8 +82,11 @@ func whyNoRatio(c *compare.Comparison, side int, d compare.Doubt) string {
 // unprovenLoss returns a sentence if a percentile of a log looks far slower, but has too few values.
 func unprovenLoss(c *compare.Comparison, side int) string {
 	const farSlower = 1.5
+	proven := 1.0
 	for _, row := range c.Rows {
-		if v := row.Cells[side]; c.ByTag() && v.Verdict == compare.TooFewValues && v.Ratio.Value >= farSlower {
+		if v := row.Cells[side]; v.Verdict == compare.Worse {
+			proven = max(proven, v.Ratio.Value)
+		} else if c.ByTag() && v.Verdict == compare.TooFewValues && v.Ratio.Value >= farSlower*proven {
 			return "With too few values for a verdict, " + describeRow(row, side, storePhrase) + "."
 		}
 	}

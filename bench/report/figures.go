@@ -66,12 +66,15 @@ func timeFigures(c *compare.Comparison, colors map[string]string) (figures []fig
 	return append(figures, together)
 }
 
-// chartNote says what the charts of a comparison are about, unless their titles do.
+// chartNote says what the charts of a comparison are about, unless their titles do, and what they leave out.
 func chartNote(c *compare.Comparison) string {
-	if c.ByTag() && subjectOf(c) == "" {
-		return ""
+	switch {
+	case !c.ByTag():
+		return latencyTitle(c)
+	case subjectOf(c) == "":
+		return workNote(c)
 	}
-	return latencyTitle(c)
+	return strings.TrimSuffix(latencyTitle(c)+". "+workNote(c), ". ")
 }
 
 // SaveCharts writes each chart of a study's page to an SVG file in dir, and returns the paths. It

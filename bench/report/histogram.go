@@ -104,7 +104,8 @@ func (out Terminal) Histograms(w io.Writer, comparisons []*compare.Comparison, n
 
 // SourcesHistograms is like Histograms for a comparison of results or logs.
 func (out Terminal) SourcesHistograms(w io.Writer, s *compare.Sources) error {
-	return out.Histograms(w, s.Comparisons, slices.Concat(sourceList(s), differences(s), prefixed("note: ", s.Notes))...)
+	return out.Histograms(w, s.Comparisons, slices.Concat(workConclusion(s.WorkComparisons(), withoutRate),
+		sourceList(s), differences(s), prefixed("note: ", s.Notes))...)
 }
 
 // histogramLines returns the histograms of a comparison above one shared axis, or nil if it has none.

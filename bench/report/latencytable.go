@@ -136,6 +136,7 @@ func latencyGrid(c *compare.Comparison, withIntervals bool) *grid {
 			}
 			return countCell(c.Rows[len(c.Rows)-1].Cells[side].Count) // every file has a maximum
 		})
+		g.addOutcomes(c)
 		g.addValuesRow(c, "logs", func(side int) cell { return countCell(int64(c.Sides[side].RunCount)) })
 		return g
 	}

@@ -208,7 +208,7 @@ func factorCharts(c *compare.Comparison, colors map[string]string) (panels []cha
 
 func factorOf(name string, s scale, v compare.Cell) chart.Factor {
 	f := chart.Factor{Name: name, Text: chart.NoData, Clear: v.Verdict.Clear()}
-	if v.Verdict == compare.ByParts {
+	if v.Verdict == compare.ByParts || v.Verdict.IsUnequalWork() {
 		f.Text = string(v.Verdict)
 	}
 	if showsRatio(v.Ratio, v.Verdict) {

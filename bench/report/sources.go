@@ -14,13 +14,19 @@ import (
 // for each configuration or tag.
 func (out Terminal) SourcesText(w io.Writer, s *compare.Sources) error {
 	a := &answer{Terminal: out}
-	a.addProse(workConclusion(s.Comparisons, withoutRate)...)
+	a.addProse(workConclusion(s.WorkComparisons(), withoutRate)...)
 	a.addProse(append(separationNotes(s), differences(s)...)...)
 	a.addProse(sourcesLatencyConclusion(s)...)
 	a.addProse(sourceList(s)...)
-	for _, c := range s.Comparisons {
-		notes := a.addLatencies(c)
-		a.addProse(notes...)
+	if g := tagsGrid(s, a.ShowIntervals); g != nil {
+		a.addTitle(tagsTitle(s))
+		a.addTable(g)
+	}
+	if !hasManyTags(s) {
+		for _, c := range s.Comparisons {
+			notes := a.addLatencies(c)
+			a.addProse(notes...)
+		}
 	}
 	a.addProse(prefixed("note: ", s.Notes)...)
 	a.addProse(prefixed("also differs: ", s.MinorDifferences)...)
@@ -52,6 +58,7 @@ func SourcesJSON(w io.Writer, s *compare.Sources) error {
 		"paths":       s.Paths,
 		"differences": prefixed("", slices.Concat(s.Differences, s.MinorDifferences)),
 		"latencies":   latencies,
+		"outcomes":    jsonOutcomes(s),
 		"notes":       append(notes, s.Notes...),
 	})
 }
@@ -71,7 +78,10 @@ func sourcesPage(s *compare.Sources) page {
 	for _, d := range s.MinorDifferences {
 		p.Facts = append(p.Facts, fact{d.Condition, d.Values()})
 	}
-	for _, c := range s.Comparisons {
+	if g := tagsGrid(s, showIntervals); g != nil {
+		p.Latencies = append(p.Latencies, latencySection{Title: tagsTitle(s), Grid: g.stacked(), Legend: g.Legend()})
+	}
+	for _, c := range detailed(s) {
 		p.addLatencies(c, colorsOf(s.Names))
 	}
 	return p

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -29,9 +30,7 @@ func studyWorkConclusion(tables []*compare.Table) (sentences []string) {
 // workConclusion returns a sentence for each side that had failures or reached a lower rate. A
 // conclusion opens with these, because a latency means little without them.
 func workConclusion(comparisons []*compare.Comparison, withRate bool) (sentences []string) {
-	if comparisons[0].ByTag() { // all tags of a file share its work
-		comparisons = comparisons[:1]
-	}
+	const mostClauses = 3 // of the tags, whose table has them all
 	for _, c := range comparisons {
 		for _, side := range slices.Concat(c.Sides[1:], c.Sides[:1]) { // the baseline comes last
 			var clauses []string
@@ -40,6 +39,9 @@ func workConclusion(comparisons []*compare.Comparison, withRate bool) (sentences
 			}
 			if len(clauses) == 0 {
 				continue
+			}
+			if more := len(clauses) - mostClauses; more > 1 && c.ByTag() {
+				clauses = append(clauses[:mostClauses], fmt.Sprintf("and %d more, see below", more))
 			}
 			name := qualify(sideName(side), c, len(comparisons) > 1, withRate)
 			if side.DidLessWork() {
@@ -57,13 +59,21 @@ func describeDeficit(c *compare.Comparison, d compare.Deficit) string {
 	if d.Estimate {
 		inOther += ", as an estimate"
 	}
+	d.Operation = oneLine(d.Operation)
 	switch {
-	case d.Kind != compare.LowerRate:
+	case d.Kind.IsShare():
 		text := fmt.Sprintf("%s of the %s %s", formatUndoneShare(d.Value), d.Operation, d.Kind)
 		if len(c.Sides) == 1 {
 			return text
 		}
 		return text + " (" + formatUndoneShare(d.OtherValue) + inOther + ")"
+	case d.Kind == compare.Fewer:
+		return fmt.Sprintf("it completed %s %s per run (%s%s)", formatServed(d.Value), d.Operation, formatServed(d.OtherValue), inOther)
+	case d.Kind == compare.ShortRun:
+		return fmt.Sprintf("one run has only %s %s (at least %s%s)", formatServed(d.Value), d.Operation, formatServed(d.OtherValue), inOther)
+	case d.Operation != compare.CatchingUp && c.ByTag():
+		return fmt.Sprintf("it reached %s %s per second (%s%s)",
+			chart.PerSecond(math.Round(1e6*d.Value)/1e6), d.Operation, chart.PerSecond(d.OtherValue), inOther)
 	case d.Operation != compare.CatchingUp:
 		return fmt.Sprintf("it reached %s %s/s (%s%s)",
 			chart.PerSecond(d.Value), d.Operation, chart.PerSecond(d.OtherValue), inOther)
@@ -74,10 +84,40 @@ func describeDeficit(c *compare.Comparison, d compare.Deficit) string {
 		formatFactor(d.Factor()), formatByteRate(d.Value), formatByteRate(d.OtherValue), inOther)
 }
 
-// formatUndoneShare formats a share with two digits, so that a few failures do not round to 0 %.
+func formatServed(count float64) string { return chart.Count(int64(math.Round(count))) }
+
 func formatUndoneShare(share float64) string {
 	if share == 0 {
 		return "none"
 	}
-	return chart.Significant(100*share, 2) + " %"
+	return formatShare(share)
+}
+
+var undoneKinds = []compare.DeficitKind{compare.Failed, compare.Dropped}
+
+// undoneName returns "failed" or "dropped".
+func undoneName(kind compare.DeficitKind) string { return strings.TrimPrefix(string(kind), "were ") }
+
+// addOutcomes appends the shares of a tag's requests that failed or were dropped, if there are any.
+func (g *grid) addOutcomes(c *compare.Comparison) {
+	for _, kind := range undoneKinds {
+		if slices.ContainsFunc(c.Sides, func(s compare.Side) bool { return s.Outcomes.Share(kind) > 0 }) {
+			g.addValuesRow(c, undoneName(kind), func(side int) cell { return numberCell(c.Sides[side].Outcomes.Share(kind), formatShare) })
+		}
+	}
+}
+
+// workNote returns what a chart of a tag must say about the work, because it shows only the served requests.
+func workNote(c *compare.Comparison) string {
+	var shares []string
+	for _, side := range c.Sides {
+		if share := side.Outcomes.Share(compare.Failed); share > 0 {
+			shares = append(shares, formatShare(share)+" in "+sideName(side))
+		}
+	}
+	sentences := workConclusion([]*compare.Comparison{c}, withoutRate)
+	if len(shares) > 0 {
+		sentences = append(sentences, "Failed requests are not shown: "+strings.Join(shares, ", ")+".")
+	}
+	return strings.Join(sentences, " ")
 }

@@ -124,7 +124,8 @@ func TestCompare_NeverCallsALargeDifferenceNone(t *testing.T) {
 	zeros := always(strings.Repeat("0\n", 5000))
 	checkAnswer(t, "zero-baseline", sixRuns(zeros, always(strings.Repeat("22\n", 5000))), "old new --unit ms --fail-if-worse 50")
 	checkAnswer(t, "only-zeros", sixRuns(zeros, zeros), "old new --unit ms --fail-if-worse 50")
-	checkAnswer(t, "wrong-unit", sixRuns(usual, always(ramp(2))), "old new --unit s --fail-if-worse 50")
+	checkAnswer(t, "wrong-unit", sixRuns(always(ramp(100)), always(ramp(200))), "old new --unit s --fail-if-worse 50")
+	checkAnswer(t, "minutes", sixRuns(usual, always(ramp(2))), "old new --unit s --fail-if-worse 50")
 
 	reads := interval("Tag=READ,0,1", 1000)
 	checkAnswer(t, "new-tag", sixRuns(always(reads), always(reads+interval("Tag=SCAN,0,1", 9000))), gated)

@@ -17,6 +17,9 @@ type columns struct {
 	declared                       time.Duration // the unit that the header or the tool gives
 
 	describe func(cells []string) (request, error)
+	// These may be nil. repeatedHeader checks a header between the rows, and atEnd follows the last row.
+	repeatedHeader func(cells []string) error
+	atEnd          func()
 }
 
 // hasWord reports whether a name has one of the words, each of which has a space on both sides.
@@ -61,6 +64,7 @@ func (l *layout) index(names ...string) int {
 func (t *table) chooseColumns() (err error) {
 	t.columns = columns{latency: noColumn, operation: noColumn, unit: t.index("unit"), time: noColumn}
 	ofTool := t.asK6() || t.asJMeter() || t.asYCSB() || t.asVegeta() || t.asFio()
+	t.HasAllRequests = ofTool
 	if t.options.Column != "" {
 		t.latency, err = t.find("--column", t.options.Column)
 	} else if !ofTool {

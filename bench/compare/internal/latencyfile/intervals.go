@@ -20,6 +20,7 @@ func (f *File) readIntervals(text io.Reader, head []byte) (err error) {
 	unit := f.options.Unit
 	if match := ycsbOperation.FindSubmatch(head); match != nil && f.options.Tag != Untagged {
 		f.Operation, unit = string(match[1]), cmp.Or(unit, time.Microsecond)
+		f.HasAllRequests = true // other logs may have corrections for coordinated omission
 	}
 	var times clock
 	var count int64
@@ -33,10 +34,13 @@ func (f *File) readIntervals(text io.Reader, head []byte) (err error) {
 		if count += in.Values.Count(); count > hist.MaxCount {
 			return fmt.Errorf("got more than %d values", hist.MaxCount)
 		}
-		if ycsbFailure.MatchString(line.Tag) {
-			f.Failed += in.Values.Count()
+		tag, failed := cutFailure(line.Tag, f.Operation != "")
+		kind := f.kind(tag, ycsbRole(tag), "")
+		if failed {
+			f.count(kind, Work{Failed: in.Values.Count()})
 			return nil
 		}
+		f.count(kind, Work{Served: in.Values.Count()})
 		intervals := append(f.Intervals[line.Tag], in)
 		if len(intervals)%(4*keptIntervals) == 0 {
 			intervals = result.Coarsen(intervals, in.Start/keptIntervals+1)
@@ -58,9 +62,12 @@ func (f *File) readIntervals(text io.Reader, head []byte) (err error) {
 	if unit == 0 && !f.InNanoseconds {
 		return errNoUnit
 	}
-	f.Served, f.Operation = count-f.Failed, ycsbFailure.ReplaceAllString(f.Operation, "")
+	f.Operation, _ = cutFailure(f.Operation, true)
 	return f.checkTimes(times, selectedEnd)
 }
+
+// IsCleanup reports whether f is YCSB's log of closing its clients, which the user has not selected.
+func (f *File) IsCleanup() bool { return isCleanup(f.Operation) && f.Operation != f.options.Tag }
 
 // checkTimes removes times that are not true. It is an error if they were used to select a part.
 func (f *File) checkTimes(times clock, selectedEnd time.Duration) error {
@@ -75,8 +82,7 @@ func (f *File) checkTimes(times clock, selectedEnd time.Duration) error {
 		}
 		return nil
 	}
-	// Other logs may have values that are no requests, such as corrections for coordinated omission.
-	if intervals := f.Intervals[f.Operation]; intervals != nil && isYCSBRequest(f.Operation) {
+	if intervals := f.Intervals[f.Operation]; intervals != nil && ycsbRole(f.Operation) == Request {
 		f.Rate = float64(f.Served) / (selectedEnd - intervals[0].Start + 1).Seconds()
 	}
 	if f.options.To > 0 && selectedEnd-f.options.To > (f.options.To-f.options.From)/10 {

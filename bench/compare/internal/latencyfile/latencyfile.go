@@ -6,6 +6,8 @@
 //
 // Each tool has a source file of its name, which also says how the tool records failures and its rate.
 //
+// Each kind of request is a tag, for which a File counts what was served and what failed.
+//
 // Files are read as streams, so memory does not grow with their length. What a file leaves ambiguous
 // is an error that names the flag of report compare that settles it.
 package latencyfile
@@ -71,7 +73,11 @@ type File struct {
 	// all 0 unless the file has true times.
 	Intervals  map[string][]result.Interval
 	Resolution map[string]hist.Resolution
-	Work
+
+	Work                   // of all requests together
+	Kinds map[string]*Kind // by tag, including the tags that have no latencies
+	// HasAllRequests says that the file has every request of its run, so that its counts can be compared.
+	HasAllRequests bool
 
 	// Interpolated says that the file had only percentiles, between which the values were spread.
 	// Missing lists, by tag, the percentiles of a result.Summary that those do not determine.
@@ -85,6 +91,7 @@ type File struct {
 	Gaps  []string // the measurements that it should have, but does not
 
 	options Options
+	isTable bool
 }
 
 var (
@@ -123,7 +130,7 @@ func readFile(in io.Reader, name string, o Options) (*File, error) {
 		return nil, err
 	}
 	f := &File{
-		Path: name, Stem: filepath.Base(name), options: o,
+		Path: name, Stem: filepath.Base(name), options: o, Kinds: map[string]*Kind{},
 		Intervals: map[string][]result.Interval{}, Resolution: map[string]hist.Resolution{}, Missing: map[string][]float64{},
 	}
 	return f, f.read(text)

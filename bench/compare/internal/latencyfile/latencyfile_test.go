@@ -90,10 +90,6 @@ func TestTable_GivesTheSameValuesHoweverItIsSaved(t *testing.T) {
 }
 
 func TestTable_NamesTheFlagThatSettlesAnAmbiguity(t *testing.T) {
-	var urls strings.Builder
-	for i := range 2 * maxTags {
-		fmt.Fprintf(&urls, "/user/%d,7\n", i)
-	}
 	for _, c := range []struct {
 		text, flag string
 		settled    Options
@@ -118,7 +114,6 @@ func TestTable_NamesTheFlagThatSettlesAnAmbiguity(t *testing.T) {
 		{"ms,status\n1,hit\n9,miss\n3,500\n", "--by", Options{By: "status"}, "hit 1 1ms, miss 1 9ms"},
 		{"10:00:01,read,5ms\n", "--column", Options{Column: "3", By: "2"}, "read 1 5ms"},
 		{"1ms\n2\n", "--unit", Options{Unit: time.Second}, "untagged 2 2s"},
-		{"name,ms\n" + urls.String(), "--by", Options{By: "none"}, "untagged 200 7ms"},
 	} {
 		if _, err := parse(c.text, Options{}); err == nil || !strings.Contains(err.Error(), c.flag) {
 			t.Errorf("%.50q: got %v, want an error that names %s", c.text, err, c.flag)

@@ -27,14 +27,18 @@ func (f *File) readOpenMessaging(text io.Reader) error {
 		return err
 	}
 	var fields map[string]json.RawMessage
-	var rates struct{ PublishRate, PublishErrorRate []float64 }
+	var rates struct{ PublishRate, PublishErrorRate, ConsumeRate []float64 }
 	if err := cmp.Or(json.Unmarshal(data, &fields), json.Unmarshal(data, &rates)); err != nil {
 		return fmt.Errorf("want one JSON object of up to %d MiB, without comments: %w", maxResultBytes>>20, err)
 	} else if fields[openMessagingField] == nil {
 		return errUnknownFormat
 	}
-	f.Served, f.Failed, f.CountUnknown = messagesAt(rates.PublishRate), messagesAt(rates.PublishErrorRate), true
-	f.Rate = float64(f.Served) / secondsPerRate / float64(max(len(rates.PublishRate), 1))
+	// Only the rates are compared, because a run that drains a backlog sooner is shorter.
+	f.CountUnknown = true
+	published := workAt(rates.PublishRate)
+	published.Failed = workAt(rates.PublishErrorRate).Served
+	f.count(f.kind("publish", Request, "published messages"), published)
+	f.count(f.kind("end-to-end", Secondary, "consumed messages"), workAt(rates.ConsumeRate))
 	for _, metric := range []struct {
 		tag, prefix string
 		unit        time.Duration
@@ -64,11 +68,15 @@ func (f *File) readOpenMessaging(text io.Reader) error {
 	return nil
 }
 
-func messagesAt(rates []float64) (count int64) {
+// workAt returns the work of a run with these rates. Unless it has none, its rate is above 0.
+func workAt(rates []float64) (w Work) {
 	for _, rate := range rates {
-		count += int64(math.Round(min(max(rate, 0), 1e9) * secondsPerRate))
+		w.Served += int64(math.Round(min(max(rate, 0), 1e9) * secondsPerRate))
 	}
-	return count
+	if len(rates) > 0 {
+		w.Rate = max(float64(w.Served), 1e-6) / secondsPerRate / float64(len(rates))
+	}
+	return w
 }
 
 // parseQuantiles parses an object that maps percentiles to values, of which there were about count.

@@ -9,18 +9,13 @@ import (
 	"fmt"
 	"io"
 	"regexp"
-	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"commitlab/bench/internal/human"
 	"commitlab/bench/result"
 	"commitlab/bench/result/hist"
 )
-
-// maxTags limits the operations in a table, each of which needs a histogram.
-const maxTags = 100
 
 // A table adds the rows of a table of single latencies to a File.
 type table struct {
@@ -29,18 +24,34 @@ type table struct {
 	columns
 	mark rune // the decimal mark, or 0 if nothing has shown it
 
-	byTag map[string]*series
-	meter meter
+	byTag     map[string]*series
+	byPattern map[string]int // the number of tags that differ only in their ids
+	scratch   hist.Dist
+	meter     meter
 
 	// Empty cells at the end may only mean that another column is longer.
 	emptyCells, emptyAtEnd, firstEmptyLine int
 }
 
-// A series holds the latencies of one tag.
+// A series holds the latencies of one tag. A histogram that can be written is too large to keep one for
+// each tag, so the values are added in batches.
 type series struct {
-	values hist.Dist
-	unit   time.Duration
-	step   time.Duration // the largest power of ten that divides all values
+	values  *hist.Dist
+	pending []int64
+	unit    time.Duration
+	step    time.Duration // the largest power of ten that divides all values
+}
+
+const batchValues = 4096
+
+// flush moves the pending values to the histogram.
+func (s *series) flush(scratch *hist.Dist) {
+	scratch.Reset()
+	scratch.Add(s.values)
+	for _, ns := range s.pending {
+		scratch.Record(ns, 1)
+	}
+	s.values, s.pending = scratch.Clone(), s.pending[:0]
 }
 
 // readTable reads a table with one latency in each row. head is the start of the text.
@@ -52,7 +63,8 @@ func (f *File) readTable(text *bufio.Reader, head []byte) error {
 	if err != nil {
 		return err
 	}
-	t := &table{File: f, layout: l, byTag: map[string]*series{}}
+	f.isTable = true
+	t := &table{File: f, layout: l, byTag: map[string]*series{}, byPattern: map[string]int{}}
 	if err := t.chooseColumns(); err != nil {
 		return err
 	}
@@ -113,7 +125,10 @@ func (t *table) readRows(text io.Reader, linesAbove int) error {
 // addRow adds the latency in a row. It skips only comments, empty rows and repeated headers.
 func (t *table) addRow(cells []string, line int) error {
 	cell := cellAt(cells, t.latency)
-	if isEmpty(cells) || isComment(cells[0]) || cell != "" && cell == t.name(t.latency) {
+	isHeader := cell != "" && cell == t.name(t.latency)
+	if isHeader && t.repeatedHeader != nil {
+		return t.repeatedHeader(cells)
+	} else if isHeader || isEmpty(cells) || isComment(cells[0]) {
 		return nil
 	}
 	r, err := t.describe(cells)
@@ -123,26 +138,31 @@ func (t *table) addRow(cells []string, line int) error {
 	if err := t.checkShape(cells); err != nil {
 		return err
 	}
-	if !r.secondary && r.failed {
-		t.Failed++
-		t.meter.add(cellAt(cells, t.time), 0)
-	} else if !r.secondary && cell != "" {
-		t.Served++
-		t.meter.add(cellAt(cells, t.time), 1)
-	}
-	switch {
-	case r.failed:
-		return nil
-	case cell == "":
+	if cell == "" && !r.failed {
 		t.emptyAtEnd++
 		t.firstEmptyLine = cmp.Or(t.firstEmptyLine, line)
 		return nil
-	case t.operation != noColumn || t.options.By != "":
+	}
+	if r.role < Outcome && (t.operation != noColumn || t.options.By != "") {
 		r.operation = cellAt(cells, t.operation)
 	}
-	s, err := t.seriesOf(r)
-	if err != nil {
-		return err
+	tag, work := t.limitTags(r), Work{Served: 1}
+	if r.work != nil {
+		work = *r.work
+	} else if r.failed {
+		work = Work{Failed: 1}
+	}
+	t.count(t.kind(tag, r.role, r.noun), work)
+	if r.role == Request {
+		t.meter.add(cellAt(cells, t.time), work.Served)
+	}
+	if r.failed || r.work != nil {
+		return nil
+	}
+	s := t.byTag[tag]
+	if s == nil {
+		s = &series{unit: t.File.unit(cmp.Or(r.unit, t.declared)), step: time.Second}
+		t.byTag[tag] = s
 	}
 	if t.mark == 0 && t.separator == ';' && strings.Contains(cell, ".") { // there, 1.234 may be a whole number
 		return fmt.Errorf("got %.30q, %w", cell, errDecimalMark)
@@ -151,27 +171,14 @@ func (t *table) addRow(cells []string, line int) error {
 	if err != nil {
 		return fmt.Errorf("got %.30q, %w", cell, err)
 	}
-	s.values.Record(ns, 1)
+	if s.pending = append(s.pending, ns); len(s.pending) == batchValues {
+		s.flush(&t.scratch)
+	}
 	for ns%int64(s.step) != 0 {
 		s.step /= 10
 	}
 	t.emptyCells, t.emptyAtEnd = t.emptyCells+t.emptyAtEnd, 0
 	return nil
-}
-
-func (t *table) seriesOf(r request) (*series, error) {
-	tag := cmp.Or(r.metric, r.operation, Untagged)
-	if r.metric != "" && r.operation != "" {
-		tag += "/" + r.operation
-	}
-	if t.byTag[tag] == nil {
-		if len(t.byTag) == maxTags {
-			return nil, fmt.Errorf("there are more than %d different operations; choose their column with --by, "+
-				"or give --by none", maxTags)
-		}
-		t.byTag[tag] = &series{unit: t.File.unit(cmp.Or(r.unit, t.declared)), step: time.Second}
-	}
-	return t.byTag[tag], nil
 }
 
 // checkShape refuses a row whose cells may have shifted, and one that sums up others.
@@ -204,14 +211,15 @@ func (s *series) resolution() hist.Resolution {
 // finish checks the table as a whole, and moves its values to the File.
 func (t *table) finish() error {
 	for tag, s := range t.byTag {
+		s.flush(&t.scratch)
 		if s.values.Count() == 1 && summaryLabel.MatchString(tag) {
 			return fmt.Errorf(summaryRow, tag)
 		}
-		if !utf8.ValidString(tag) {
-			tag = strings.Trim(strconv.Quote(tag), `"`)
-		}
-		t.Intervals[tag] = []result.Interval{{Values: s.values.Clone()}} // a clone uses less memory
+		t.Intervals[tag] = []result.Interval{{Values: s.values}}
 		t.Resolution[tag] = s.resolution()
+	}
+	if t.atEnd != nil {
+		t.atEnd()
 	}
 	if t.Rate = t.meter.rate(t.Served); t.time != noColumn && t.meter.unreadable {
 		t.note("The rate of %s is not compared, because its timestamps are not whole numbers.", t.Path)

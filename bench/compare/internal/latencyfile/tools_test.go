@@ -2,6 +2,8 @@ package latencyfile
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -53,15 +55,15 @@ func TestRead_CountsFailuresAndLeavesThemOut(t *testing.T) {
 		Work
 		Options
 	}{
-		{k6Sample, k6Durations + "iteration_duration 1 900ms", Work{2, 1, 3, 1}, Options{}},
-		{k6Sample, k6Durations + "http_req_waiting 1 90ms, iteration_duration 1 900ms", Work{2, 1, 3, 1}, Options{Tag: "http_req_waiting"}},
+		{k6Sample, k6Durations + "iteration_duration/buy 1 900ms", Work{2, 1, 0, 1}, Options{}},
+		{k6Sample, k6Durations + "http_req_waiting 1 90ms, iteration_duration/buy 1 900ms", Work{2, 1, 0, 1}, Options{Tag: "http_req_waiting"}},
 		{
 			"metric_name,metric_value,status\ngrpc_req_duration,5,0\ngrpc_req_duration,1,14\nhttp_req_duration,1,0\n",
 			"grpc_req_duration 1 5ms", Work{1, 2, 0, 0}, Options{},
 		},
 		{jmeterSample, "cart 1 350ms, home 1 400ms", Work{2, 1, 0, 53}, Options{}},
 		{jmeterSample, "untagged 2 21ms", Work{2, 1, 0, 53}, Options{Column: "Latency", By: "none"}},
-		{vegetaSample, "untagged 2 2.5ms", Work{2, 3, 0, 3}, Options{}},
+		{vegetaSample, "GET / 2 2.5ms", Work{2, 3, 0, 3}, Options{}},
 		{"1.7E+18;200;1500000;0;2\n1.7E+18;0;9;0;0\n", "untagged 1 1.5ms", Work{1, 1, 0, 0}, Options{}},
 		{ycsbSample, "Intended-READ 1 9ms, READ 2 310µs", Work{2, 1, 0, 1000}, Options{}},
 		{"LATENCY(US),READ LATENCY RAW DATA: OP\n5,READ\n1,READ-FAILED\n", "READ 1 5µs", Work{1, 1, 0, 0}, Options{}},
@@ -86,6 +88,99 @@ func TestRead_CountsFailuresAndLeavesThemOut(t *testing.T) {
 	}
 }
 
+// describeKinds returns the served, failed and dropped requests of each tag.
+func describeKinds(f *File) string {
+	var parts []string
+	for _, tag := range slices.Sorted(maps.Keys(f.Kinds)) {
+		k := f.Kinds[tag]
+		parts = append(parts, fmt.Sprintf("%s %d/%d/%d", tag, k.Served, k.Failed, k.Dropped))
+	}
+	return strings.Join(parts, ", ")
+}
+
+func TestRead_CountsEachKindOfRequest(t *testing.T) {
+	const (
+		k6   = "metric_name,metric_value,check,group,method,name,scenario,status\n"
+		urls = k6 + "http_req_duration,5,,,GET,https://old.example/a,default,200\nhttp_req_duration,5,,,POST,https://old.example/a,default,500\n" +
+			"http_req_duration,90,,::setup,GET,https://old.example/a,,200\niteration_duration,95,,::setup,,,,\n"
+		read = "READ latency raw data: op, timestamp(ms), latency(us)\nREAD,1,5\n"
+	)
+	for _, c := range []struct {
+		text, want string
+		Options
+	}{
+		{urls, "GET /a 1/0/0, POST /a 0/1/0, setup/GET /a 1/0/0", Options{}},
+		{urls, "http_req_duration 1/1/0, setup/http_req_duration 1/0/0", Options{Tag: "http_req_duration"}},
+		{urls, "http_req_duration 1/1/0, setup/http_req_duration 1/0/0", Options{By: "none"}},
+		{k6Sample, "http_req_duration 2/1/0, iteration_duration/buy 1/0/3", Options{}},
+		{k6 + "checks,1,has id,,,,default,\nchecks,0,has id,,,,default,\n", "checks/has id 1/1/0", Options{}},
+		{k6 + "errors,0,,,,,,\nerrors,3,,,,,,\nlogin_success,0,,,,,,\nerror_time,7,,,,,,\n", "errors 1/3/0, login_success 0/1/0", Options{}},
+		{
+			k6 + "ws_connecting,3,,,,ws://h/chat,,101\nws_connecting,1,,,,ws://h/chat,,\nws_connecting,1,,,,ws://h/chat,,200\nws_msgs_received,1,,,,,,101\n",
+			"ws_connecting//chat 1/2/0, ws_msgs_received 1/0/0", Options{},
+		},
+		{jmeterSample, "cart 1/0/0, home 1/1/0", Options{}},
+		{vegetaSample, "GET / 2/3/0", Options{}},
+		{read + "READ-THROTTLED,1,5\nREAD-MODIFY-WRITE,1,9\nCLEANUP,2,900\n", "READ 1/1/0, READ-MODIFY-WRITE 1/0/0", Options{}},
+		{read + "VERIFY,1,5\nVERIFY,1,5\n[VERIFY], Return=OK, 1\n[VERIFY], Return=ERROR, 1\n", "READ 1/0/0, VERIFY 1/1/0", Options{}},
+		{"#[Logging for: READ-THROTTLED]\n" + intervalLog(everySecond), "READ 0/5/0", Options{}},
+		{"op,ms,status\nget,1,ok\nput,1,timeout\n", "get 1/0/0, put 0/1/0", Options{}},
+	} {
+		if got := describeKinds(mustParse(t, c.text, c.Options)); got != c.want {
+			t.Errorf("%q: got %s, want %s", c.text, got, c.want)
+		}
+	}
+	if f := mustParse(t, read+"SEARCH,1,5\nSEARCH-PARTIAL,1,5\n", Options{}); len(f.Gaps) != 1 {
+		t.Errorf("got the gaps %q, want one for the unknown status", f.Gaps)
+	}
+	for text, want := range map[string]string{
+		read + read: "line 3: a second run",
+		"metric_name,metric_value,expected_response\nhttp_req_duration,1,maybe\n": "may or may not be a failure",
+	} {
+		if _, err := parse(text, Options{}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want an error with %q", text, err, want)
+		}
+	}
+}
+
+func TestMergeTags_GivesAllFilesTheSameFewTags(t *testing.T) {
+	table := func(count int, name func(int) string) string {
+		var text strings.Builder
+		for i := range count {
+			fmt.Fprintf(&text, "%s,7\n", name(i))
+		}
+		return text.String()
+	}
+	ids := func(from int) func(int) string {
+		return func(i int) string { return fmt.Sprintf("/v2/user/%d?page=x%c", from+i, 'a'+i%26) }
+	}
+	words := func(i int) string {
+		return "/user/" + strings.Map(func(r rune) rune { return r - '0' + 'a' }, fmt.Sprint(i))
+	}
+	home, sizes := strings.Repeat("/home,7\n", 9), "/size/1,7\n/size/1024,7\n"
+	for _, c := range []struct{ a, b, want string }{
+		{table(5000, ids(0)), table(3, ids(0)), "/v2/user/{id}?page={id} 5000/0/0"},
+		{table(1, ids(0)), table(1, ids(1)), "/v2/user/{id}?page={id} 1/0/0"},
+		{sizes, sizes, "/size/1 1/0/0, /size/1024 1/0/0"},
+		{home + table(5000, words), home, "/home 9/0/0, other requests 5000/0/0"},
+		{home, table(5000, words) + home, "other requests 9/0/0"}, // the second file had no room for it
+	} {
+		a, b := mustParse(t, "name,ms\n"+c.a, Options{}), mustParse(t, "name,ms\n"+c.b, Options{})
+		if len(a.Kinds) > maxTagsPerFile+1 {
+			t.Errorf("%.40q has %d tags", c.a, len(a.Kinds))
+		}
+		MergeTags([][]*File{{a}, {b}})
+		if got := describeKinds(a); got != c.want || len(b.Kinds) > len(a.Kinds) {
+			t.Errorf("%.40q: got %.200s and %.200s, want %s", c.a, got, describeKinds(b), c.want)
+		}
+		for tag, k := range a.Kinds {
+			if n := summary(a, tag).Count; n != k.Served {
+				t.Errorf("%s has %d latencies of %d requests", tag, n, k.Served)
+			}
+		}
+	}
+}
+
 // k6 has whole seconds, and a run starts and ends anywhere within one.
 func TestK6_RateDoesNotDependOnTheStartOfTheRun(t *testing.T) {
 	for _, start := range []int{0, 50, 99} {
@@ -105,7 +200,7 @@ func TestTable_KeepsMetricsApartAndReadsOnlyTimes(t *testing.T) {
 		Options
 	}{
 		{k6Sample, "http_req_duration/browse 1 20ms, http_req_duration/buy 1 114.365ms, iteration_duration/buy 1 900ms", Options{By: "scenario"}},
-		{k6Sample, "db_duration_seconds 1 250ms, http_req_duration 2 114.365ms, iteration_duration 1 900ms", Options{Tag: "db_duration_seconds"}},
+		{k6Sample, "db_duration_seconds 1 250ms, http_req_duration 2 114.365ms, iteration_duration/buy 1 900ms", Options{Tag: "db_duration_seconds"}},
 		{"metric,host,ms\nconnect,a,1\ntotal time,a,9\n", "connect/a 1 1ms, total time/a 1 9ms", Options{By: "host"}},
 	} {
 		if got := describe(mustParse(t, c.text, c.Options)); got != c.want {

@@ -21,7 +21,10 @@ func (t *table) asVegeta() bool {
 	t.latency, t.declared, t.time = 2, time.Nanosecond, 0
 	t.describe = func(cells []string) (request, error) {
 		status := cellAt(cells, 1)
-		return request{failed: status < "200" || status >= "400" || cellAt(cells, 5) != ""}, nil
+		return request{
+			operation: requestName(cellAt(cells, 9), cellAt(cells, 10)), // which older versions do not write
+			failed:    status < "200" || status >= "400" || cellAt(cells, 5) != "",
+		}, nil
 	}
 	return true
 }

@@ -16,13 +16,88 @@ type Work struct {
 	Rate           float64 // of the served requests per second, or 0 if it is unknown
 }
 
+// Add adds the work that was done at the same time as w.
+func (w *Work) Add(other Work) {
+	*w = Work{w.Served + other.Served, w.Failed + other.Failed, w.Dropped + other.Dropped, w.Rate + other.Rate}
+}
+
+// A Kind is the work of one tag.
+type Kind struct {
+	Work
+	Noun string // a plural for what is counted, unless that is the requests of the tag
+	Role Role
+}
+
+// A Role says how a tag relates to the requests of its file.
+type Role int
+
+const (
+	Request   Role = iota
+	Secondary      // it times requests that another tag counts, or that are no part of the load
+	Outcome        // it has no latencies, and judges requests without saying which
+	Counter        // like Outcome, but the file may have no row for a request that succeeded
+)
+
+// kind returns the entry of a tag, which it adds if necessary.
+func (f *File) kind(tag string, role Role, noun string) *Kind {
+	if f.Kinds[tag] == nil {
+		f.Kinds[tag] = &Kind{Role: role, Noun: noun}
+	}
+	return f.Kinds[tag]
+}
+
+// count adds work to a tag, and to the total if the tag has requests.
+func (f *File) count(k *Kind, w Work) {
+	k.Add(w)
+	if k.Role == Request {
+		f.Add(w)
+	}
+}
+
+// HasFailures reports whether anything failed or was dropped.
+func (f *File) HasFailures() bool {
+	for _, k := range f.Kinds {
+		if k.Failed+k.Dropped > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// Merge adds the work and the latencies of another part of the same run.
+func (f *File) Merge(other *File) {
+	f.Add(other.Work)
+	for tag, k := range other.Kinds {
+		f.kind(tag, k.Role, k.Noun).Add(k.Work)
+		f.addLatencies(tag, other, tag)
+	}
+}
+
+// addLatencies adds to a tag those of a tag in any file.
+func (f *File) addLatencies(tag string, from *File, fromTag string) {
+	if intervals := from.Intervals[fromTag]; intervals != nil {
+		f.Intervals[tag] = append(f.Intervals[tag], intervals...)
+		f.Resolution[tag] = f.Resolution[tag].Coarser(from.Resolution[fromTag])
+	}
+}
+
 // A request is what a row of a table says apart from its latency.
 type request struct {
 	metric, operation string        // --by replaces the operation, but never merges metrics
 	unit              time.Duration // if it depends on the metric
+	role              Role
+	noun              string
 	failed            bool
-	secondary         bool // other rows already count the request
-	ignored           bool // the row has no latency
+	work              *Work // if the row has counts in place of a latency
+	ignored           bool
+}
+
+// tag returns a name such as "READ" or "group_duration/login".
+func (r request) tag() string {
+	if r.metric != "" && r.operation != "" {
+		return r.metric + "/" + r.operation
+	}
+	return cmp.Or(r.metric, r.operation, Untagged)
 }
 
 // These match the names of the columns that have the outcome of each request, and their cells.
@@ -48,14 +123,17 @@ func (t *table) describeByHeader() func([]string) (request, error) {
 			outcomes = append(outcomes, t.outcomeIn(i, ofSuccess, ofErrors))
 		}
 	}
+	t.HasAllRequests = len(outcomes) > 0 // a plain list may be a sample
 	return func(cells []string) (r request, unclear error) {
+		r.metric = cellAt(cells, metric)
 		for _, outcome := range outcomes {
 			failed, err := outcome(cells)
 			if unclear = cmp.Or(unclear, err); failed {
-				return request{failed: true}, nil
+				r.failed = true
+				return r, nil
 			}
 		}
-		return request{metric: cellAt(cells, metric)}, unclear
+		return r, unclear
 	}
 }
 

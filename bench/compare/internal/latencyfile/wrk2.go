@@ -51,6 +51,7 @@ func (w *wrkReport) addLine(line string) {
 func (w *wrkReport) setWork(f *File) {
 	f.Served, f.Failed = max(w.responses-w.badResponses, 0), w.socketErrors+w.badResponses
 	f.Rate = w.rate * float64(f.Served) / float64(max(w.responses, 1))
+	f.kind(Untagged, Request, "").Work = f.Work
 	if w.badResponses > 0 {
 		f.note("The percentiles of %s include its failed responses, which wrk2 does not separate.", f.Path)
 	}
