@@ -73,35 +73,37 @@ func (s *Store) PutContext(ctx context.Context, m *message.Message) (PutResult, 
 	return s.put(ctx, m)
 }
 
-// put implements Put and PutContext.
+// put implements Put and PutContext, as a batch of one.
 func (s *Store) put(ctx context.Context, m *message.Message) (PutResult, error) {
-	var plan message.Plan
-	m, err := s.planRecord(m, &plan)
+	var batch [1]message.Message
+	var plans [1]message.Plan
+	batch[0] = *m
+	err := s.planRecord(&batch[0], &plans[0])
 	if s.reader.IsClosing() { // takes precedence over an invalid message
 		return PutResult{}, fmt.Errorf("put: %w", ErrClosing)
 	}
 	if err != nil {
 		return PutResult{}, fmt.Errorf("put: %w", err)
 	}
-	pos, err := s.writer.Put(ctx, m, &plan)
+	pos, err := s.writer.Put(ctx, batch[:], plans[:])
 	return PutResult(pos), err // pos is also set if only the flush has failed
 }
 
-// planRecord validates m and fills plan with the layout of its record. It returns the message to
-// append, which is normally m. For a delayed message it is a copy, addressed to the system queue in
-// which the message waits until it is due.
-func (s *Store) planRecord(m *message.Message, plan *message.Plan) (*message.Message, error) {
+// planRecord validates m and fills plan with the layout of its record. If m is delayed, it is first
+// addressed to the system queue in which it waits until it is due.
+func (s *Store) planRecord(m *message.Message, plan *message.Plan) error {
 	if err := plan.Prepare(m, &s.writer.Limits); err != nil {
-		return nil, err
+		return err
 	}
 	if !plan.Delayed && !plan.Timed { // neither a delay level nor an exact delivery time
-		return m, nil
+		return nil
 	}
 	delayed, err := schedule.Redirect(m, s.delayLevels, plan.Timed)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return delayed, plan.Prepare(delayed, &s.writer.Limits) // again, for the changed message
+	*m = *delayed
+	return plan.Prepare(m, &s.writer.Limits) // again, for the changed message
 }
 
 // PutBatch appends messages next to each other in the commit log, either all of them or none, and
@@ -136,19 +138,17 @@ func (s *Store) putBatch(ctx context.Context, batch []message.Message) ([]PutRes
 	}
 	const usualBatch = 128 // the plans of a batch up to this size stay on the stack
 	plans := slices.Grow(make([]message.Plan, 0, usualBatch), len(batch))[:len(batch)]
-	wantsFlush := false
 	for i := range batch {
 		if err := s.planBatchRecord(batch, i, &plans[i]); err != nil {
 			return nil, fmt.Errorf("put batch: %w", err)
 		}
-		wantsFlush = wantsFlush || !plans[i].NoWait
 	}
 	if s.reader.IsClosing() {
 		return nil, fmt.Errorf("put batch: %w", ErrClosing)
 	}
-	pos, err := s.writer.AppendBatch(ctx, batch, plans)
-	if err != nil {
-		return nil, fmt.Errorf("put batch: %w", err)
+	pos, err := s.writer.Put(ctx, batch, plans)
+	if pos.Size == 0 { // nothing was stored
+		return nil, err
 	}
 	results := make([]PutResult, len(batch))
 	results[0] = PutResult(pos)
@@ -156,10 +156,7 @@ func (s *Store) putBatch(ctx context.Context, batch []message.Message) ([]PutRes
 		pos = pos.Next(plans[i].Size)
 		results[i] = PutResult(pos)
 	}
-	if s.writer.SyncFlush && wantsFlush {
-		return results, s.writer.AwaitDurable(ctx, pos)
-	}
-	return results, nil
+	return results, err
 }
 
 // planBatchRecord validates message i of a batch and plans its record.

@@ -299,7 +299,7 @@ func (s *Store) scheduleConfig() schedule.Config {
 		Logger:       s.opt.Logger,
 		OnUnreadable: s.dispatch.ReportUnreadable,
 		Put: func(m *message.Message, plan *message.Plan) (commitlog.Position, error) {
-			return writer.Put(noContext, m, plan)
+			return writer.Put(noContext, []message.Message{*m}, []message.Plan{*plan})
 		},
 		AwaitDurable: func(last commitlog.Position) error {
 			if !writer.SyncFlush {

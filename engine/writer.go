@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"commitlab/engine/fsutil"
@@ -31,62 +32,50 @@ type recordWriter struct {
 // noContext stands for the context of a put that has none, and is limited by the timeouts instead.
 var noContext context.Context
 
-// Put appends a prepared message. With SyncFlush it waits until the message is on disk, unless the
-// message has the property WAIT=false.
-func (w *recordWriter) Put(ctx context.Context, m *message.Message, plan *message.Plan) (commitlog.Position, error) {
+// Put appends prepared messages as one batch, and returns the position of the first. With SyncFlush it
+// waits until they are on disk, unless all have the property WAIT=false. If only that wait fails, it
+// returns the position with the error.
+func (w *recordWriter) Put(ctx context.Context, batch []message.Message, plans []message.Plan) (commitlog.Position, error) {
 	d := putwait.Deadline{Context: ctx, Timeout: w.AppendTimeout, Counters: w.Waits}
 	defer d.Stop()
-	var pos commitlog.Position
-	err := w.admitAndAppend(&d, func() (err error) {
-		pos, err = w.Log.Append(m, plan, &d)
-		return err
-	})
+	first, err := w.admitAndAppend(batch, plans, &d)
 	if err != nil {
 		return commitlog.Position{}, fmt.Errorf("put: %w", err)
 	}
-	if w.SyncFlush && !plan.NoWait {
-		return pos, w.AwaitDurable(ctx, pos) // the message is stored even if the wait fails
+	if !w.SyncFlush || !slices.ContainsFunc(plans, func(p message.Plan) bool { return !p.NoWait }) {
+		return first, nil
 	}
-	return pos, nil
+	last := first
+	for i := 1; i < len(plans); i++ {
+		last = last.Next(plans[i].Size)
+	}
+	return first, w.AwaitDurable(ctx, last)
 }
 
-// AppendBatch appends prepared messages and returns the position of the first. It does not wait for a
-// flush.
-func (w *recordWriter) AppendBatch(
-	ctx context.Context, batch []message.Message, plans []message.Plan,
-) (first commitlog.Position, err error) {
-	d := putwait.Deadline{Context: ctx, Timeout: w.AppendTimeout, Counters: w.Waits}
-	defer d.Stop()
-	err = w.admitAndAppend(&d, func() (err error) {
-		first, err = w.Log.AppendBatch(batch, plans, &d)
-		return err
-	})
-	return first, err
-}
-
-// admitAndAppend waits until a put is admitted, and calls appendRecords. Another program can fill
+// admitAndAppend waits until a put is admitted, and appends its records. Another program can fill
 // the disk at any time. If the append finds no space, it is therefore retried for as long as
 // retention frees files.
-func (w *recordWriter) admitAndAppend(d *putwait.Deadline, appendRecords func() error) error {
+func (w *recordWriter) admitAndAppend(
+	batch []message.Message, plans []message.Plan, d *putwait.Deadline,
+) (first commitlog.Position, err error) {
 	if err := w.admit(d); err != nil {
-		return err
+		return first, err
 	}
 	for {
 		freedBefore := w.Reaper.FreedFiles()
-		err := appendRecords()
-		if err == nil {
-			return nil
+		if first, err = w.Log.Append(batch, plans, d); err == nil {
+			return first, nil
 		}
 		mayWaitForSpace := w.Gate != nil
 		if !fsutil.IsDiskFull(err) || !mayWaitForSpace {
-			return classify(err)
+			return first, classify(err)
 		}
 		w.Admission.ReportNoSpace()
 		if waitErr := w.Gate.Wait(d); waitErr != nil {
-			return classify(waitErr)
+			return first, classify(waitErr)
 		}
 		if w.Reaper.FreedFiles() == freedBefore { // a retry would find no more space
-			return classify(err)
+			return first, classify(err)
 		}
 	}
 }

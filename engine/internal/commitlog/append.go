@@ -33,24 +33,34 @@ type appendCounts struct {
 	rolls          atomic.Int64
 }
 
-// Append writes one message at the end of the log. The plan must have been prepared for that
-// message. On error nothing is stored.
+// Append writes a batch of one or more messages at the end of the log, consecutively and into one
+// file. It stores all of them or none, even if the process is killed. plans[i] must have been prepared
+// for batch[i]. The messages must have the same topic and queue, and only a single one may be
+// transactional. It returns the position of the first record; see Position.Next for the others.
 //
-// On success the record is readable and survives a process crash. If transient write buffers are in
-// use, both are true only after the next commit. Use WaitDurable to wait until the record would
+// On success the records are readable and survive a process crash. If transient write buffers are in
+// use, both are true only after the next commit. Use WaitDurable to wait until the records would
 // also survive a power failure.
 //
 // Append does not allocate.
-func (l *Log) Append(m *message.Message, plan *message.Plan, d *putwait.Deadline) (pos Position, err error) {
+func (l *Log) Append(batch []message.Message, plans []message.Plan, d *putwait.Deadline) (Position, error) {
+	var size int64
+	for i := range plans {
+		size += int64(plans[i].Size)
+	}
+	if l.buffers != nil && len(batch) > 1 && size > l.opt.TransientBufferBytes {
+		return Position{}, fmt.Errorf("%w: the batch has %d bytes, but a transient buffer has %d",
+			ErrRecordTooLarge, size, l.opt.TransientBufferBytes)
+	}
 	if err := l.lockForAppend(d); err != nil {
 		return Position{}, err
 	}
-	defer l.unlockAndWake() // deferred because encoding panics if m no longer matches plan
-	pos, err = l.append(m, plan, d)
+	defer l.unlockAndWake() // deferred because encoding panics if a message no longer matches its plan
+	first, err := l.append(batch, plans, size, d)
 	if err != nil {
-		return pos, l.explainFault(err)
+		return Position{}, l.explainFault(err)
 	}
-	return pos, nil
+	return first, nil
 }
 
 // lockForAppend acquires the append lock and reads the clock, or fails at the deadline. If another
@@ -85,10 +95,11 @@ func (l *Log) unlockAndWake() {
 	}
 }
 
-// append gives a message its offsets and store time, and writes its record at the end of the log.
-// The caller holds the append lock.
-func (l *Log) append(m *message.Message, plan *message.Plan, d *putwait.Deadline) (pos Position, err error) {
-	size := int64(plan.Size)
+// append gives the messages their offsets and store time, and writes their records, which have size
+// bytes in total, at the end of the log. The caller holds the append lock.
+func (l *Log) append(
+	batch []message.Message, plans []message.Plan, size int64, d *putwait.Deadline,
+) (first Position, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults()) // a memory fault becomes the error
 	tail, err := l.fileWithRoom(size, d)
 	if err != nil {
@@ -98,26 +109,33 @@ func (l *Log) append(m *message.Message, plan *message.Plan, d *putwait.Deadline
 	if err != nil {
 		return Position{}, err
 	}
-	pos = Position{
+	first = Position{
 		PhysicalOffset: tail.Base() + l.appendPosition(tail),
 		StoreTimestamp: l.clock.ms,
-		Size:           int32(size),
+		Size:           int32(plans[0].Size),
 	}
+	m := &batch[0]
 	nextQueueOffset := l.queueOffset(m.Topic, m.QueueID)
 	queued := message.TransactionOf(m.SysFlag).Queued() // false for prepared and rolled-back messages
 	if queued {
-		pos.QueueOffset = *nextQueueOffset
+		first.QueueOffset = *nextQueueOffset
 	}
-	l.beginEncoding(size)
-	plan.Encode(dst, m, pos.QueueOffset, pos.PhysicalOffset, pos.StoreTimestamp)
+	l.beginEncoding(first.PhysicalOffset, size, len(batch))
+	// The first record is encoded last. Recovery stops at an incomplete first record, so it never
+	// accepts only part of a batch.
+	for i, p := 1, first; i < len(batch); i++ {
+		p = p.Next(plans[i].Size)
+		plans[i].Encode(dst[p.PhysicalOffset-first.PhysicalOffset:], &batch[i], p.QueueOffset, p.PhysicalOffset, p.StoreTimestamp)
+	}
+	plans[0].Encode(dst, m, first.QueueOffset, first.PhysicalOffset, first.StoreTimestamp)
 	if err := l.publish(tail, size); err != nil {
 		return Position{}, err
 	}
 	if queued {
-		*nextQueueOffset++
+		*nextQueueOffset += int64(len(batch))
 	}
-	l.finishAppend(tail, 1, size, pos.StoreTimestamp)
-	return pos, nil
+	l.finishAppend(tail, int64(len(batch)), size, first.StoreTimestamp)
+	return first, nil
 }
 
 // finishAppend updates the counters and the last store time after an append of size bytes in total.

@@ -37,7 +37,7 @@ func TestAppend_LeavesNoStateAfterFailure(t *testing.T) {
 			plan, _ := message.Prepare(m, message.Limits{})
 			m.Body = m.Body[:50]
 			defer func() { err = fmt.Errorf("panic: %v", recover()) }()
-			_, err = l.Append(m, &plan, nil)
+			_, err = l.Append([]message.Message{*m}, []message.Plan{plan}, nil)
 			return err
 		},
 		"batch too large": func() error {
@@ -46,7 +46,7 @@ func TestAppend_LeavesNoStateAfterFailure(t *testing.T) {
 			for i := range batch {
 				plans[i], _ = message.Prepare(&batch[i], message.Limits{})
 			}
-			_, err := l.AppendBatch(batch, plans, nil)
+			_, err := l.Append(batch, plans, nil)
 			return err
 		},
 	} {
@@ -142,7 +142,7 @@ func appendWhileLocked(t *testing.T, l *Log) (waited bool, err error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = l.Append(m, &plan, &putwait.Deadline{Timeout: time.Millisecond})
+	_, err = l.Append([]message.Message{*m}, []message.Plan{plan}, &putwait.Deadline{Timeout: time.Millisecond})
 	return time.Since(began) > 0, err
 }
 

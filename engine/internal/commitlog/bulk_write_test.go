@@ -31,7 +31,7 @@ func appendLargeBatch(t *testing.T, l *Log) error {
 		t.Fatal(err)
 	}
 	const messages = 100
-	_, err = l.AppendBatch(slices.Repeat([]message.Message{*m}, messages), slices.Repeat([]message.Plan{plan}, messages), nil)
+	_, err = l.Append(slices.Repeat([]message.Message{*m}, messages), slices.Repeat([]message.Plan{plan}, messages), nil)
 	return err
 }
 

@@ -103,7 +103,7 @@ func tryAppend(t *testing.T, l *Log, bodyBytes int) (Position, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return l.Append(m, &plan, nil)
+	return l.Append([]message.Message{*m}, []message.Plan{plan}, nil)
 }
 
 func mustAppend(t *testing.T, l *Log, bodyBytes int) Position {

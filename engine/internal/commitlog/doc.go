@@ -23,8 +23,8 @@
 //
 // # Concurrency
 //
-// Append, AppendBatch, ReadRecord, Flush and Snapshot are safe for concurrent use. One lock
-// serializes appends, and commits and syncs each have their own. Reads take none.
+// Append, ReadRecord, Flush and Snapshot are safe for concurrent use. One lock serializes appends,
+// and commits and syncs each have their own. Reads take none.
 //
 // # Errors
 //

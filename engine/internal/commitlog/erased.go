@@ -67,7 +67,7 @@ func (s *scanner) readRunsFrom(pos int64) (runs []Run) {
 }
 
 // isInterruptedWrite reports whether the invalid record at pos and the run after it are one write that
-// was never completed. Such a write stores the size of its first record last; see encodeBatch and
+// was never completed. Such a write stores the size of its first record last; see Log.append and
 // writeRecords. A lost disk sector leaves no size either, but zeroes the rest of the sector too.
 func (s *scanner) isInterruptedWrite(pos int64, run Run) bool {
 	if size, _ := message.PeekHeader(s.data[pos:]); size != 0 {

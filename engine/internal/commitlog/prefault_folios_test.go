@@ -75,7 +75,7 @@ func TestAppend_KeepsItsDeadlineWhileAFolioIsWritten(t *testing.T) {
 	}
 	end, result := l.Appended(), make(chan error, 1)
 	running.Go(func() {
-		_, err := l.Append(m, &plan, &putwait.Deadline{Timeout: time.Millisecond})
+		_, err := l.Append([]message.Message{*m}, []message.Plan{plan}, &putwait.Deadline{Timeout: time.Millisecond})
 		result <- err
 	})
 	select {

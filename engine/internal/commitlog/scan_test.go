@@ -32,7 +32,7 @@ func TestScan_DoesNotAllocatePerRecord(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p, err := l.Append(m, &plan, nil)
+		p, err := l.Append([]message.Message{*m}, []message.Plan{plan}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -93,7 +93,7 @@ func TestScan_InPartsFindsWhatOneReaderFinds(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err := l.Append(m, &plan, nil); err != nil {
+			if _, err := l.Append([]message.Message{*m}, []message.Plan{plan}, nil); err != nil {
 				t.Fatal(err)
 			}
 		}

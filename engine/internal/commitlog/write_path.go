@@ -56,11 +56,12 @@ func (l *Log) reserve(tail *segment.File, size int64, d *putwait.Deadline) ([]by
 	return tail.Unwritten()[:size:size], nil
 }
 
-// beginEncoding notes that size reserved bytes are about to be written. Without transient buffers, a
-// failure can leave a part of them in the file, and the next append must erase it.
-func (l *Log) beginEncoding(size int64) {
-	if l.buffers == nil {
+// beginEncoding notes that records are about to be written to the size reserved bytes at a log offset.
+func (l *Log) beginEncoding(offset, size int64, recordCount int) {
+	if l.buffers == nil { // a failure can leave a part of them in the file, which the next append erases
 		l.unfinishedBytes = size
+	} else if recordCount > 1 { // a commit must write all of them or none
+		l.buffers.batchEndOffset.Store(offset + size)
 	}
 }
 
@@ -86,15 +87,6 @@ func (l *Log) publish(tail *segment.File, size int64) error {
 		l.bulk.finishLarge(size)
 	}
 	return nil
-}
-
-// publishBatch is like publish, for records that a killed process must leave all or none of. In the
-// mapping, the order of their encoding ensures that. The bulkWriter always does.
-func (l *Log) publishBatch(tail *segment.File, size int64) error {
-	if l.buffers != nil { // must precede publish, which lets a commit see the bytes
-		l.buffers.batchEndOffset.Store(tail.Base() + l.appendPosition(tail) + size)
-	}
-	return l.publish(tail, size)
 }
 
 // writeRecords writes records with pwrite at the write position of f, whose region is r.

@@ -155,7 +155,7 @@ func (f *fixture) put(topic string, properties ...string) int64 {
 	}
 	plan, err := message.Prepare(&m, message.Limits{})
 	f.must(err)
-	position, err := f.log.Append(&m, &plan, nil)
+	position, err := f.log.Append([]message.Message{m}, []message.Plan{plan}, nil)
 	f.must(err)
 	return position.PhysicalOffset
 }

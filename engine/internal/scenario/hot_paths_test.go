@@ -28,16 +28,20 @@ const (
 	hotRounds   = 16
 	hotMessages = 1024 // in each round
 	hotQueues   = 4
-	hotBatch    = 32 // messages of one Get
+	hotBatch    = 32 // messages of one Get or PutBatch
 )
 
 // The limits of a round leave room for the background services and for Go's scheduler. One more
 // allocation or system call for every 16 messages exceeds them. Raise a limit only if a benchmark shows
 // that the extra work pays.
-const maxHotAllocations = 16 // the paths themselves allocate nothing
+const maxHotAllocations = 16
+
+// Only PutBatch itself allocates, once for its results.
+var ownHotAllocations = map[string]uint64{"put-batch": hotMessages / hotBatch}
 
 var maxHotSystemCalls = map[string]int{
 	"put":        16,      // only to wake a service
+	"put-batch":  16,      // the same
 	"dispatch":   16 + 2,  // mincore and madvise for the whole backlog
 	"get":        16 + 4,  // mincore for every 64 pages
 	"consume":    16 + 4,  // the same, at most
@@ -119,6 +123,19 @@ func runHotPaths(t *testing.T, measure func(path string, round func())) {
 				consumers[m.QueueID]()
 			}
 		})
+		batches := make([]message.Message, hotMessages)
+		for i, m := range messages {
+			batches[i] = *m
+			batches[i].QueueID = hotQueues // which no reader follows
+		}
+		measure("put-batch", func() {
+			for batch := range slices.Chunk(batches, hotBatch) {
+				if _, err := s.PutBatch(batch); err != nil {
+					t.Fatal(err)
+				}
+			}
+		})
+		dispatch()
 	}
 }
 
@@ -165,8 +182,8 @@ func TestHotPaths_DoNotAllocate(t *testing.T) {
 	})
 	for path, counts := range allocations {
 		t.Logf("%s: allocations in each round of %d messages: %v", path, hotMessages, counts)
-		if n := slices.Min(counts); n > maxHotAllocations {
-			t.Errorf("%s: %d allocations for %d messages, want at most %d", path, n, hotMessages, maxHotAllocations)
+		if n, limit := slices.Min(counts), maxHotAllocations+ownHotAllocations[path]; n > limit {
+			t.Errorf("%s: %d allocations for %d messages, want at most %d", path, n, hotMessages, limit)
 		}
 	}
 }
