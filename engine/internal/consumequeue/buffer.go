@@ -74,9 +74,9 @@ func (q *Queue) unwrittenFrom(offset int64) []byte {
 	return entries[(offset-firstBuffered)*EntryBytes:]
 }
 
-// putBuffered adds the entry at offset Max to the buffer. If this buffer or all buffers together
+// putBuffered adds the entries from offset Max on to the buffer. If this buffer or all buffers together
 // are full, it first writes this buffer to the files. The caller must hold putMu.
-func (q *Queue) putBuffered(offset int64, e Entry) error {
+func (q *Queue) putBuffered(offset int64, entries []Entry) error {
 	b := &q.buffer
 	b.mu.Lock()
 	if len(b.entries) >= maxQueueBufferBytes || q.opt.usage.bufferBytes.Load() >= maxTableBufferBytes {
@@ -86,14 +86,16 @@ func (q *Queue) putBuffered(offset int64, e Entry) error {
 		}
 		b.mu.Lock()
 	}
-	oldLen := len(b.entries)
+	oldLen, addedBytes := len(b.entries), len(entries)*EntryBytes
 	if oldLen == 0 {
 		b.from = offset
 	}
-	b.entries = slices.Grow(b.entries, EntryBytes)[:oldLen+EntryBytes]
-	EncodeEntry(b.entries[oldLen:], e)
+	b.entries = slices.Grow(b.entries, addedBytes)[:oldLen+addedBytes]
+	for i, e := range entries {
+		EncodeEntry(b.entries[oldLen+i*EntryBytes:], e)
+	}
 	b.mu.Unlock()
-	q.opt.usage.bufferBytes.Add(EntryBytes)
+	q.opt.usage.bufferBytes.Add(int64(addedBytes))
 	return nil
 }
 

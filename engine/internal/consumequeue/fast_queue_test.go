@@ -26,7 +26,7 @@ func (r populateCounter) Populate(pos, n int64, mode mmap.PopulateMode) error {
 	return r.Region.Populate(pos, n, mode)
 }
 
-func TestTryAppend_PrefaultsOnlyAQueueThatGrowsFast(t *testing.T) {
+func TestPut_PrefaultsOnlyAQueueThatGrowsFast(t *testing.T) {
 	const entries = 5 * groupBytes / EntryBytes
 	for name, c := range map[string]struct {
 		syncEvery int64
@@ -43,9 +43,7 @@ func TestTryAppend_PrefaultsOnlyAQueueThatGrowsFast(t *testing.T) {
 			q := openQueue(t, t.TempDir(), o)
 			put(t, q, 0, 1)
 			for n := int64(1); n < entries; n++ {
-				if q.TryAppend(n, []Entry{entryAt(n)}) != 1 {
-					t.Fatalf("entry %d was not added", n)
-				}
+				put(t, q, n, n+1)
 				if n%1000 == 0 {
 					q.writeProtect()
 				}

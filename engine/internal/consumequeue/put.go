@@ -14,103 +14,75 @@ import (
 //
 // If the offset already has an entry, Put compares it with e, and reports a difference as a
 // conflict. It ignores the field TagsCode if the existing entry keeps it in an extension file.
-func (q *Queue) Put(offset int64, e Entry) error { return q.put(offset, e, nil) }
+func (q *Queue) Put(offset int64, e Entry) error {
+	_, err := q.put(offset, []Entry{e}, nil)
+	return err
+}
 
-// put appends the entry for a queue offset. If the queue is already past that offset, it only
-// compares the entry with the existing one. ext is the data for the extension files, or nil.
-func (q *Queue) put(offset int64, e Entry, ext *ExtEntry) error {
-	if !e.IsMessage() || offset < 0 || offset > MaxQueueOffset {
-		return fmt.Errorf("%w: cannot put the entry %+v at queue offset %d in %s", errInvalid, e, offset, q.dir)
+// PutRun is like Put, for the entries of consecutive messages from a queue offset on. It stores the
+// first and as many others as can be written with it, and returns their number.
+func (q *Queue) PutRun(offset int64, entries []Entry) (int, error) {
+	return q.put(offset, entries, nil)
+}
+
+// put implements PutRun. ext is nil, or the data for the extension files of a single entry.
+func (q *Queue) put(offset int64, entries []Entry, ext *ExtEntry) (stored int, err error) {
+	for _, e := range entries {
+		if !e.IsMessage() || offset < 0 || offset > MaxQueueOffset {
+			return 0, fmt.Errorf("%w: cannot put the entry %+v at queue offset %d in %s", errInvalid, e, offset, q.dir)
+		}
 	}
 	q.putMu.Lock()
 	defer q.putMu.Unlock()
 	if q.closed {
-		return ErrClosed
+		return 0, ErrClosed
 	}
 	nextOffset := q.max.Load()
 	switch {
 	case offset < nextOffset: // the entry has been put before
-		return q.checkExisting(offset, e, ext)
+		if err := q.checkExisting(offset, entries[0], ext); err != nil {
+			return 0, err
+		}
+		return 1, nil
 	case offset > nextOffset && q.maxPhysical.Load() > 0: // the queue has entries, so this would leave a gap
-		return &GapError{Dir: q.dir, QueueOffset: offset, Max: nextOffset}
+		return 0, &GapError{Dir: q.dir, QueueOffset: offset, Max: nextOffset}
 	case offset > nextOffset: // the queue is empty, so restart it at offset
 		q.writeMu.Lock()
 		err := q.reset(offset)
 		q.writeMu.Unlock()
 		if err != nil {
-			return err
+			return 0, err
 		}
 	}
-	var err error
 	if q.buffered.Load() {
-		err = q.putBuffered(offset, e)
+		stored, err = len(entries), q.putBuffered(offset, entries)
 	} else {
-		err = q.putMapped(offset, e, ext)
+		stored, err = q.putMapped(offset, entries, ext)
 	}
 	if err != nil {
-		return err
+		return 0, err
 	}
-	q.publish(offset+1, e)
-	return nil
-}
-
-// TryAppend is a faster Put for the entries of consecutive messages, from a queue offset on. It returns
-// how many of them it has added. That is 0 unless they continue a queue that has entries. It stops at
-// a failure, which Put then reports.
-func (q *Queue) TryAppend(offset int64, entries []Entry) (added int) {
-	q.putMu.Lock()
-	defer q.putMu.Unlock()
-	if q.closed || offset != q.max.Load() || q.maxPhysical.Load() == 0 {
-		return 0
-	}
-	if q.buffered.Load() {
-		for added < len(entries) && q.putBuffered(offset+int64(added), entries[added]) == nil {
-			added++
-			q.publish(offset+int64(added), entries[added-1]) // before the next one may write the buffer
-		}
-	} else if added = q.appendMapped(offset, entries); added > 0 {
-		q.publish(offset+int64(added), entries[added-1])
-	}
-	return added
-}
-
-// appendMapped appends as many entries as fit in the queue's last file, and returns their number.
-func (q *Queue) appendMapped(offset int64, entries []Entry) int {
-	f, err := q.fileForAppend(offset)
-	if err != nil {
-		return 0
-	}
-	bytes := min(int64(len(entries))*EntryBytes, f.Size()-f.WritePosition())
-	q.prefault(f, bytes)
-	b, err := f.Reserve(bytes)
-	if err != nil || encodeRepeatedly(b, entries...) != nil {
-		return 0
-	}
-	f.Publish(bytes)
-	return int(bytes / EntryBytes)
-}
-
-// publish makes the entries before the queue offset end readable. The caller must hold putMu.
-func (q *Queue) publish(end int64, last Entry) {
 	q.markUsed()
-	q.maxPhysical.Store(last.End())
-	q.max.Store(end)
+	q.maxPhysical.Store(entries[stored-1].End())
+	q.max.Store(offset + int64(stored)) // makes the entries readable
+	return stored, nil
 }
 
-// putMapped appends e to the queue's last file through its mapping. The queue offset must be Max.
-// The caller must hold putMu.
+// putMapped appends as many entries as fit in the queue's last file through its mapping, and returns
+// their number. The queue offset must be Max. The caller must hold putMu.
 //
-// ext is optional data for the extension files. Once it is stored there, the entry holds its
-// address in place of the tags code.
-func (q *Queue) putMapped(offset int64, e Entry, ext *ExtEntry) error {
+// Once ext is stored in the extension files, the entry holds its address in place of the tags code.
+func (q *Queue) putMapped(offset int64, entries []Entry, ext *ExtEntry) (int, error) {
 	f, err := q.fileForAppend(offset)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	if ext != nil {
-		e.TagsCode = q.appendExt(ext)
+		entries[0].TagsCode = q.appendExt(ext)
 	}
-	return q.store(f, e, 1)
+	n := min(int64(len(entries)), (f.Size()-f.WritePosition())/EntryBytes)
+	q.prefault(f, n*EntryBytes)
+	return int(n), q.store(f, n, entries...)
 }
 
 // MaxQueueOffset keeps byte positions in a queue from overflowing an int64.
@@ -205,7 +177,7 @@ func (q *Queue) SkipTo(offset int64) error {
 			return err
 		}
 		placeholders := min(offset-next, (f.Size()-f.WritePosition())/EntryBytes)
-		if err := q.store(f, prefillEntry, placeholders); err != nil {
+		if err := q.store(f, placeholders, prefillEntry); err != nil {
 			return err
 		}
 		hasMessages := q.min.Load() < next
@@ -287,33 +259,35 @@ func (q *Queue) fileForAppend(offset int64) (*segment.File, error) {
 	}
 	writtenEnd := f.Base() + f.WritePosition()
 	if placeholders := (entryPos - writtenEnd) / EntryBytes; placeholders > 0 {
-		if err := q.store(f, prefillEntry, placeholders); err != nil {
+		if err := q.store(f, placeholders, prefillEntry); err != nil {
 			return nil, err
 		}
 	}
 	return f, nil
 }
 
-// store appends n copies of an entry to f. If the disk cannot allocate a page, store returns an
-// error and does not advance the file's write position.
-func (q *Queue) store(f *segment.File, e Entry, n int64) error {
+// store appends n entries to f, and starts over after the last of the given ones. If the disk cannot
+// allocate a page, store returns an error and does not advance the file's write position.
+func (q *Queue) store(f *segment.File, n int64, entries ...Entry) error {
 	if q.buffered.Load() {
-		return appendCopies(f, e, n)
+		b := make([]byte, n*EntryBytes)
+		_ = encodeRepeatedly(b, entries) // only mapped memory can fault
+		return appendUnmapped(f, b)
 	}
 	b, err := f.Reserve(n * EntryBytes)
 	if err != nil {
 		return err
 	}
-	if err := encodeRepeatedly(b, e); err != nil {
+	if err := encodeRepeatedly(b, entries); err != nil {
 		return fmt.Errorf("put to consume queue %s: %w", q.dir, f.ExplainFault(err))
 	}
 	f.Publish(n * EntryBytes)
 	return nil
 }
 
-// encodeRepeatedly fills the mapped memory b with the entries, starting over after the last. It
+// encodeRepeatedly fills b with the entries, starting over after the last. It
 // returns a memory fault as an error.
-func encodeRepeatedly(b []byte, entries ...Entry) (err error) {
+func encodeRepeatedly(b []byte, entries []Entry) (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	for len(b) >= EntryBytes {
 		for i := 0; i < len(entries) && len(b) >= EntryBytes; i++ {

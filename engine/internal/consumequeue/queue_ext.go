@@ -98,7 +98,8 @@ func (q *Queue) closeExt() {
 // PutExtended is like Put, but if the queue has an extension, it stores the tags code and the
 // message's store time there and puts their address in the queue entry.
 func (q *Queue) PutExtended(offset int64, e Entry, storeMs int64) error {
-	return q.put(offset, e, &ExtEntry{TagsCode: e.TagsCode, StoreTimestamp: storeMs})
+	_, err := q.put(offset, []Entry{e}, &ExtEntry{TagsCode: e.TagsCode, StoreTimestamp: storeMs})
+	return err
 }
 
 // appendExt appends an extension entry and returns the value for the queue entry's tags code field:

@@ -1,7 +1,6 @@
 package consumequeue
 
 import (
-	"bytes"
 	"errors"
 	"path/filepath"
 
@@ -34,13 +33,6 @@ func (q *Queue) createUnmapped(base int64) (*segment.File, error) {
 		}
 	}
 	return q.files.CreateUnmapped(base)
-}
-
-// appendCopies appends n copies of an entry to f without mapping it.
-func appendCopies(f *segment.File, e Entry, n int64) error {
-	var b [EntryBytes]byte
-	EncodeEntry(b[:], e)
-	return appendUnmapped(f, bytes.Repeat(b[:], int(n)))
 }
 
 // unmapIfBuffered closes and unmaps the files of a buffered queue, which must keep none open

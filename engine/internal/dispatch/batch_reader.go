@@ -18,10 +18,7 @@ type job struct {
 	needsQueueEntry bool                // set even if its topic has been deleted
 	queue           *consumequeue.Queue // nil if the queue did not exist when the record was read
 	entry           consumequeue.Entry
-	// extended reports that an entry must also be written to the queue's extension file (RocketMQ's
-	// ConsumeQueueExt).
-	extended bool
-	keys     index.Record
+	keys            index.Record
 }
 
 // A batch is a sequence of consecutive commit log records that are ready to be dispatched. It is
@@ -55,7 +52,6 @@ type batchReader struct {
 	index  *index.Set // nil if the index is disabled
 	// indexTags indexes a message's tags as well as its keys.
 	indexTags bool
-	extended  bool // queues have extension files
 	delays    message.DelayLevels
 	// queuedBelow is the log offset below which records are already in their queues.
 	queuedBelow int64
@@ -179,16 +175,8 @@ func (r *batchReader) decode(data []byte, offset, end int64, jobs []job) ([]job,
 			return jobs[:n], nil
 		}
 		job := &jobs[n]
-		if err := message.DecodeInto(&job.record, data); err != nil {
+		if err := r.decodeRecord(&job.record, data, offset); err != nil {
 			return jobs[:n], err
-		}
-		if got := job.record.PhysicalOffset; got != offset {
-			return jobs[:n], &message.CheckError{Defect: message.DefectPosition, Got: got, Want: offset}
-		}
-		if offset < r.verifyBelow {
-			if err := commitlog.Decode(&job.record, data, offset); err != nil {
-				return jobs[:n], err
-			}
 		}
 		size := job.record.Size
 		prefetchRecord(data, prefetchDistance*size, size) // assumes that the next records have this size
@@ -197,6 +185,18 @@ func (r *batchReader) decode(data []byte, offset, end int64, jobs []job) ([]job,
 		offset += int64(size)
 	}
 	return jobs, nil
+}
+
+// decodeRecord decodes the record at the start of data, which is at the given log offset.
+func (r *batchReader) decodeRecord(rec *message.Record, data []byte, offset int64) error {
+	if offset < r.verifyBelow {
+		return commitlog.Decode(rec, data, offset)
+	}
+	err := message.DecodeInto(rec, data)
+	if err == nil && rec.PhysicalOffset != offset {
+		return &message.CheckError{Defect: message.DefectPosition, Got: rec.PhysicalOffset, Want: offset}
+	}
+	return err
 }
 
 // prefetchRecord loads the start and the end of an upcoming record into the CPU cache. These hold
@@ -220,7 +220,6 @@ func prefetchRecord(data []byte, start, size int) {
 func (r *batchReader) prepare(job *job) {
 	rec := &job.record
 	properties := rec.Properties.DispatchValues()
-	job.extended = r.extended
 	alreadyInQueue := rec.PhysicalOffset < r.queuedBelow
 	job.needsQueueEntry = message.TransactionOf(rec.SysFlag).Queued() && !alreadyInQueue
 	if job.needsQueueEntry {

@@ -82,6 +82,7 @@ type Dispatcher struct {
 	onArrived   func(topic message.Topic, id int32, offset int64) // may be nil
 	onDetached  func(topic string)
 	durableOnly bool // dispatch only flushed records
+	extended    bool // queues have extension files
 	// Every put reads these errors, so they lie among fields that rarely change.
 	lastErr    atomic.Pointer[error] // of the last attempt to dispatch; nil if it succeeded
 	corruption atomic.Pointer[error] // never cleared
@@ -97,7 +98,7 @@ type Dispatcher struct {
 	mu            sync.Mutex
 	deletionFence *fence                                // guarded by mu; nil unless a deletion is being saved
 	batch         *batch                                // guarded by mu; reused by each Step
-	runEntries    [prefetchGroupSize]consumequeue.Entry // guarded by mu; reused by appendRun
+	runEntries    [prefetchGroupSize]consumequeue.Entry // guarded by mu; reused by put
 
 	// These count the records that were dispatched while the store was opening, and those that were
 	// left undispatched. Neither changes afterward.
@@ -118,7 +119,6 @@ func newDispatcher(c Config) *Dispatcher {
 			queues:    c.Queues,
 			index:     c.Index,
 			indexTags: c.IndexTags,
-			extended:  c.Extended,
 			delays:    c.Delays,
 			readAhead: new(segment.ReadAhead),
 		},
@@ -129,6 +129,7 @@ func newDispatcher(c Config) *Dispatcher {
 		onArrived:      c.OnArrived,
 		onDetached:     c.OnDetached,
 		durableOnly:    c.DurableOnly,
+		extended:       c.Extended,
 		entriesPerFile: c.EntriesPerFile,
 		batch:          newBatch(prefetchGroupSize),
 	}

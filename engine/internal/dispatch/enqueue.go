@@ -20,26 +20,20 @@ func (d *Dispatcher) indexGroup(jobs []job) (indexed int, err error) {
 }
 
 // enqueueRun writes the first job's record to its queue, and wakes the readers. It does the same for
-// the following records of that queue, as far as they need no special care. It returns the number of
-// records that it has handled.
+// the following records that can be written with it, and returns the number of records handled.
 func (d *Dispatcher) enqueueRun(jobs []job) (int, error) {
-	first := &jobs[0]
-	rec := &first.record
-	if !first.needsQueueEntry || d.deleted.Covers(rec) {
+	rec := &jobs[0].record
+	if !jobs[0].needsQueueEntry || d.deleted.Covers(rec) {
 		return 1, nil
 	}
-	queued := d.appendRun(jobs)
-	if queued == 0 {
-		err := d.enqueue(first)
-		if errors.Is(err, consumequeue.ErrName) { // no retry, Open or repair could get past this record
-			d.logger.Warn("a record in the commit log has a corrupt topic or queue id, and is added to no queue",
-				"offset", rec.PhysicalOffset, "err", err)
-			return 1, nil
-		}
-		if err != nil {
-			return 0, err
-		}
-		queued = 1
+	queued, err := d.enqueue(jobs)
+	if errors.Is(err, consumequeue.ErrName) { // no retry, Open or repair could get past this record
+		d.logger.Warn("a record in the commit log has a corrupt topic or queue id, and is added to no queue",
+			"offset", rec.PhysicalOffset, "err", err)
+		return 1, nil
+	}
+	if err != nil {
+		return 0, err
 	}
 	d.waiters.notify(rec.Topic, rec.QueueID)
 	for i := 0; d.onArrived != nil && i < queued; i++ {
@@ -48,60 +42,43 @@ func (d *Dispatcher) enqueueRun(jobs []job) (int, error) {
 	return queued, nil
 }
 
-// appendRun appends the entries of the first jobs that continue one queue, as the messages of a batch
-// do. It returns their number, which is 0 if the first job needs special care.
-func (d *Dispatcher) appendRun(jobs []job) int {
-	first := &jobs[0]
-	if first.queue == nil || first.extended || d.deletionFence != nil {
-		return 0
-	}
-	entries := d.runEntries[:0]
-	for i := range jobs {
-		job := &jobs[i]
-		if job.queue != first.queue || !job.needsQueueEntry || job.record.QueueOffset != first.record.QueueOffset+int64(i) {
-			break
-		}
-		entries = append(entries, job.entry)
-	}
-	return first.queue.TryAppend(first.record.QueueOffset, entries)
-}
-
-// enqueue writes the queue entry of a record, and creates the queue if necessary.
+// enqueue writes the queue entry of the first job, and creates the queue if necessary. It returns the
+// number of jobs whose entries are written; see put.
 //
 // If the queue rejects the entry, enqueue tries to remove the cause and retries. A record with a
 // corrupt queue offset is appended at the end of its queue.
-func (d *Dispatcher) enqueue(job *job) (err error) {
+func (d *Dispatcher) enqueue(jobs []job) (queued int, err error) {
+	job := &jobs[0]
 	rec := &job.record
 	if d.deletionFence.blocks(rec) {
-		return consumequeue.ErrDeleting
+		return 0, consumequeue.ErrDeleting
 	}
 	for { // each round removes one cause of a rejection
 		if job.queue == nil {
 			if job.queue, err = d.queues.GetOrCreate(string(rec.Topic), rec.QueueID); err != nil {
-				return err
+				return 0, err
 			}
 		}
 		if job.queue.MaxPhysical() == 0 {
 			if err := d.markExpiredStart(job); err != nil {
-				return err
+				return 0, err
 			}
 		}
-		err = job.put()
-		if err == nil {
-			return nil
+		if queued, err = d.put(jobs); err == nil {
+			return queued, nil
 		}
 		if d.isMisnumbered(job, err) {
 			d.logger.Warn("a record in the commit log has a wrong queue offset; readers of its queue get an error in its place",
 				"topic", string(rec.Topic), "queue", rec.QueueID, "queueOffset", rec.QueueOffset,
 				"offset", rec.PhysicalOffset)
 			if job.entry.End() <= job.queue.MaxPhysical() { // the queue is already past the record
-				return nil
+				return 1, nil
 			}
 			rec.QueueOffset = job.queue.Max()
 			continue
 		}
 		if err = d.resolveRejection(job, err); err != nil {
-			return err
+			return 0, err
 		}
 	}
 }
@@ -120,12 +97,24 @@ func (d *Dispatcher) markExpiredStart(job *job) error {
 	return job.queue.Put(rec.QueueOffset-1, substituteEntry(logStart))
 }
 
-// put writes the job's entry to its queue, which must exist.
-func (j *job) put() error {
-	if j.extended {
-		return j.queue.PutExtended(j.record.QueueOffset, j.entry, j.record.StoreTimestamp)
+// put writes the first job's entry to its queue, which must exist. It adds those of the jobs that
+// continue that queue, as the messages of a batch do, and returns their number. An error is always
+// about the first job.
+func (d *Dispatcher) put(jobs []job) (int, error) {
+	first := &jobs[0]
+	offset := first.record.QueueOffset
+	if d.extended {
+		return 1, first.queue.PutExtended(offset, first.entry, first.record.StoreTimestamp)
 	}
-	return j.queue.Put(j.record.QueueOffset, j.entry)
+	entries := append(d.runEntries[:0], first.entry)
+	for i := 1; i < len(jobs) && d.deletionFence == nil; i++ { // a fence may stop any record
+		next := &jobs[i]
+		if next.queue != first.queue || !next.needsQueueEntry || next.record.QueueOffset != offset+int64(i) {
+			break
+		}
+		entries = append(entries, next.entry)
+	}
+	return first.queue.PutRun(offset, entries)
 }
 
 // resolveRejection handles an error from writing a queue entry. It returns nil if it has removed
