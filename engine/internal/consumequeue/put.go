@@ -81,7 +81,6 @@ func (q *Queue) putMapped(offset int64, entries []Entry, ext *ExtEntry) (int, er
 		entries[0].TagsCode = q.appendExt(ext)
 	}
 	n := min(int64(len(entries)), (f.Size()-f.WritePosition())/EntryBytes)
-	q.prefault(f, n*EntryBytes)
 	return int(n), q.store(f, n, entries...)
 }
 

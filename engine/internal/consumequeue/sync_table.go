@@ -51,9 +51,6 @@ func (t *Table) Sync(leastPages int, truncated func(q NamedQueue, err error)) (s
 	}
 
 	// Sync the remaining queues separately. Even a clean queue may have stale entries to erase.
-	for _, q := range dirtyMapped {
-		q.writeProtect()
-	}
 	t.writeBack(dirtyMapped)
 	var syncedSeparately atomic.Int64
 	syncOne := func(q **NamedQueue) error {

@@ -42,10 +42,6 @@ func (b *batch) incomplete() bool { return b.err == nil && b.readNothing() }
 // A batchReader reads batches from the commit log. It decodes the records and computes their queue
 // entries and key hashes, so the dispatcher only has to write them. It modifies no files and is
 // used by one goroutine at a time.
-//
-// Dispatch time is dominated by CPU cache misses: another CPU wrote the records, and their index
-// slots are scattered over a large table. The reader therefore prefetches the records, and the
-// dispatcher prefetches their slots.
 type batchReader struct {
 	log    *commitlog.Log
 	queues *consumequeue.Table
@@ -76,10 +72,9 @@ const skipQueues = math.MaxInt64
 // few lookups would hit a recently used entry, and the cache would only duplicate the table.
 const maxCachedQueues = 1024
 
-const (
-	prefetchGroupSize = 16 // records whose index slots are prefetched together
-	prefetchDistance  = 4  // how many records ahead of the decoder to prefetch
-)
+// prefetchGroupSize is the number of records whose index slots are prefetched together. The slots are
+// scattered over a large table, so each would otherwise cost a CPU cache miss.
+const prefetchGroupSize = 16
 
 // read fills the batch b with records from the commit log range [from, limit), and sets b.next to
 // the offset at which the next read should start.
@@ -179,7 +174,6 @@ func (r *batchReader) decode(data []byte, offset, end int64, jobs []job) ([]job,
 			return jobs[:n], err
 		}
 		size := job.record.Size
-		prefetchRecord(data, prefetchDistance*size, size) // assumes that the next records have this size
 		r.prepare(job)
 		data = data[size:]
 		offset += int64(size)
@@ -197,22 +191,6 @@ func (r *batchReader) decodeRecord(rec *message.Record, data []byte, offset int6
 		return &message.CheckError{Defect: message.DefectPosition, Got: rec.PhysicalOffset, Want: offset}
 	}
 	return err
-}
-
-// prefetchRecord loads the start and the end of an upcoming record into the CPU cache. These hold
-// the header, topic and properties, which are all that dispatch reads. The record is not decoded
-// yet, so its position and size are the caller's estimates.
-func prefetchRecord(data []byte, start, size int) {
-	const edgeBytes = 128 // bytes at each end
-	if start+size > len(data) {
-		return
-	}
-	headEnd := start + min(edgeBytes, size)
-	mmap.Prefetch(data[start:headEnd])
-	if size > edgeBytes {
-		tailStart := max(headEnd, start+size-edgeBytes)
-		mmap.Prefetch(data[tailStart : start+size])
-	}
 }
 
 // prepare fills in a job whose record has just been decoded. It looks up the record's queue, and
