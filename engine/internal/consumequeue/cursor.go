@@ -2,25 +2,34 @@ package consumequeue
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 
 	"commitlab/engine/internal/segment"
 )
 
-// A cursor reads the single entries that a search needs. It reads one page at a time with pread and
-// keeps the last one. A fault in a mapping would instead read the device's whole read-ahead window,
-// and block one of the Go scheduler's Ps meanwhile. If the number of mapped queues is not limited,
-// a cursor reads through the mapping, as RocketMQ does.
+// A cursor reads single entries. It reads their neighbors too, with pread, and keeps them. A fault in
+// a mapping would instead read the device's whole read-ahead window, and block one of the Go
+// scheduler's Ps meanwhile. It must be discarded when the queue is changed by anything but an append.
 type cursor struct {
-	q       *Queue
-	from    int64  // queue offset of the first entry in the page
-	entries []byte // part of page
-	page    [pageBytes]byte
+	q *Queue
+	// ascending is set for a caller that needs the entries in order. Otherwise the cursor serves a
+	// search, and reads the page around an entry.
+	ascending bool
+	from      int64 // queue offset of the first kept entry
+	entries   []byte
 }
+
+// These limit how much an ascending cursor reads at once. There may be very many buffered queues, and
+// recovery holds a cursor for each of them at the same time.
+const (
+	bufferedBatchBytes = 64 * EntryBytes
+	mappedBatchBytes   = 1024 * EntryBytes
+)
 
 var cursors = sync.Pool{New: func() any { return new(cursor) }}
 
-// cursor returns a cursor for the queue, which the caller must close.
+// cursor returns a cursor for a search of the queue, which the caller must close.
 func (q *Queue) cursor() *cursor {
 	c := cursors.Get().(*cursor)
 	c.q = q
@@ -29,19 +38,18 @@ func (q *Queue) cursor() *cursor {
 
 func (c *cursor) close() {
 	c.q = nil
-	c.entries = nil
+	c.entries = c.entries[:0]
 	cursors.Put(c)
 }
 
-// readEntry returns the entry at a queue offset below Max, even if the entry has expired. It reads
-// the whole page around the entry and keeps it in the cursor, so that later calls for nearby
-// entries need no read.
+// readEntry returns the entry at a queue offset below Max, even if the entry has expired. It returns
+// ErrNotFound if its file has been deleted.
 func (c *cursor) readEntry(offset int64) (Entry, error) {
 	q := c.q
-	if !q.opt.limitsMappings() { // all queues are mapped, so read the mapping
+	if !c.ascending && !q.opt.limitsMappings() { // all queues are mapped, so search the mapping as RocketMQ does
 		return q.readEntry(offset)
 	}
-	if i := offset - c.from; i >= 0 && i < int64(len(c.entries)/EntryBytes) { // in the kept page
+	if i := offset - c.from; i >= 0 && i < int64(len(c.entries)/EntryBytes) {
 		return DecodeEntry(c.entries[i*EntryBytes:]), nil
 	}
 	e, f, err := q.locate(offset)
@@ -49,14 +57,27 @@ func (c *cursor) readEntry(offset int64) (Entry, error) {
 		return e, err
 	}
 	entryPos := offset*EntryBytes - f.Base() // in bytes from the start of f
-	fromPos, toPos := pageAround(entryPos, f.WritePosition())
-	c.entries = nil // even a failed read may overwrite the page
-	if err := readFile(f, c.page[:toPos-fromPos], fromPos); err != nil {
+	fromPos, toPos := c.rangeFor(entryPos, f)
+	b := slices.Grow(c.entries[:0], int(toPos-fromPos))[:toPos-fromPos]
+	c.entries = b[:0] // even a failed read may overwrite the kept entries
+	if err := readFile(f, b, fromPos); err != nil {
 		return Entry{}, err
 	}
-	c.from = (f.Base() + fromPos) / EntryBytes
-	c.entries = c.page[:toPos-fromPos]
-	return DecodeEntry(c.entries[entryPos-fromPos:]), nil
+	c.from, c.entries = (f.Base()+fromPos)/EntryBytes, b
+	return DecodeEntry(b[entryPos-fromPos:]), nil
+}
+
+// rangeFor returns the bytes [from, to) of f to read for the entry at byte entryPos.
+func (c *cursor) rangeFor(entryPos int64, f *segment.File) (from, to int64) {
+	if !c.ascending {
+		return pageAround(entryPos, f.WritePosition())
+	}
+	batchBytes := int64(mappedBatchBytes)
+	if c.q.buffered.Load() {
+		batchBytes = bufferedBatchBytes
+	}
+	queueEndPos := c.q.max.Load()*EntryBytes - f.Base()
+	return entryPos, max(min(entryPos+batchBytes, queueEndPos, f.WritePosition()), entryPos+EntryBytes)
 }
 
 // pageAround returns the byte range [from, to) of a file to read for the entry at byte entryPos.

@@ -131,9 +131,9 @@ func (q *Queue) isExtAddressOf(offset, tagsCode int64, want *ExtEntry) bool {
 // caller must hold putMu.
 func (q *Queue) readSequential(offset int64) (Entry, error) {
 	if q.readAheadBatch == nil {
-		q.readAheadBatch = new(Sequence)
+		q.readAheadBatch = &cursor{q: q, ascending: true}
 	}
-	e, err := q.readAheadBatch.Read(q, offset)
+	e, err := q.readAheadBatch.readEntry(offset)
 	if offset+1 == q.max.Load() { // no entry is left to read
 		q.readAheadBatch = nil
 	}

@@ -78,7 +78,7 @@ type Queue struct {
 	rewriteCount int64 // counts changes other than appends, which a concurrent syncfs may have missed
 
 	buffer         buffer
-	readAheadBatch *Sequence // guarded by putMu; nil if empty; see readSequential
+	readAheadBatch *cursor // guarded by putMu; nil if empty; see readSequential
 
 	// These fields are the bounds of the queue. They are written with putMu held, except that
 	// CorrectMin raises q.min without the lock.

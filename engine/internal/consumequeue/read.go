@@ -15,11 +15,16 @@ import (
 // outside [Min, Max), the entry is a pre-fill entry, or the file has been deleted or cannot be
 // read. A mapped queue allocates only when it opens a file.
 func (q *Queue) Read(offset int64) (Entry, bool) {
-	if offset < q.min.Load() || offset >= q.max.Load() {
-		return Entry{}, false
-	}
-	e, err := q.readEntry(offset)
+	e, err := q.Entry(offset)
 	return e, err == nil && e.IsMessage()
+}
+
+// Entry is like Read, but also returns an entry that is no message, and says why it cannot read one.
+func (q *Queue) Entry(offset int64) (Entry, error) {
+	if offset < q.min.Load() || offset >= q.max.Load() {
+		return Entry{}, ErrNotFound
+	}
+	return q.readEntry(offset)
 }
 
 // readEntry reads the entry at an offset below Max, even if the entry has expired.

@@ -11,7 +11,6 @@ import (
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
-	"commitlab/engine/mmap"
 )
 
 // ErrStopped reports that dispatch cannot continue, for another reason than a shortage. It wraps
@@ -105,13 +104,7 @@ func (d *Dispatcher) ReportUnreadable(q consumequeue.NamedQueue, offset int64) {
 		d.ReportCorruption(q, err)
 		return
 	}
-	entries, err := q.Entries(offset, 1)
-	if err != nil { // an I/O error does not prove a loss
-		return
-	}
-	defer entries.Release()
-	defer mmap.Recover(&err, mmap.GuardFaults())
-	if q.IsEntryLost(offset, entries.At(0)) {
+	if e, err := q.Entry(offset); err == nil && q.IsEntryLost(offset, e) { // an I/O error does not prove a loss
 		d.ReportCorruption(q, fmt.Errorf("offset %d: %w", offset, consumequeue.ErrLost))
 	}
 }

@@ -106,11 +106,11 @@ func (d *delayQueues) Entry(level int, offset int64) (Entry, bool) {
 	if q == nil {
 		return Entry{}, false
 	}
-	entry, ok := q.Read(offset)
-	if !ok {
-		if isPlaceholder(q, offset) {
-			return lostEntry, true
-		}
+	entry, err := q.Entry(offset)
+	if err == nil && entry.IsPrefill() {
+		return lostEntry, true
+	}
+	if err != nil || !entry.IsMessage() {
 		d.OnUnreadable(d.namedQueue(level), offset)
 		return lostEntry, false
 	}
@@ -134,15 +134,6 @@ func (d *delayQueues) deliverAtMs(q *consumequeue.Queue, entry consumequeue.Entr
 // lostEntry represents a delayed message that recovery did not find in the log. It is due
 // immediately, and Deliver skips it.
 var lostEntry = Entry{PhysicalOffset: -1}
-
-func isPlaceholder(q *consumequeue.Queue, offset int64) bool {
-	entries, err := q.Entries(offset, 1)
-	if err != nil {
-		return false
-	}
-	defer entries.Release()
-	return entries.At(0).IsPrefill()
-}
 
 // dueMsFromRecord computes the delivery time from the record, for a queue entry that holds a tag
 // hash instead of a time. RocketMQ 4.9 writes such entries during recovery, before it has loaded
