@@ -5,15 +5,26 @@ import "commitlab/engine/mmap"
 // strideBytes is the alignment of the ranges that are written back.
 const strideBytes = mmap.HugePageBytes
 
+// maxWatchedFiles is the most older files that one Step asks the kernel about. With the default layout,
+// they hold 320 million keys.
+const maxWatchedFiles = 16
+
 // watchPageCache starts the writeback of new items, so that the kernel can evict them, and notes
-// what it has evicted.
+// what it has evicted. It looks at the last file, and at a few of the others in turn.
 //
 // No part of the index is marked as cold, because a lookup may search every index file to find one
 // record.
 func (s *Set) watchPageCache() {
-	for _, f := range s.Files() {
-		f.startWriteback()
-		f.noticeEviction()
+	files := s.Files()
+	if len(files) == 0 {
+		return
+	}
+	last, older := files[len(files)-1], files[:len(files)-1]
+	last.startWriteback() // the others are full, so Step syncs them
+	last.noticeEviction()
+	for range min(len(older), maxWatchedFiles) {
+		s.nextWatched = (s.nextWatched + 1) % len(older)
+		older[s.nextWatched].noticeEviction()
 	}
 }
 

@@ -9,10 +9,10 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// A readCounter is a mapper that counts the calls of ReadAt.
+// A readCounter is a mapper that counts the calls of ReadAt and Resident.
 type readCounter struct {
 	mmap.Mapper
-	reads        int
+	reads, asks  int
 	evictedBelow int64 // the position before which its files seem to be uncached
 }
 
@@ -32,6 +32,7 @@ func (r countedRegion) ReadAt(p []byte, off int64) (int, error) {
 }
 
 func (r countedRegion) Resident(off, _ int64) (bool, error) {
+	r.counter.asks++
 	return off >= r.counter.evictedBelow, nil
 }
 
@@ -67,6 +68,40 @@ func TestStep_NoticesWhatTheKernelHasEvicted(t *testing.T) {
 				t.Errorf("evicted below %d: found %v with %d point reads, want %d with %d",
 					c.evictedBelow, got, counter.reads, hash, want)
 			}
+		}
+	}
+}
+
+func TestStep_WatchesManyFilesInTurn(t *testing.T) {
+	const files = 5 * maxWatchedFiles
+	b := newFixture(t)
+	layout := Layout{Slots: 1, Items: 2} // one item in each file
+	o := b.options(layout)
+	counter := &readCounter{Mapper: o.Files.Mapper}
+	o.WatchPageCache, o.Files.Mapper = true, counter
+	s := b.openWith(o)
+	step := func() {
+		counter.asks = 0
+		if _, err := s.Step(time.Time{}); err != nil {
+			t.Fatal(err)
+		}
+		if limit := 3 * (maxWatchedFiles + 1); counter.asks > limit {
+			t.Fatalf("a step asked %d times about %d files, want at most %d", counter.asks, len(s.Files()), limit)
+		}
+	}
+	for i := range int64(files) {
+		if err := s.Put(1, i, i+1); err != nil {
+			t.Fatal(err)
+		}
+		step()
+	}
+	counter.evictedBelow = layout.FileBytes()
+	for range files / maxWatchedFiles {
+		step()
+	}
+	for i, f := range s.Files() {
+		if !f.slotsAreCold.Load() {
+			t.Errorf("the eviction of file %d was not noticed", i)
 		}
 	}
 }

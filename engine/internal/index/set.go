@@ -76,6 +76,8 @@ type Set struct {
 	corruptFiles atomic.Int64
 	syncErr      atomic.Pointer[error]
 
+	nextWatched int // used by Step; see watchPageCache
+
 	lostPaths     []string       // files that Recover will delete, newest first
 	recoveryPlans []recoveryPlan // cached result of planRecovery
 
@@ -130,7 +132,7 @@ func (s *Set) roll() (*File, error) {
 	s.rolls.Add(1)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.setFiles(append(slices.Clip(s.Files()), f)) // Clip forces a copy: searches share the old slice
+	s.setFiles(append(s.Files(), f)) // searches in the old slice do not look past its length
 	return f, nil
 }
 

@@ -112,7 +112,7 @@ func (l *List) Add(f *File) {
 		panic(fmt.Sprintf("segment: cannot add a file at log offset %d to a list that ends at %d",
 			f.base, old[n-1].End()))
 	}
-	files := append(slices.Clip(old), f) // a copy, because readers may be using the old list
+	files := append(old, f) // readers of the old slice do not look past its length
 	l.files.Store(&files)
 }
 
@@ -196,6 +196,7 @@ func (l *List) Truncate(end int64) error {
 			return err
 		}
 	}
+	keptFiles = slices.Clip(keptFiles) // Add must not overwrite what an older slice holds
 	l.files.Store(&keptFiles)
 	return nil
 }

@@ -244,3 +244,18 @@ func TestOpenList_UsesAPlaceholderForAMissingFile(t *testing.T) {
 		}
 	}
 }
+
+func TestAdd_DoesNotCopyTheListEachTime(t *testing.T) {
+	const files = 1000
+	l, copies := NewList("log", &Options{FileBytes: 1}, nil), 0
+	for base := range int64(files) {
+		old := l.Files()
+		l.Add(&File{base: base, size: 1})
+		if len(old) > 0 && &old[0] != &l.Files()[0] {
+			copies++
+		}
+	}
+	if copies > files/20 {
+		t.Errorf("adding %d files copied the list %d times", files, copies)
+	}
+}
