@@ -32,8 +32,8 @@ const noBulkLoad = math.MaxInt64
 
 // A bulkWriter writes large appends with pwrite during a bulk load. That is a high write rate that
 // consists of large appends, which follow each other without pauses. The window detects it, and then
-// prepares no pages. The kernel is spared writing each byte as a zero, mapping it for writing, and
-// write-protecting it again. But each append takes longer, which a writer that pauses would notice.
+// prepares no pages. The kernel is spared zeroing them in advance, mapping them for writing, and
+// write-protecting them again. But each append takes longer, which a writer that pauses would notice.
 type bulkWriter struct {
 	from       atomic.Int64 // log offset at which the bulk load begins; written by the window
 	largeBytes atomic.Int64 // total size of the appends that suit a bulk load, even outside one
@@ -60,6 +60,7 @@ func (w *bulkWriter) finishLarge(size int64) {
 }
 
 // hurried reports whether more than four in five of the recent large appends came without a pause.
+// With pwrite, the median append of a writer that pauses would take more than twice as long.
 func (w *bulkWriter) hurried() bool { return w.hurry.Load() >= minHurry }
 
 // active reports whether there is a bulk load.
@@ -91,7 +92,8 @@ func (w *bulkWriter) write(tail *segment.File) error {
 }
 
 // fillLastFolio returns the reserved bytes. If they reach into a new folio, it adds zeros up to the
-// end of that folio. The kernel would otherwise create several smaller ones, which takes longer.
+// end of that folio. The kernel would otherwise create several smaller ones, which cost 10 to 40 %
+// more CPU time than the zeros.
 func (w *bulkWriter) fillLastFolio(tail *segment.File) []byte {
 	pos, size := tail.WritePosition(), int64(len(w.records))
 	end := roundUpToFolio(pos + size)

@@ -46,7 +46,7 @@
 // Put writes an entry only at the position of its queue offset. If that position is already in use,
 // Put compares the two entries and returns a [ConflictError] if they differ. An offset beyond Max
 // is a [GapError]. Put stores the bytes before it advances MaxPhysical and Max, so a failed Put can
-// be retried.
+// be retried. PutRun does the same for several entries at once, and Put is a run of one.
 //
 // # Mapped and buffered queues
 //
@@ -90,10 +90,10 @@
 // or full Sync.
 //
 // Two kinds of corruption cannot be detected this way. Entries that point past the end of the log
-// are removed by TruncateToLogEnd. A partly written tags code is found only by dispatching the log
-// again, so the store's recovery must do that, starting no later than the last sync of the queues.
-// Put accepts the entries that are right and reports the others, which the caller removes with
-// TruncateAt.
+// are removed by TruncateToLogEnd. A partly written tags code shows only in a comparison with the
+// log, from the last sync of the queues on. The store's recovery first compares two sums; see
+// [Table.LoadedTailSum]. If they differ, it dispatches those records again. Put accepts the entries
+// that are right and reports the others, which the caller fixes with Replace or TruncateAt.
 //
 // # Concurrency
 //
