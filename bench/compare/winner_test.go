@@ -213,3 +213,23 @@ func TestPriceOf_ComparesWithTheBestOfEachRow(t *testing.T) {
 		t.Errorf("got %+v, want dispatches that are 4× slower than with b", price)
 	}
 }
+
+func TestWinners_AreDecidedByTheShareOfSlowOperationsAcrossHumps(t *testing.T) {
+	// Each list has the percentages of slow appends. With over 1 %, the p99 is one of those.
+	for _, percents := range [][]float64{{8, 0.2, 4}, {0.2, 8, 4}} {
+		r, random := contest(ms, ms, ms), rand.New(rand.NewPCG(1, 2))
+		for _, run := range r.Runs {
+			slow := percents[r.Study.ConfigIndex(run.Config)]
+			values := draw(random, 5000, []hump{{100 - slow, 100, 0.3}, {slow, 10_000, 0.3}})
+			run.Intervals = []result.Interval{{Metric: result.Append, Values: values}}
+			run.Steps[0].Latency[result.Append] = result.Summarize(values)
+		}
+		winners, _ := analyze(t, r, "").Comparison.Winners()
+		if len(winners) != 1 || !slices.Equal(winners[0].Sides, []int{slices.Index(percents, 0.2)}) {
+			t.Fatalf("%v: got %+v, want the one with the fewest", percents, winners)
+		}
+		if lead := winners[0].Wins[0].Lead; !lead.Row.Share || lead.Sides[0].Name != "c" || lead.Cell().Verdict != Better {
+			t.Errorf("%v: got the lead %+v, want a smaller share than that of c", percents, lead.Row)
+		}
+	}
+}
