@@ -41,6 +41,7 @@ var (
 		"commitlab/engine/mmap", "commitlab/engine/fsutil", "commitlab/bench/host", "commitlab/bench/result",
 		"commitlab/bench/machine", "commitlab/bench/machine/disk", "commitlab/bench/target",
 		"commitlab/bench/explain", "commitlab/bench/internal/calltrace", "commitlab/bench/target/filestore",
+		"commitlab/engine/fsutil/dirtest",
 	}
 )
 

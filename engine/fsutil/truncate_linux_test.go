@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"commitlab/engine/fsutil/dirtest"
 )
 
 // A deleted file can still be opened through /proc, even in the middle of a truncation.
@@ -17,17 +19,15 @@ func TestTruncateUnshared_ToleratesConcurrentOpens(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for -short")
 	}
-	f, err := os.CreateTemp(t.TempDir(), "")
+	dir := t.TempDir()
+	dirtest.SkipWithoutLeases(t, dir)
+	f, err := os.CreateTemp(dir, "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer f.Close()
 	const initialSize = 1 << 30
-	err = errors.Join(os.Remove(f.Name()), TruncateUnshared(f, initialSize))
-	if errors.Is(err, errors.ErrUnsupported) {
-		t.Skipf("needs a file system on which files can be freed gradually: %v", err)
-	}
-	if err != nil {
+	if err := errors.Join(os.Remove(f.Name()), TruncateUnshared(f, initialSize)); err != nil {
 		t.Fatal(err)
 	}
 	signals := make(chan os.Signal, 1)

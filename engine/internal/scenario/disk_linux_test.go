@@ -617,6 +617,7 @@ func TestMemoryLock_WarnsOnceAboveTheLimit(t *testing.T) {
 func TestMemoryLock_LocksOnlyTheActiveAndNextFile(t *testing.T) {
 	skipIfShort(t)
 	const size = 64 << 10
+	skipUnlessLockable(t, 32*size) // every file, because unlocking may lag, and the buffers
 	for _, o := range []Options{
 		{Flush: FlushAsync},
 		{Flush: FlushSync},
@@ -631,7 +632,7 @@ func TestMemoryLock_LocksOnlyTheActiveAndNextFile(t *testing.T) {
 					put(t, s, newMessage("t", 0, text(body(i), 10_000)))
 				}
 				if outcome := s.Snapshot().SystemCalls["mlock"]; outcome != "ok" {
-					t.Skipf("cannot lock memory here: %s", outcome)
+					t.Fatalf("mlock: %s", outcome)
 				}
 				most := int64(2 * size)
 				if path == SyncPwrite {
@@ -649,6 +650,17 @@ func TestMemoryLock_LocksOnlyTheActiveAndNextFile(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+// skipUnlessLockable skips the test if the kernel does not let this process lock so many bytes.
+func skipUnlessLockable(t *testing.T, bytes int) {
+	t.Helper()
+	memory, err := unix.Mmap(-1, 0, bytes, unix.PROT_READ, unix.MAP_ANON|unix.MAP_PRIVATE)
+	noErrors(t, err)
+	defer unix.Munmap(memory)
+	if err := unix.Mlock(memory); err != nil {
+		t.Skipf("cannot lock %d bytes of memory: %v", bytes, err)
 	}
 }
 

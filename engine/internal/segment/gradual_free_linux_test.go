@@ -9,24 +9,16 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"commitlab/engine/fsutil"
+	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/optional"
 	"commitlab/engine/mmap"
 )
-
-// skipUnlessTruncatable skips the test on a file system whose files are never freed gradually.
-func skipUnlessTruncatable(t *testing.T, f *File) {
-	t.Helper()
-	if err := fsutil.TruncateUnshared(f.descriptor.Load(), f.size); errors.Is(err, errors.ErrUnsupported) {
-		t.Skipf("needs a file system on which files can be freed gradually: %v", err)
-	}
-}
 
 // watchSize returns a descriptor that shows the size of f. It cannot read, so it does not prevent a
 // truncation.
 func watchSize(t *testing.T, f *File) *os.File {
 	t.Helper()
-	skipUnlessTruncatable(t, f)
+	dirtest.SkipWithoutLeases(t, f.dir())
 	witness, err := os.OpenFile(f.Path(), unix.O_PATH, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -116,7 +108,7 @@ func TestReaper_ReportsThePausesOfAGradualTruncation(t *testing.T) {
 		d.Disk = OSDisk{}
 		d.Reaper.opt.Gradual = gradual
 		f := newFileAt(t, d.Options, 0)
-		skipUnlessTruncatable(t, f)
+		dirtest.SkipWithoutLeases(t, f.dir())
 		if _, err := f.Destroy(); err != nil {
 			t.Fatal(err)
 		}
@@ -136,7 +128,7 @@ func TestReaper_ReportsThatAnotherUsersFileIsFreedAtOnce(t *testing.T) {
 	d.FileBytes, d.Allocate, d.Mapper, d.Disk = maxBytesFreedAtOnce+pageBytes, Sparse, mmap.OS, OSDisk{}
 	d.Reaper.opt.Gradual = true
 	f := newFileAt(t, d.Options, 0)
-	skipUnlessTruncatable(t, f)
+	dirtest.SkipWithoutLeases(t, f.dir())
 	if err := os.Chown(f.Path(), os.Getuid()+1, -1); err != nil {
 		t.Skipf("needs the right to give a file to another user: %v", err)
 	}
