@@ -356,10 +356,9 @@ type PopulateMode string
 
 const (
 	// PopulateWindow faults in the pages that the writer will reach within a quarter of a second,
-	// up to Options.PopulateWindowBytes. A writer below 4 MiB/s faults its pages in itself. With
-	// AdviseNormal, the window replaces the kernel's read-ahead in the file that is being written.
-	// It then also pauses while batches or messages of 16 KiB or more arrive at over 64 MiB/s. They
-	// are written with pwrite, which takes less CPU time.
+	// up to Options.PopulateWindowBytes. With AdviseNormal, the window replaces the kernel's
+	// read-ahead in the file that is being written. It then also pauses while batches or messages
+	// of 16 KiB or more arrive at over 64 MiB/s. They are written with pwrite, which takes less CPU time.
 	PopulateWindow PopulateMode = "window"
 	// PopulateNone leaves every page fault to the writer, as RocketMQ does.
 	PopulateNone PopulateMode = "none"

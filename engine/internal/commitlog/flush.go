@@ -213,6 +213,9 @@ func (f *flusher) flush(state flushState, now time.Time) (int, error) {
 	}
 	began := time.Now()
 	err = l.flushTo(limit)
+	if limit == endOfLog {
+		l.services.Window.Waker.Wake() // the writer's page is now write-protected
+	}
 	f.restUntil = now.Add(flushSpacing * time.Since(began))
 	flushedBytes := l.Flushed() - state.flushed // a failed flush may have synced a part
 	return int(flushedBytes), err

@@ -17,7 +17,8 @@ func (l *Log) sampleGrowth() (from, to int64) {
 }
 
 // announceGrowth wakes the services whose work grows with the log, after that has grown from one
-// offset to another. It wakes each once per stride, or once per file if files are smaller.
+// offset to another. It wakes each once per stride, or once per file if files are smaller. The
+// window of a slow writer takes shorter steps.
 //
 // The services take turns, a third of a stride apart. Each can hold a CPU for a millisecond, so
 // together they would leave none for the appends on a small machine. The flush comes last, when the
@@ -35,7 +36,7 @@ func (l *Log) announceGrowth(from, to int64) {
 		}
 		l.services.Prealloc.Waker.Wake()
 	}
-	if passed(stride, 1) {
+	if l.window != nil && passed(min(stride, l.window.stepBytes.Load()), 1) {
 		l.services.Window.Waker.Wake()
 	}
 	if passed(stride, 2) || l.policy.due(l.flushState()) {

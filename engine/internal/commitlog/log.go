@@ -137,6 +137,7 @@ func Open(dir string, o Options) (*Log, error) {
 	l.services.Prealloc.Service = l.prealloc
 	if o.PopulateWindowBytes > 0 {
 		l.window = &window{log: l}
+		l.window.stepBytes.Store(folioBytes)
 		l.services.Window.Service = l.window
 	}
 	if o.CreateFolios {

@@ -33,7 +33,7 @@ func (w *folioWriter) create(f *segment.File, pos, n int64) error {
 	// Another process may truncate the file during a write, which would extend it again and hide the
 	// loss. The last folio is therefore never written.
 	end := min(pos+n, f.Size()-1)
-	for at := pos; at+folioBytes <= end; at += folioBytes {
+	for at := roundUpToFolio(pos); at+folioBytes <= end; at += folioBytes {
 		if err := w.zeroIfUnclaimed(f, at); err != nil {
 			return err
 		}

@@ -9,9 +9,11 @@ import (
 // causes at most twice its size to be prepared.
 const rateTimeConstant = windowTime / 2
 
-// minPrefaultRate is the lowest write rate, in bytes per second, for which pages are prepared. The
-// smallest window of two strides then lasts a second.
-const minPrefaultRate = 2 * StrideBytes
+// These are write rates, in bytes per second.
+const (
+	idleRate = pageBytes // below this, nothing is prefaulted
+	slowRate = 4 << 20   // below this, folios of folioBytes save too little
+)
 
 // A writeRate is the moving average of the speed at which a log grows.
 type writeRate struct {
@@ -36,5 +38,5 @@ func (r *writeRate) observe(offset int64, now time.Time) {
 	r.offset = offset
 }
 
-// slow reports whether the log grows too slowly for prefaulting to be worthwhile.
-func (r *writeRate) slow() bool { return r.bytesPerSecond < minPrefaultRate }
+// slow reports whether the rate is below slowRate.
+func (r *writeRate) slow() bool { return r.bytesPerSecond < slowRate }

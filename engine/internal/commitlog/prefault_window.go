@@ -3,6 +3,7 @@ package commitlog
 import (
 	"errors"
 	"iter"
+	"sync/atomic"
 	"time"
 
 	"commitlab/engine/internal/optional"
@@ -21,39 +22,38 @@ func roundDownToStride(pos int64) int64 { return pos &^ (StrideBytes - 1) }
 // windowTime is how long the writer takes to cross the window.
 const windowTime = 250 * time.Millisecond
 
-// minWindowBytes covers the writer's stride and the next one.
-const minWindowBytes = 2 * StrideBytes
-
-// A window is the background service that prepares the pages just ahead of the writer, as far as
-// the write rate justifies it. It populates (prefaults) them, so that appends do not take page
-// faults. Populated pages are dirty, so the kernel writes them to the disk if the writer does not
-// reach them soon. A slow writer therefore gets only clean pages. A bulk load gets no pages; see
-// bulkWriter.
+// A window is the background service that prepares the pages just ahead of the writer. It populates
+// (prefaults) them, so that appends do not take page faults. Populated pages are dirty, so the kernel
+// writes them to the disk if the writer does not reach them soon. The window's size therefore follows
+// the write rate. A bulk load gets no pages; see bulkWriter.
 //
 // With Options.CreateFolios, the window also takes the place of the kernel's read-ahead.
 // That would create folios of up to 2 MiB, each of which a flush writes as a whole.
 //
 //	        writer        populatedTo     writer+sizeBytes
 //	─────────┼─────────────────┼────────────────┼──────
-//	 written │    populated    │   next strides   │
+//	 written │    populated    │   next steps   │
 type window struct {
 	log          *Log
 	writer       writeRate
 	smallAppends writeRate // the same, without the appends that suit a bulk load
 
 	sizeBytes int64 // how far ahead of the writer to populate
+	// stepBytes is how much the window advances at a time. It is a power of two from folioBytes to
+	// StrideBytes. The appends read it, and wake the window once for each step.
+	stepBytes atomic.Int64
+
 	// These are log offsets.
-	populatedTo int64 // end of the populated strides
-	requestedTo int64 // end of the small pages that have been requested
+	populatedTo int64
+	failedTo    int64 // end of the last file in which populating has failed
+	flushed     int64 // Log.Flushed at the last Step
 }
 
 // Name implements service.Service.
 func (w *window) Name() string { return "window" }
 
-// Step prepares the pages in the window, the part of the log just ahead of the writer. It first
-// adapts the window's size to the write rate. It then prefaults at most one
-// stride, an aligned range of StrideBytes, and returns the number of bytes prefaulted. The next
-// call continues at w.populatedTo.
+// Step adapts the window's size to the write rate. It then prefaults at most stepBytes, and returns
+// the number of bytes prefaulted. The next call continues at w.populatedTo.
 func (w *window) Step(now time.Time) (int, error) {
 	tail := w.log.files.Last()
 	if tail == nil || !tail.Opened() { // a read-only log can end in a missing file
@@ -61,36 +61,50 @@ func (w *window) Step(now time.Time) (int, error) {
 		return 0, nil
 	}
 	writerPos := w.log.appendPosition(tail)
-	writerStrideOffset := tail.Base() + roundDownToStride(writerPos)
-	w.resizeForWriter(tail.Base()+writerPos, now)
-	w.populatedTo = max(w.populatedTo, writerStrideOffset) // skip what the writer has passed
-	if w.detectBulkLoad(now) {
+	writer := tail.Base() + writerPos
+	w.resizeForWriter(writer, now)
+	// Forget the pages that a much larger window has left. The kernel may clean them before the writer
+	// arrives, and they would then fault again.
+	w.populatedTo = max(min(w.populatedTo, writer+2*w.sizeBytes), writer, w.failedTo)
+	if w.detectBulkLoad(now) || w.sizeBytes == 0 {
 		return 0, nil
 	}
-	if w.log.folios != nil && w.sizeBytes < minWindowBytes {
-		w.requestSmallPages(writerStrideOffset + minWindowBytes)
-	}
-	// A stride gets no huge page if the writer has put small pages in it.
-	expectHugePage := w.log.opt.hugePages() && w.populatedTo > writerStrideOffset
-	return int(w.populateNextStride(expectHugePage)), nil
+	w.undoWriteProtection(tail, writerPos)
+	return int(w.populateNextStep()), nil
 }
 
 // resizeForWriter updates the write rate for a writer that has reached the given log offset. From
-// that rate it sets w.sizeBytes, the distance ahead of the writer in which pages are prefaulted.
+// that rate it sets w.sizeBytes and w.stepBytes.
 func (w *window) resizeForWriter(writerOffset int64, now time.Time) {
 	if w.writer.seenAt.IsZero() { // the first call
 		w.writer = writeRate{offset: writerOffset, seenAt: now}
 		w.smallAppends = w.writer
 	}
 	w.writer.observe(writerOffset, now)
-	if w.writer.slow() {
-		w.sizeBytes = 0
-		return
+	var limitBytes int64
+	if w.writer.bytesPerSecond >= idleRate {
+		diskLimitBytes := segment.MaxReserveBytes(w.log.files.Dir()) // dirty pages take disk space
+		limitBytes = min(w.log.opt.PopulateWindowBytes, diskLimitBytes)
 	}
-	// Cover what the writer will append during windowTime, plus a fixed minimum.
-	wantedBytes := int64(w.writer.bytesPerSecond*windowTime.Seconds()) + minWindowBytes
-	diskLimitBytes := segment.MaxReserveBytes(w.log.files.Dir()) // dirty pages take disk space
-	w.sizeBytes = min(wantedBytes, w.log.opt.PopulateWindowBytes, diskLimitBytes)
+	expectedBytes := int64(w.writer.bytesPerSecond * windowTime.Seconds())
+	stepBytes := int64(StrideBytes)
+	for stepBytes > folioBytes && 2*stepBytes > expectedBytes && !w.log.opt.hugePages() {
+		stepBytes /= 2
+	}
+	w.stepBytes.Store(stepBytes)
+	w.sizeBytes = min(expectedBytes+2*stepBytes, limitBytes) // the writer's step and the next are the minimum
+}
+
+// undoWriteProtection prefaults the rest of the writer's folio again after a flush, which may have
+// write-protected it. For a slow writer, those faults would be a large share of the appends.
+func (w *window) undoWriteProtection(tail *segment.File, writerPos int64) {
+	if flushed := w.log.Flushed(); flushed != w.flushed && tail.End() > w.failedTo {
+		w.flushed = flushed
+		end := min(roundUpToFolio(writerPos), tail.Size())
+		_ = tail.WithRegion(func(r mmap.Region) error { // a failure only costs a fault
+			return r.Populate(writerPos, end-writerPos, mmap.PopulateWrite)
+		})
+	}
 }
 
 // detectBulkLoad begins or ends a bulk load, and reports whether there is one. The small appends among
@@ -108,31 +122,32 @@ func (w *window) detectBulkLoad(now time.Time) bool {
 	return isBulkLoad
 }
 
-// populateNextStride prefaults the next stride, up to StrideBytes from w.populatedTo, and advances
-// that offset. It does nothing if the stride is too far ahead of the writer. With expectHugePage,
-// it also records whether the kernel provided a huge page.
-func (w *window) populateNextStride(expectHugePage bool) (populatedBytes int64) {
+// populateNextStep prefaults the pages from w.populatedTo to the next multiple of stepBytes in their
+// file, and advances that offset. It does nothing if they end beyond the window.
+func (w *window) populateNextStep() (populatedBytes int64) {
 	f := w.findFile(w.populatedTo)
-	if f == nil || w.sizeBytes == 0 {
+	if f == nil {
 		return 0
 	}
-	stridePos := w.populatedTo - f.Base()
-	strideLen := min(StrideBytes, f.Size()-stridePos)
-	if w.populatedTo+strideLen > w.writer.offset+w.sizeBytes {
+	stepBytes, pos := w.stepBytes.Load(), w.populatedTo-f.Base()
+	end := min(pos-pos%stepBytes+stepBytes, f.Size())
+	if f.Base()+end > w.writer.offset+w.sizeBytes {
 		return 0
 	}
+	// A stride gets no huge page if the writer has put small pages in it.
+	expectHugePage := w.log.opt.hugePages() && w.populatedTo > w.writer.offset
 	_ = f.WithRegion(func(r mmap.Region) error { // fails only if the file is closed
-		for piecePos, pieceLen := range w.pacedPieces(f, stridePos, strideLen) {
+		for piecePos, pieceLen := range w.pacedPieces(f, pos, end-pos) {
 			prefault := func() bool { return w.populate(f, r, piecePos, pieceLen) }
 			if !w.log.opt.Files.OptionalCalls.CheckHugePages(expectHugePage, pieceLen, prefault) {
-				w.populatedTo = f.End() // give up on the rest of this file
+				w.failedTo = f.End() // give up on the rest of this file
 				return nil
 			}
 		}
-		w.populatedTo += strideLen
-		populatedBytes = strideLen
+		populatedBytes = end - pos
 		return nil
 	})
+	w.populatedTo += populatedBytes
 	return populatedBytes
 }
 
@@ -146,27 +161,17 @@ func (w *window) populate(f *segment.File, r mmap.Region, pos, n int64) bool {
 		// seen on Linux 7.3, but not on 6.18.
 		_ = r.Populate(pos, n, mmap.PopulateRead) // the next call reports any failure
 	}
-	// If no folios are created, the next call creates single pages, or reports the failure.
-	hasFolios := l.folios != nil && l.folios.create(f, pos, n) == nil
+	cached := false // if so, the appends take only minor faults even without prefaulting
+	if l.folios != nil && w.writer.slow() {
+		f.StartLoading(pos, pos+n) // in single pages, because each flush writes a whole folio
+		cached = true
+	} else if l.folios != nil {
+		cached = l.folios.create(f, pos, n) == nil // otherwise the next call creates single pages
+	}
 	err := r.Populate(pos, n, mmap.PopulateWrite)
 	l.opt.Files.OptionalCalls.RecordCheck(optional.Prefaulting, err)
 	populated := l.opt.Files.OptionalCalls.Record("populate", err, "appends take page faults")
-	return populated || hasFolios && errors.Is(err, errors.ErrUnsupported) // the faults are then minor
-}
-
-// requestSmallPages asks the kernel to cache clean, single pages ahead of a slow writer, up to the
-// log offset endOffset. That is cheaper than a major fault for each page.
-func (w *window) requestSmallPages(endOffset int64) {
-	w.requestedTo = max(w.requestedTo, w.populatedTo) // skip what is prefaulted
-	for w.requestedTo < endOffset {
-		f := w.findFile(w.requestedTo)
-		if f == nil {
-			return
-		}
-		to := min(endOffset, f.End())
-		f.StartLoading(w.requestedTo-f.Base(), to-f.Base())
-		w.requestedTo = to
-	}
+	return populated || cached && errors.Is(err, errors.ErrUnsupported)
 }
 
 // pacedPieces paces the work on the pages in [pos, pos+n) of f, which could otherwise occupy a CPU
@@ -197,7 +202,7 @@ func (w *window) shouldPauseAt(offset int64) bool {
 		return false
 	}
 	bytesAheadOfWriter := offset - w.log.Appended()
-	wellAheadBytes := max(StrideBytes, w.sizeBytes/3)
+	wellAheadBytes := max(w.stepBytes.Load(), w.sizeBytes/3)
 	return bytesAheadOfWriter >= wellAheadBytes
 }
 

@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
@@ -45,15 +47,16 @@ func (w *window) drain(t *testing.T, now time.Time) (total int) {
 			return total
 		}
 		if total += n; n > StrideBytes {
-			t.Fatalf("one stride populated %d bytes", n)
+			t.Fatalf("one step populated %d bytes", n)
 		}
 	}
 }
 
 func TestWindow_StaysAheadOfTheWriter(t *testing.T) {
 	w, f, _ := newWindow(t, withWindow)
+	w.writer.bytesPerSecond = 1 << 30 // so that each step is a stride
 	f.Publish(StrideBytes / 2)
-	if n := w.drain(t, start); n != 2*StrideBytes {
+	if n := w.drain(t, start); n != 3*StrideBytes/2 {
 		t.Errorf("first window: %d bytes", n)
 	}
 	f.Publish(StrideBytes / 4)
@@ -111,37 +114,94 @@ func TestWindow_WorksInPiecesUntilTheWriterIsNear(t *testing.T) {
 	}
 }
 
-// The window follows a steady write rate, in bytes per second.
-// The clock is simulated, because the window pauses between its pieces.
-func TestWindow_FollowsTheWriteRate(t *testing.T) { synctest.Test(t, followsTheWriteRate) }
-
-func followsTheWriteRate(t *testing.T) {
-	// The number of prefaulted strides includes the writer's.
-	for rate, want := range map[int64]int64{100 << 10: 0, 2 << 20: 0, 10 << 20: 3, 28 << 20: 5, 1 << 30: 6} {
-		w, f, _ := newWindow(t, func(o *Options) {
-			o.Files.FileBytes, o.PopulateWindowBytes = 32*StrideBytes, 6*StrideBytes
-			o.Files.Mapper, o.Files.Disk = lazyMapper{}, segment.OSDisk{}
-		})
-		now := start
-		for range 20 {
-			f.Publish(StrideBytes)
-			now = now.Add(time.Second * StrideBytes / time.Duration(rate))
-			w.drain(t, now)
+// newSteadyWindow returns a window whose pages take no memory, and a function that appends at a rate
+// for some time. As in its loop, the window runs when it is woken and once a second. The function returns
+// how many bytes were appended to pages that had not been prefaulted, and the number of wake-ups.
+func newSteadyWindow(t *testing.T) (w *window, write func(rate int64, d time.Duration) (missed int64, wakeUps int)) {
+	w, f, _ := newWindow(t, func(o *Options) {
+		o.Files.FileBytes, o.PopulateWindowBytes = 1<<30, 16*StrideBytes
+		o.Files.Allocate, o.Files.Mapper, o.Files.Disk = segment.Sparse, lazyMapper{}, segment.OSDisk{}
+	})
+	l, now := w.log, start
+	return w, func(rate int64, d time.Duration) (missed int64, wakeUps int) {
+		const appendBytes = 1000
+		for end := now.Add(d); now.Before(end); now = now.Add(time.Second * appendBytes / time.Duration(rate)) {
+			l.lock.Lock()
+			f.Publish(appendBytes)
+			l.unlockAndWake()
+			missed += min(max(l.Appended()-w.populatedTo, 0), appendBytes)
+			if takeWakeUp(l.services.Window.Waker) || now.Sub(w.writer.seenAt) >= time.Second {
+				wakeUps++
+				w.drain(t, now)
+			}
 		}
-		if got := (w.populatedTo - w.writer.offset) / StrideBytes; got != want {
-			t.Errorf("%d bytes per second: %d strides are populated, want %d", rate, got, want)
-		}
+		return missed, wakeUps
 	}
 }
 
-// A writer that is too slow for prefaulting gets clean pages. Otherwise each would cost it a major fault.
-func TestWindow_OnlyRequestsPagesForASlowWriter(t *testing.T) {
-	w, f, heap := newWindow(t, withFolios)
-	f.Publish(StrideBytes)
-	w.drain(t, start.Add(time.Minute))
-	if dirtying := count(heap, mmaptest.OpPopulate) + count(heap, mmaptest.OpWrite); dirtying > 0 || w.requestedTo < 2*StrideBytes {
-		t.Errorf("%d calls dirtied pages, and pages are requested up to %d", dirtying, w.requestedTo)
+// The clock is simulated, because the window pauses between its pieces.
+func TestWindow_FollowsTheWriteRate(t *testing.T) {
+	for _, rate := range []int64{20_000, 100_000, 1 << 20, 3 << 20, 5 << 20, 30 << 20} {
+		synctest.Test(t, func(t *testing.T) {
+			w, write := newSteadyWindow(t)
+			write(rate, 5*time.Second)
+			missed, wakeUps := write(rate, 10*time.Second)
+			ahead := w.populatedTo - w.log.Appended()
+			if missed > 0 || wakeUps > 10*16 || ahead > rate/2+2*folioBytes {
+				t.Errorf("%d bytes per second: %d bytes were not prefaulted, %d are ahead, and the window woke %d times",
+					rate, missed, ahead, wakeUps)
+			}
+		})
 	}
+}
+
+// The kernel cleans the pages of a large window long before a slow writer has used them up.
+func TestWindow_ShrinksAfterABurst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, write := newSteadyWindow(t)
+		write(100<<20, time.Second)
+		missed, _ := write(100_000, 5*time.Second)
+		if ahead := w.populatedTo - w.log.Appended(); missed > 0 || ahead > 5*folioBytes {
+			t.Errorf("%d bytes were not prefaulted, and %d still count as prefaulted", missed, ahead)
+		}
+	})
+}
+
+// A flush writes whole folios, so a slow writer gets single pages.
+func TestWindow_WritesNoZerosForASlowWriter(t *testing.T) {
+	w, f, heap := newWindow(t, withFolios)
+	f.Publish(StrideBytes / 2)
+	if n, writes := w.drain(t, start.Add(time.Second)), count(heap, mmaptest.OpWrite); n == 0 || writes > 0 {
+		t.Errorf("%d bytes were prefaulted, with %d writes", n, writes)
+	}
+}
+
+func TestWindow_PrefaultsTheWritersPageAfterAFlushUntilTheLogIsIdle(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, heap := newLog(t, func(o *Options) { withFolios(o); o.FlushLeastPages = 0 })
+		step(t, l.services.Window)
+		end := mustAppend(t, l, 10_000).End()
+		time.Sleep(l.opt.FlushInterval)
+		l.window.drain(t, time.Now())
+
+		step(t, l.services.Flush)
+		if !takeWakeUp(l.services.Window.Waker) {
+			t.Fatal("the flush has not woken the window")
+		}
+		l.window.drain(t, time.Now())
+		trace := heap.Trace()
+		if last := trace[len(trace)-1]; last.Op != mmaptest.OpPopulate || last.Off > end || last.Off+last.N <= end {
+			t.Errorf("the last call is %v, want one that prefaults byte %d", last, end)
+		}
+
+		for range 100 {
+			time.Sleep(l.opt.FlushInterval)
+			step(t, l.services.Flush, l.services.Window)
+		}
+		if calls := heap.Trace()[len(trace):]; len(calls) > 0 {
+			t.Errorf("an idle log made the calls %v", calls)
+		}
+	})
 }
 
 // If populating fails, the window records that and does not retry within the same file.
@@ -173,6 +233,7 @@ func TestWindow_KeepsUsingHugePages(t *testing.T) {
 	if testing.Short() {
 		t.Skip("prefaults a large file, which is too slow for -short")
 	}
+	skipWithoutPopulate(t)
 	const part = 10 * StrideBytes
 	w, f, _ := newWindow(t, func(o *Options) {
 		o.Files.FileBytes, o.PopulateWindowBytes, o.Files.WriteAdvice = 12*part, part, segment.AdviseHugePage
@@ -188,13 +249,27 @@ func TestWindow_KeepsUsingHugePages(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !populated {
-			t.Skip("the kernel has no MADV_POPULATE_WRITE")
+			t.Fatalf("not populated: %v", w.log.opt.Files.OptionalCalls.Outcomes())
 		}
 		_ = syscall.Getrusage(syscall.RUSAGE_SELF, &after)
 		faults = append(faults, after.Majflt-before.Majflt)
 	}
 	if faults[len(faults)-1] > 2*faults[0]+1024 {
 		t.Errorf("major faults for each 20 MiB: %v, want about as few at the end as at the start", faults)
+	}
+}
+
+// skipWithoutPopulate skips the test unless the kernel accepts MADV_POPULATE_WRITE.
+func skipWithoutPopulate(t *testing.T) {
+	t.Helper()
+	page, err := unix.Mmap(-1, 0, os.Getpagesize(), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer unix.Munmap(page)
+	const populateWrite = 23 // package unix defines it only for Linux
+	if err := unix.Madvise(page, populateWrite); err != nil {
+		t.Skipf("needs MADV_POPULATE_WRITE: %v", err)
 	}
 }
 
