@@ -4,7 +4,7 @@
 // # Benchmarks
 //
 // The benchmarks are plain testing.B functions on the engine's public API: Append, Dispatch,
-// Follow, Lookup, Get and Destroy, and variants such as AppendSync and LookupCold. Each
+// Follow, Steady, Lookup, Get and Destroy, and variants such as AppendSync and LookupCold. Each
 // runs with the configurations plain, random, locked and tuned, which this command compares:
 //
 //	go test ./bench -run '^$' -bench . -rounds 6 | go tool benchstat -col /config -
