@@ -45,7 +45,10 @@ func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
 		}
 		tables = append(tables, t)
 	}
-	if len(configNames) == 1 && !tables[0].HasRateSearch() && !tables[0].Disk.HasCondition() {
+	for _, group := range ByDisk(tables) {
+		noteBusyMachine(group, runs)
+	}
+	if d := tables[0].Disk; len(configNames) == 1 && !tables[0].HasRateSearch() && !d.HasCondition() && d.Varied == nil {
 		compareAcrossDisks(tables)
 	}
 	confirmStudy(tables)
@@ -137,7 +140,7 @@ func (t *Table) evaluate(configs []string, runs []*result.Run) {
 	}
 	t.compareConfigs()
 	t.rank()
-	t.addNotes(runs)
+	t.addNotes()
 }
 
 // comparesRateOf reports whether the highest rate of t.Rows[row] is compared with that of the
@@ -153,7 +156,7 @@ func (t *Table) compareConfigs() {
 		}
 	}
 	t.Comparison = newComparison(t.Study, t.Disk, sides)
-	if len(sides) > 1 && t.HasSeveralSteps() && !t.HasRateSearch() {
+	if len(sides) > 0 && t.HasSeveralSteps() && !t.HasRateSearch() {
 		for _, load := range t.Disk.Steps {
 			c := t.Comparison
 			if c == nil || c.Load != load {

@@ -18,6 +18,8 @@
 // A latency with several humps is compared by its parts: the share of the slow operations, and the
 // median of each [Part]. A percentile that lies in different humps for two sides gets no verdict.
 //
+// A [Sweep] arranges the comparisons along the values of a field that the study varies.
+//
 // [Compare] applies the same comparison to separate results, and to the latency files of other
 // tools. A [Doubt] then says what the verdicts may hide.
 package compare

@@ -12,13 +12,10 @@ import (
 )
 
 // addNotes sets t.Notes to the notes of the study, followed by caveats about its runs.
-func (t *Table) addNotes(runs []*result.Run) {
+func (t *Table) addNotes() {
 	t.Notes = slices.Clone(t.Study.Notes)
 	if t.CompleteBlocks < t.Study.Blocks {
 		t.addNote("Only %d of the study's %d blocks are complete.", t.CompleteBlocks, t.Study.Blocks)
-	}
-	if note := busyNote(runs); note != "" {
-		t.addNote("%s", note)
 	}
 	if t.HasRateSearch() {
 		t.noteUnknownBacklogs()
@@ -48,6 +45,18 @@ func (t *Table) noteLimitedCatchUp() {
 
 func (t *Table) addNote(format string, args ...any) {
 	t.Notes = append(t.Notes, fmt.Sprintf(format, args...))
+}
+
+// noteBusyMachine adds one note on all runs of some tables to each of them, if the machine was busy.
+func noteBusyMachine(tables []*Table, runs []*result.Run) {
+	note := busyNote(filter(runs, func(run *result.Run) bool {
+		return slices.ContainsFunc(tables, func(t *Table) bool { return t.Disk.Key() == run.DiskKey() })
+	}))
+	for _, t := range tables {
+		if note != "" {
+			t.addNote("%s", note)
+		}
+	}
 }
 
 // busyNote says how many runs were disturbed by other work. It returns "" if none was, or only one

@@ -117,10 +117,12 @@ func (s Side) loads() (loads []result.Load) {
 			loads = append(loads, step.Load)
 		}
 	}
-	slices.SortStableFunc(loads, func(a, b result.Load) int {
-		return cmp.Or(cmp.Compare(a.Offered, b.Offered), cmp.Compare(a.CatchUpOffered, b.CatchUpOffered))
-	})
+	slices.SortStableFunc(loads, compareLoads)
 	return slices.Compact(loads)
+}
+
+func compareLoads(a, b result.Load) int {
+	return cmp.Or(cmp.Compare(a.Offered, b.Offered), cmp.Compare(a.CatchUpOffered, b.CatchUpOffered))
 }
 
 // runsAt returns the runs that have a step with a load.

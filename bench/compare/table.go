@@ -29,8 +29,7 @@ type Table struct {
 	// Comparison holds the latencies of the configurations that have valid runs, at the highest
 	// step that they all sustained, or else at the lowest. It is nil if there is no such step.
 	Comparison *Comparison `json:"-"`
-	// ByStep has a comparison for each of Disk.Steps, if several configurations ran at several fixed
-	// rates.
+	// ByStep has a comparison for each of Disk.Steps, if the study has several fixed rates.
 	ByStep []*Comparison `json:"-"`
 	// AcrossDisks compares the disks of a study that has a single configuration and fixed rates. It is
 	// the same in all tables, and nil in other studies.

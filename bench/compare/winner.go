@@ -173,7 +173,9 @@ func (c *Comparison) CanWin(side int) bool {
 // clearly the best. Both are empty if c has fewer than three configurations, or too few runs for a verdict.
 func (c *Comparison) Winners() (winners []Winner, open []Statistic) {
 	for i, row := range c.Rows {
-		hasVerdict := slices.ContainsFunc(row.Cells, func(v Cell) bool { return v.Verdict.Decided() || v.Verdict == ByParts })
+		hasVerdict := slices.ContainsFunc(row.Cells, func(v Cell) bool {
+			return v.Verdict.Decided() || v.Verdict == ByParts && v.Ratio.SampleCount >= MinRuns
+		})
 		if c.ranking == nil || !row.IsResponseTime() || row.IsPart() || row.IsSubset() || !hasVerdict {
 			continue
 		}

@@ -241,6 +241,7 @@ func TestAnswer_MatchesItsGoldenFile(t *testing.T) {
 		"two":   oneLoad(6, threeStores[:2]...),
 		"eight": oneLoad(6, eightStores()...),
 		"rates": synthetic(2, threeStores[:2]...),
+		"sweep": overMemory("plain", "locked", "tuned"),
 	} {
 		tables := analyze(t, r)
 		wantFile(t, "testdata/answers/"+name+".txt", render(t, Terminal{Columns: lineWidth}.Text, tables))

@@ -51,6 +51,7 @@ func TestHTML_RendersInBrowser(t *testing.T) {
 		"quick": oneLoad(9, threeStores...), "study": synthetic(6, threeStores...), "troubled": troubled(),
 		"disks": withDisk(synthetic(2, threeStores...)), "eight": oneLoad(6, eightStores()...), "long": long,
 		"production": production, "large": large, "two": oneLoad(6, threeStores[:2]...),
+		"sweep": overMemory("plain", "locked", "tuned", "file"),
 	} {
 		pages[name] = filepath.Join(t.TempDir(), PageFile)
 		must(t, WriteHTML(pages[name], analyze(t, r)))

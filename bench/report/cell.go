@@ -15,6 +15,8 @@ type cell struct {
 	Outcome *outcome // may be nil; follows the text or the number
 	Class   string   // selects the color
 	Legend  []fact   // explains the marks and terms in the cell
+	// Troubled adds the mark of troubledTerm.
+	Troubled bool
 }
 
 // A number is a measured value with its notation.
@@ -61,9 +63,16 @@ func (c cell) Value() string {
 	case c.Number == nil:
 		return c.Text
 	case c.Number.tooFew:
-		return c.Number.format(c.Number.value) + tooFewMark
+		return c.marked(c.Number.format(c.Number.value) + tooFewMark)
 	}
-	return c.Number.format(c.Number.value)
+	return c.marked(c.Number.format(c.Number.value))
+}
+
+func (c cell) marked(text string) string {
+	if c.Troubled {
+		return text + " " + troubledTerm.Name
+	}
+	return text
 }
 
 // Verdict returns the cell's outcome without its interval, or "" if it has none.
@@ -71,7 +80,7 @@ func (c cell) Verdict() string {
 	if c.Outcome == nil {
 		return ""
 	}
-	return c.Outcome.text()
+	return c.marked(c.Outcome.text())
 }
 
 // Interval returns the confidence interval of the cell's outcome, or "" if none is shown.

@@ -23,7 +23,16 @@ func studyConclusion(tables []*compare.Table) (paragraphs []string) {
 			}
 		}
 	}
-	return append(paragraphs, latencyConclusion(compare.Comparisons(tables), tables[0].HasSeveralSteps())...)
+	return slices.Concat(paragraphs, sweepConclusion(sweepsOf(tables)),
+		latencyConclusion(outsideSweeps(tables), tables[0].HasSeveralSteps()))
+}
+
+// outsideSweeps returns the comparisons of a study that no sweep has.
+func outsideSweeps(tables []*compare.Table) []*compare.Comparison {
+	sweeps := compare.Sweeps(tables)
+	return slices.DeleteFunc(compare.Comparisons(tables), func(c *compare.Comparison) bool {
+		return slices.ContainsFunc(sweeps, func(s *compare.Sweep) bool { return slices.Contains(s.Comparisons(), c) })
+	})
 }
 
 // rateConclusion gives the highest rates on a disk. Without those, a configuration that ran alone can
@@ -35,7 +44,7 @@ func rateConclusion(t *compare.Table) []string {
 		case len(row.Runs) == 0:
 		case t.HasRateSearch():
 			parts = append(parts, row.Config+" held "+formatHighestRate(row.HighestRate)+inMegabytes(t, row))
-		case len(t.Rows) == 1 && t.AcrossDisks == nil:
+		case len(t.Rows) == 1 && t.AcrossDisks == nil && (t.Disk.Varied == nil || len(t.Plan.Disks) == 1):
 			met, reached, unit := 0, 0, "run"
 			for _, s := range row.Steps {
 				met, reached = met+s.RunsMet, reached+s.RunsReached

@@ -98,7 +98,7 @@ func unconfirmed(f compare.Finding) string { return "Not confirmed: " + describe
 
 // describeFinding returns a clause on a difference inside the store or for a client.
 func describeFinding(f compare.Finding) string {
-	if f.Row.IsResponseTime() || f.Row.Metric == compare.CatchUp {
+	if isForClient(f.Row.Statistic) {
 		return "clients see " + describeRow(f.Row, f.Side, clientPhrase)
 	}
 	return describeRow(f.Row, f.Side, storePhrase)

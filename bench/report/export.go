@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"encoding/csv"
 	"encoding/json"
 	"fmt"
@@ -22,7 +23,7 @@ import (
 //	          highest_rate if it searched for one
 //	csv       a line for each disk, configuration, step and metric
 //	bench     the Go benchmark format, with one sample for each run, for benchstat
-//	svg       the percentile plots, then p99 against offered load if there are several steps
+//	svg       the curves of a sweep; or else the percentile plots, and p99 against the load of a search
 //
 // If the result has no data for the format, Export writes nothing and returns an error.
 func Export(w io.Writer, format string, tables []*compare.Table) error {
@@ -55,6 +56,7 @@ type jsonLatency struct {
 	Over       time.Duration   `json:"over_ns,omitempty"` // where the part begins
 	Config     string          `json:"config"`
 	Disk       string          `json:"disk,omitempty"`
+	Varied     *result.Value   `json:"varied,omitempty"`
 	Offered    float64         `json:"offered"`
 	Count      *int64          `json:"count"` // in all runs together; null if the files do not have it
 	Value      *time.Duration  `json:"value_ns,omitempty"`
@@ -82,7 +84,7 @@ func jsonLatencies(c *compare.Comparison) (latencies []jsonLatency) {
 				Part:        row.Name,
 				Over:        row.Over,
 				Config:      c.Sides[i].Name,
-				Disk:        c.Disk.Label(),
+				Disk:        c.Disk.Unvaried().Label(),
 				Offered:     c.Load.Offered,
 				Lateness:    cell.Lateness,
 				Verdict:     cell.Verdict,
@@ -90,6 +92,9 @@ func jsonLatencies(c *compare.Comparison) (latencies []jsonLatency) {
 			}
 			if row.IsPart() { // a program that selects a metric's p50 must find only that of all operations
 				entry.Percentile = 0
+			}
+			if v := c.Disk.Varied; v != nil {
+				entry.Varied = &v.Value
 			}
 			if c.OfDisks {
 				entry.Config, entry.Disk = c.Subject, c.Sides[i].Name
@@ -143,6 +148,7 @@ func newSingleRun(tables []*compare.Table) *singleRun {
 // jsonStudy is the whole export. Its lists are never null.
 type jsonStudy struct {
 	Latencies   []jsonLatency      `json:"latencies"`
+	ByRate      []jsonLatency      `json:"latencies_by_rate,omitempty"` // at each of several fixed rates
 	Winners     []jsonWinner       `json:"winners"`
 	NotInEffect []result.Shortfall `json:"not_in_effect"`
 	Notes       []string           `json:"notes"`
@@ -170,8 +176,24 @@ func exportJSON(w io.Writer, tables []*compare.Table) error {
 		s.Winners = append(s.Winners, jsonWinners(c)...)
 		s.Notes = append(s.Notes, latencyNotes(c)...)
 	}
+	for i, l := range s.Latencies {
+		s.Latencies[i].Varied = cmp.Or(l.Varied, variedSetting(s.Study, l.Config))
+	}
+	for _, t := range tables {
+		for _, c := range t.ByStep {
+			s.ByRate = append(s.ByRate, jsonLatencies(c)...)
+		}
+	}
 	s.Notes = append(s.Notes, warnings(tables)...)
 	return writeJSON(w, s)
+}
+
+// variedSetting returns the value of a configuration on the curve of a setting, or nil.
+func variedSetting(s result.Study, config string) *result.Value {
+	if i := s.ConfigIndex(config); i >= 0 && s.Configs[i].Variant != nil {
+		return &s.Configs[i].Variant.Value
+	}
+	return nil
 }
 
 func writeJSON(w io.Writer, v any) error {
@@ -186,10 +208,11 @@ func exportCSV(w io.Writer, tables []*compare.Table) error {
 		"offered", "achieved", "catch_up_offered", "catch_up_achieved",
 		"runs", "runs_met",
 		"metric", "count", "p50_ns", "p99_ns", "p999_ns", "max_ns",
+		"varied", "value",
 	}}
 	for _, t := range tables {
 		for _, row := range t.Rows {
-			records = append(records, csvRecords(t.Disk, row)...)
+			records = append(records, csvRecords(t, row)...)
 		}
 	}
 	if len(records) == 1 {
@@ -199,7 +222,15 @@ func exportCSV(w io.Writer, tables []*compare.Table) error {
 }
 
 // csvRecords returns a record for each step and metric in which a configuration has values.
-func csvRecords(d result.Disk, row compare.Row) (records [][]string) {
+func csvRecords(t *compare.Table, row compare.Row) (records [][]string) {
+	d, varied := t.Disk.Unvaried(), []string{"", ""}
+	v := variedSetting(t.Study, row.Config)
+	if t.Disk.Varied != nil {
+		v = &t.Disk.Varied.Value
+	}
+	if v != nil {
+		varied = []string{spreadsheetText(v.Field), strconv.FormatFloat(v.Number, 'f', -1, 64)}
+	}
 	highest := ""
 	if row.HighestRate.Bound != "" { // Bound is empty if no highest rate was measured
 		highest = plainNumber(row.HighestRate.Value)
@@ -220,7 +251,7 @@ func csvRecords(d result.Disk, row compare.Row) (records [][]string) {
 			for _, n := range []int64{l.Count, int64(l.P50), int64(l.P99), int64(l.P999), int64(l.Max)} {
 				record = append(record, strconv.FormatInt(n, 10))
 			}
-			records = append(records, record)
+			records = append(records, append(record, varied...))
 		}
 	}
 	return records
@@ -254,9 +285,9 @@ func exportBench(w io.Writer, tables []*compare.Table) error {
 	fmt.Fprintf(&b, "goos: %s\ngoarch: %s\ncpu: %s\n", s.Machine.OS, s.Machine.Arch, s.Machine.CPUModel)
 	fmt.Fprintf(&b, "workload: %s\nUnit msgs/s better=higher\n", oneLine(s.Workload.Name))
 	for _, t := range tables {
-		fmt.Fprintf(&b, "disk: %s\n", oneLine(t.Disk.Label()))
+		fmt.Fprintf(&b, "disk: %s\n", oneLine(t.Disk.Unvaried().Label()))
 		for _, row := range t.Rows {
-			writeBenchmarks(&b, row)
+			writeBenchmarks(&b, row, t.Disk.Varied)
 		}
 	}
 	_, err := io.WriteString(w, b.String())
@@ -266,9 +297,13 @@ func exportBench(w io.Writer, tables []*compare.Table) error {
 // writeBenchmarks writes a configuration's runs in the Go benchmark format. A run gets a line for
 // its highest rate, if that was measured, and a line for each planned step. The 1 in each line is
 // the iteration count that the format requires.
-func writeBenchmarks(b *strings.Builder, row compare.Row) {
+func writeBenchmarks(b *strings.Builder, row compare.Row, varied *result.Varied) {
 	// In a benchmark line, a space would end the name and a slash would divide it.
-	config := strings.NewReplacer(" ", "_", "/", "_").Replace(oneLine(row.Config))
+	sanitizer := strings.NewReplacer(" ", "_", "/", "_")
+	config := sanitizer.Replace(oneLine(row.Config))
+	if varied != nil {
+		config += "/" + sanitizer.Replace(oneLine(varied.String()))
+	}
 	for _, r := range row.Runs {
 		if bound := r.HighestRate.Bound; bound != "" { // empty if no highest rate was measured
 			if bound != compare.Exact {
@@ -302,12 +337,25 @@ func benchmarkValues(s result.Step) string {
 	return text
 }
 
-// exportSVG writes one SVG file with the percentile plots of each comparison, followed by the load
-// plots of each disk that has several steps. The first comparison gives the file its title. A later
-// one shows its own title only if that differs.
+// exportSVG writes one SVG file with the curves of a study, if it has any. Otherwise the file has the
+// percentile plots of each comparison, followed by the load plots of a search for the highest rate.
+// The first comparison gives the file its title. A later one shows its own title only if that differs.
 func exportSVG(w io.Writer, tables []*compare.Table) error {
 	setup := fmt.Sprintf("Workload %s; %s. %s.", tables[0].Study.Workload.Name, describeMethod(tables), describeMachine(tables))
 	var figures []chart.Figure
+	for _, section := range sweepSections(tables, withoutNotes) {
+		f := chart.Figure{Title: section.Title}
+		for _, curves := range section.Curves {
+			f.Panels = append(f.Panels, curves.Panels...)
+		}
+		if len(f.Panels) > 0 {
+			figures = append(figures, f)
+		}
+	}
+	if len(figures) > 0 {
+		_, err := io.WriteString(w, chart.Sheet("Study "+tables[0].Study.Name, setup+"\n"+sweepCaption, figures...))
+		return err
+	}
 	fileTitle := ""
 	for _, c := range compare.Comparisons(tables) {
 		if fileTitle == "" {
@@ -321,7 +369,7 @@ func exportSVG(w io.Writer, tables []*compare.Table) error {
 		}
 	}
 	for _, t := range tables {
-		if t.HasSeveralSteps() && !t.WithoutLogs {
+		if t.HasRateSearch() && !t.WithoutLogs {
 			figures = append(figures, chart.Figure{Title: ratesTitle(t), Panels: drawAll(loadPlots(t), "")})
 		}
 	}

@@ -90,6 +90,11 @@ func SaveSourcesCharts(dir string, s *compare.Sources) (paths []string, err erro
 
 // charts returns the charts of a study or a comparison, in the order of the page.
 func (p page) charts() (all []chart.Drawing) {
+	for _, section := range p.Sweeps {
+		for _, f := range section.Curves {
+			all = append(all, f.Panels...)
+		}
+	}
 	for _, section := range p.Latencies {
 		all = append(all, section.Factors...)
 		for _, f := range section.Plots {

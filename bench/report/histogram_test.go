@@ -99,21 +99,19 @@ func TestAnswer_GivesTheLatenciesAtEachRate(t *testing.T) {
 	r.Study.HoldDuration = 0
 	tables := analyze(t, r)
 	text := render(t, Terminal{Columns: lineWidth}.Text, tables)
-	if first, _, _ := strings.Cut(text, ":"); !strings.Contains(first, formatRate(20e3)) {
-		t.Errorf("the conclusion does not name its rate: %s", first)
-	}
-	for i, load := range r.Study.Disks[0].Steps {
+	row := "append p99 +locked"
+	for i := range r.Study.Disks[0].Steps {
 		var p99s []time.Duration
 		for _, run := range r.Runs {
-			if run.Config == "tuned" {
+			if run.Config == "locked" {
 				p99s = append(p99s, run.Steps[i].Latency[result.Append].P99)
 			}
 		}
-		want := formatRate(load.Offered) + " +tuned +" + regexp.QuoteMeta(formatDuration((p99s[0]+p99s[1])/2))
-		if !regexp.MustCompile(want).MatchString(text) {
-			t.Errorf("no line matches %q:\n%s", want, text)
-		}
+		row += " +" + regexp.QuoteMeta(formatDuration((p99s[0]+p99s[1])/2))
 	}
+	wantMatch(t, text, "at 5,000 to 20,000 appends/s, ", "5,000 +10,000 +20,000\n", row+"\n +tuned")
+	wantMatch(t, html(t, tables), "Append p99, for a client, by appends per second")
+	wantMatch(t, export(t, "json", tables), `"latencies_by_rate": \[[^]]*"offered": 5000,`)
 }
 
 func TestAnswer_SaysInWhatAConfigurationsConditionsDiffer(t *testing.T) {

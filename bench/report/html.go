@@ -37,7 +37,8 @@ type page struct {
 	Name       string
 	Warnings   []string // follow the title
 	Conclusion []lead
-	Configs    []fact   // follow the conclusion
+	Sweeps     []sweepSection
+	Configs    []fact   // follow the conclusion and the curves
 	Before     []string // the conditions, which follow the configurations
 	Latencies  []latencySection
 	OverTime   string // follows them: how to see other heat maps, or why there are none
@@ -51,6 +52,7 @@ type page struct {
 // A latencySection shows one comparison of latencies.
 type latencySection struct {
 	Title, Method string
+	Folded        bool // it is closed at first, because the curves summarize it
 	Factors       []chart.Drawing
 	Grid          *grid
 	Legend        []fact
@@ -66,12 +68,12 @@ type diskSection struct {
 	RunNotes []string
 }
 
-// A ratesSection shows the steps and any highest rates on one disk.
+// A ratesSection shows the highest rates on one disk.
 type ratesSection struct {
-	Question, Disk    string
-	Answer, Latencies *grid
-	Figure            figure
-	Peak, Evidence    []string
+	Question, Disk string
+	Answer         *grid
+	Figure         figure
+	Peak, Evidence []string
 }
 
 func (p *page) addLatencies(c *compare.Comparison, colors map[string]string) {
@@ -112,10 +114,12 @@ func studyPage(tables []*compare.Table, partial []*result.Run) page {
 		OverTime: heatMapAdvice(compare.Comparisons(tables)),
 		Partial:  partialSections(partial),
 		Facts:    studyFacts(first),
+		Sweeps:   sweepSections(tables, !withoutNotes),
 	}
-	p.addConclusion(studyConclusion(tables), compare.Comparisons(tables), first.HasSeveralSteps())
-	for _, c := range compare.Comparisons(tables) {
+	p.addConclusion(studyConclusion(tables), outsideSweeps(tables), first.HasSeveralSteps())
+	for i, c := range compare.Comparisons(tables) {
 		p.addLatencies(c, sideColors(tables))
+		p.Latencies[i].Folded = len(p.Sweeps) > 0 && c.Disk.Varied != nil && len(tables) > 1
 	}
 	for _, t := range tables {
 		if title := diskTitle(t); title != "" {
@@ -123,7 +127,7 @@ func studyPage(tables []*compare.Table, partial []*result.Run) page {
 		}
 		s := diskSection{On: diskSuffix(t), Details: details(t), RunNotes: t.RunNotes}
 		s.Details = slices.DeleteFunc(s.Details, func(d detail) bool { return len(d.Grid.Rows) == 0 })
-		if t.HasSeveralSteps() {
+		if t.HasRateSearch() {
 			s.Rates = newRatesSection(t)
 		}
 		p.Disks = append(p.Disks, s)
@@ -132,21 +136,15 @@ func studyPage(tables []*compare.Table, partial []*result.Run) page {
 }
 
 // newRatesSection returns the part of the page that shows how much load each configuration
-// sustained. Its table has the highest rates if the study searched for them, and otherwise says
-// which steps met the objective. Its chart is omitted without valid runs and their latency logs.
+// sustained. Its chart is omitted without valid runs and their latency logs.
 func newRatesSection(t *compare.Table) *ratesSection {
 	s := &ratesSection{
-		Question:  bindUnitsToNumbers(ratesTitle(t)),
-		Disk:      joinNonEmpty(diskTitle(t), conditionTitle(t)),
-		Answer:    stepOutcomesGrid(t),
-		Latencies: latenciesByRateGrid(t, showIntervals),
-		Figure:    figure{Caption: ratesCaption},
-		Peak:      peakComparisons(t),
-		Evidence:  describeBottlenecks(t),
-	}
-	if t.HasRateSearch() {
-		s.Answer = highestRatesGrid(t, showIntervals)
-		s.Figure.Caption += marksCaption
+		Question: bindUnitsToNumbers(ratesTitle(t)),
+		Disk:     joinNonEmpty(diskTitle(t), conditionTitle(t)),
+		Answer:   highestRatesGrid(t, showIntervals),
+		Figure:   figure{Caption: ratesCaption},
+		Peak:     peakComparisons(t),
+		Evidence: describeBottlenecks(t),
 	}
 	hasRuns := slices.ContainsFunc(t.Rows, func(row compare.Row) bool { return len(row.Runs) > 0 })
 	if hasRuns && !t.WithoutLogs {
@@ -155,12 +153,9 @@ func newRatesSection(t *compare.Table) *ratesSection {
 	return s
 }
 
-const (
-	ratesCaption = "A curve is the p99 of all runs together, so one slow run can lift it, " +
-		"and its band spans the single runs. Hollow points were not reached by every run, or have too few values."
-	marksCaption = " The curves show the short steps. " +
-		"▼ marks the highest rate (the median of the runs), and ▶ a lower bound for it."
-)
+const ratesCaption = "A curve is the p99 of all runs together, so one slow run can lift it, " +
+	"and its band spans the single runs. Hollow points were not reached by every run, or have too few values. " +
+	"The curves show the short steps. ▼ marks the highest rate (the median of the runs), and ▶ a lower bound for it."
 
 // write renders the page to path.
 func (p page) write(path string) error {

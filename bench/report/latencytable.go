@@ -23,8 +23,12 @@ func latencyTitle(c *compare.Comparison) string {
 	if c.Subject != "" {
 		title = oneLine(c.Subject) + ": latency"
 	}
-	title += " at " + chart.PerSecond(c.Load.Offered) + " appends/s" + c.Disk.LabelSuffix()
-	if sizes := pressureSizes(c); sizes != nil {
+	d, sizes := c.Disk, pressureSizes(c)
+	if v := d.Varied; v != nil && (v.Field == "rate" || sizes != nil && (v.Field == "memory" || v.Field == "log")) {
+		d = d.Unvaried() // the title has the value anyway
+	}
+	title += " at " + chart.PerSecond(c.Load.Offered) + " appends/s" + d.LabelSuffix()
+	if sizes != nil {
 		title += ", with " + strings.Join(sizes, " and ")
 	}
 	return title
@@ -100,7 +104,7 @@ func shownRows(c *compare.Comparison) []compare.LatencyRow {
 // client. The rows of another tool's logs count as the former.
 func storeAndClientRows(c *compare.Comparison) (store, client []compare.LatencyRow) {
 	for _, row := range shownRows(c) {
-		if row.IsResponseTime() || row.Metric == compare.CatchUp {
+		if isForClient(row.Statistic) {
 			client = append(client, row)
 		} else {
 			store = append(store, row)
@@ -108,6 +112,8 @@ func storeAndClientRows(c *compare.Comparison) (store, client []compare.LatencyR
 	}
 	return store, client
 }
+
+func isForClient(s compare.Statistic) bool { return s.IsResponseTime() || s.Metric == compare.CatchUp }
 
 // These are the headings of the two parts of a latencyGrid.
 const (

@@ -64,7 +64,7 @@ func narrowLatencyCell(s compare.Statistic, v compare.Cell) cell {
 	}
 	c.Number.format = func(ns float64) string { return strings.Replace(chart.Duration(ns), " ", "\n", 1) }
 	if c.hasTooFewValues() {
-		c.Legend = []fact{{tooFewMark, strings.TrimPrefix(tooFewNote, tooFewMark+" ")}}
+		c.Legend = []fact{tooFewTerm}
 	}
 	return c
 }

@@ -64,7 +64,7 @@ func loadSeries(t *compare.Table, row compare.Row, m result.Metric) chart.Series
 	series := chart.Series{Name: Shorten(oneLine(row.Config), widestChartName), Class: configColors(t)[row.Config]}
 	if len(row.Runs) == 0 {
 		series.Name += ": no valid run"
-	} else if t.HasRateSearch() {
+	} else {
 		series.Name += ": " + formatHighestRate(row.HighestRate)
 	}
 	if row.HighestRate.Bound != compare.Below { // Below means that no rate was held

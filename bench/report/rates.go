@@ -59,49 +59,6 @@ func highestRatesGrid(t *compare.Table, withIntervals bool) *grid {
 	return g
 }
 
-// stepOutcomesGrid says in which steps each configuration met the objective, and lists the two
-// criteria that it missed most often.
-func stepOutcomesGrid(t *compare.Table) *grid {
-	names := []string{"achieved", leftAligned + "met", leftAligned + "missed"}
-	return perStepGrid(t, names, func(s compare.Step) []string {
-		topCriteria := s.MissedCriteria[:min(len(s.MissedCriteria), 2)]
-		return []string{formatRate(s.Achieved), formatMet(s), criteriaList(topCriteria)}
-	})
-}
-
-// latenciesByRateGrid has a line with a client's latencies for each rate and configuration. It returns
-// nil unless several configurations ran at several fixed rates.
-func latenciesByRateGrid(t *compare.Table, withIntervals bool) *grid {
-	if len(t.ByStep) == 0 {
-		return nil
-	}
-	_, columns := storeAndClientRows(t.ByStep[0])
-	columns = slices.DeleteFunc(columns, notInOverview)
-	names := []string{"offered", unnamedColumn} // the second has the configuration
-	for _, column := range columns {
-		names = append(names, metricName(column.Metric), unnamedColumn)
-	}
-	g := newGrid(names...)
-	for _, c := range t.ByStep {
-		for i, side := range c.Sides {
-			if side.RunCount == 0 {
-				continue
-			}
-			cells := g.addRow(formatOffered(t, c.Load), sideName(side))[2:]
-			for j, column := range columns {
-				if row := c.Row(column.Metric); row.Cells != nil {
-					v := row.Cells[i]
-					cells[2*j] = latencyCell(row.Statistic, v)
-					cells[2*j+1] = arrowScale.ratioCell(v.Ratio, v.Verdict, withIntervals)
-				}
-			}
-		}
-	}
-	return g
-}
-
-const byRateTitle = "A client's p99 at each rate: ↓ faster, ↑ slower"
-
 // formatShareOf formats a rate as a percentage of another.
 func formatShareOf(r compare.Rate, whole float64) string {
 	if whole == 0 {
@@ -120,7 +77,7 @@ func formatShareOf(r compare.Rate, whole float64) string {
 // conditionTitle names the condition above a table of steps or rates. It is empty if there is no
 // condition, or no such table.
 func conditionTitle(t *compare.Table) string {
-	if !t.Disk.HasCondition() || !t.HasSeveralSteps() {
+	if !t.Disk.HasCondition() && t.Disk.Varied == nil || !t.HasSeveralSteps() {
 		return ""
 	}
 	return "Runs" + t.Disk.LabelSuffix()

@@ -96,7 +96,7 @@ func TestReport_HasNoHighestRateWithoutHolds(t *testing.T) {
 	tables := analyze(t, r)
 	text := render(t, wide.Text, tables)
 	all := text + html(t, tables) + export(t, "json", tables)
-	if regexp.MustCompile(`(?i)highest.(put )?rate`).MatchString(all) || !strings.Contains(text, formatRate(160e3)) {
+	if regexp.MustCompile(`(?i)highest.(put )?rate`).MatchString(all) || !strings.Contains(text, "160,000") {
 		t.Errorf("want every step and no highest rate, got:\n%s", text)
 	}
 }

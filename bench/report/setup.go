@@ -29,6 +29,9 @@ func describeMethod(tables []*compare.Table) string {
 		runs += " of each"
 	}
 	text := runs + ", " + describeLength(t)
+	if v := t.Disk.Varied; v != nil && v.Field == "duration" && len(tables) > 1 {
+		text = runs
+	}
 	if t.Study.Pressure != "" && !t.Disk.HasCondition() { // a condition has it in its title
 		text += "; pressure: " + t.Study.Pressure
 	}
@@ -160,8 +163,18 @@ func describeWorkload(t *compare.Table, omitted ...string) string {
 }
 
 // describeWorkloads is like describeWorkload, but has a line for each condition with a workload of its
-// own. Those lines omit nothing.
+// own. Those lines omit nothing. The one line of a study that varies a field omits what changes with it.
 func describeWorkloads(tables []*compare.Table, omitted ...string) (lines []string) {
+	if tables[0].Disk.Varied != nil {
+		first := strings.Split(tables[0].Study.Workload.Summary, ", ")
+		changing := slices.DeleteFunc(first, func(item string) bool {
+			lacksItem := func(t *compare.Table) bool {
+				return !slices.Contains(strings.Split(t.Study.Workload.Summary, ", "), item)
+			}
+			return !slices.ContainsFunc(tables, lacksItem)
+		})
+		return []string{describeWorkload(tables[0], changing...)}
+	}
 	for _, t := range tables {
 		c := t.Disk.Condition
 		if c.Workload == nil {

@@ -45,13 +45,28 @@ func (a *answer) addLatencies(c *compare.Comparison) (notes []string) {
 	if len(c.Sides) > maxSideBySide && !a.ShowIntervals && !a.Markdown && !c.ByTag() && a.addOverview(c) {
 		return sideNotes(c)
 	}
-	a.addTitle(latencyTitle(c))
-	a.addTable(latencyGrid(c, a.ShowIntervals))
-	if last := len(a.sections) - 1; !a.Markdown { // the header's empty corner sets the title apart
-		a.sections = append(a.sections[:last-1], slices.Concat(a.sections[last-1:]...))
-	}
+	a.addTitledTable(latencyTitle(c), latencyGrid(c, a.ShowIntervals))
 	return latencyNotes(c)
 }
+
+// addTitledTable adds a table whose header has an empty corner, which sets the title apart.
+func (a *answer) addTitledTable(title string, g *grid) {
+	a.addTitle(title)
+	a.addTable(g)
+	if last := len(a.sections) - 1; !a.Markdown {
+		a.sections = append(a.sections[:last-1], slices.Concat(a.sections[last-1:]...))
+	}
+}
+
+// tabulatedSweeps returns the sweeps whose table replaces those of their comparisons. The values of a setting
+// are compared in one table anyway, and the steps of a single configuration have one with more detail.
+func tabulatedSweeps(tables []*compare.Table) []sweep {
+	return slices.DeleteFunc(sweepsOf(tables), func(s sweep) bool {
+		return s.Kind == compare.OfSetting || s.Kind == compare.OfSteps && showsStepDetails(s.Tables[0])
+	})
+}
+
+func showsStepDetails(t *compare.Table) bool { return len(t.Rows) == 1 && !t.WithoutLogs }
 
 // Text writes the summary of a study for a terminal: the conclusion, the results, the warnings, the
 // legend, the setup and the command.
@@ -75,7 +90,8 @@ func (out Terminal) Text(w io.Writer, tables []*compare.Table) error {
 // measured.
 func (a *answer) addDisks(tables []*compare.Table) (setup []string) {
 	var inTitle []string
-	if tables[0].HasSeveralSteps() {
+	sweeps := tabulatedSweeps(tables)
+	if tables[0].HasSeveralSteps() && len(sweeps) == 0 {
 		a.addTitle(ratesTitle(tables[0]))
 	}
 	addComparison := func(c *compare.Comparison) {
@@ -86,7 +102,17 @@ func (a *answer) addDisks(tables []*compare.Table) (setup []string) {
 		}
 	}
 	for _, t := range tables {
-		switch {
+		switch s, inSweep := sweepOf(sweeps, t); {
+		case inSweep && t == s.Tables[0]:
+			a.addProse(diskTitle(t))
+			a.addSweep(s)
+			a.addProse(s.notes()...)
+			for _, c := range s.Comparisons() {
+				if a.ShowIntervals {
+					a.addLatencies(c)
+				}
+			}
+		case inSweep:
 		case t.AcrossDisks == nil:
 			a.addRates(t)
 			addComparison(t.Comparison)
@@ -109,18 +135,11 @@ func (a *answer) addDisks(tables []*compare.Table) (setup []string) {
 // it. A study of only one configuration gets more detail, because there is room for it.
 func (a *answer) addRates(t *compare.Table) {
 	a.addProse(diskTitle(t), conditionTitle(t))
-	showStepDetails := len(t.Rows) == 1 && !t.WithoutLogs
 	if t.HasRateSearch() {
 		a.addTable(highestRatesGrid(t, a.ShowIntervals))
 		a.addProse(slices.Concat(peakComparisons(t), describeBottlenecks(t))...)
-	} else if t.HasSeveralSteps() && !showStepDetails {
-		a.addTable(stepOutcomesGrid(t))
 	}
-	if g := latenciesByRateGrid(t, a.ShowIntervals); g != nil {
-		a.addTitle(byRateTitle)
-		a.addTable(g)
-	}
-	if !showStepDetails {
+	if !showsStepDetails(t) {
 		return
 	}
 	row := t.Rows[0]
@@ -140,6 +159,10 @@ func (out Terminal) Provisional(w io.Writer, tables []*compare.Table) error {
 	a.addProse(fmt.Sprintf("Provisional result after %d of %s:", completeBlocks(tables), blocks))
 	if tables[0].HasRateSearch() {
 		a.addTable(provisionalRates(tables))
+	} else if sweeps := tabulatedSweeps(tables); len(sweeps) > 0 {
+		for _, s := range sweeps {
+			a.addSweep(s)
+		}
 	} else {
 		for _, c := range compare.Comparisons(tables) {
 			a.addLatencies(c)

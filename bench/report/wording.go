@@ -19,6 +19,8 @@ const (
 	tooFewNote = tooFewMark + " too few values to estimate this percentile"
 )
 
+var tooFewTerm = fact{tooFewMark, strings.TrimPrefix(tooFewNote, tooFewMark+" ")}
+
 // ratesTitle returns the heading for the rates of a study with several steps. It states the
 // objective.
 func ratesTitle(t *compare.Table) string {

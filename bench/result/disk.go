@@ -17,6 +17,8 @@ type Disk struct {
 	Steps []Load     `json:"steps"` // of every run on this disk
 
 	Condition Condition `json:"condition,omitzero"`
+	// Varied is set in a study that varies a field of its workload, which has a Disk for each value.
+	Varied *Varied `json:"varied,omitempty"`
 }
 
 // A Condition replaces some fields of a study for the runs on one Disk.
@@ -39,7 +41,19 @@ func (d Disk) HasCondition() bool { return d.Condition.Name != "" }
 
 // Key distinguishes d from the other disks of its study. It is empty for the real disk without a
 // condition.
-func (d Disk) Key() string { return cmp.Or(d.Condition.Name, d.Name) }
+func (d Disk) Key() string {
+	key := cmp.Or(d.Condition.Name, d.Name)
+	if d.Varied != nil {
+		key = strings.TrimPrefix(key+"+"+d.Varied.String(), "+")
+	}
+	return key
+}
+
+// Unvaried returns d without the value of a varied field.
+func (d Disk) Unvaried() Disk {
+	d.Varied = nil
+	return d
+}
 
 // Label is like Key, but is never empty.
 func (d Disk) Label() string { return cmp.Or(d.Key(), RealDisk) }
@@ -59,6 +73,9 @@ func (d Disk) LabelSuffix() (words string) {
 		words += " under " + c.Pressure
 	case d.HasCondition():
 		words += " without pressure"
+	}
+	if d.Varied != nil {
+		words += " " + d.Varied.Where()
 	}
 	return words
 }

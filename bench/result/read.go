@@ -105,7 +105,7 @@ func (s *Study) mergeShard(other Study) error {
 	case s.Pressure != other.Pressure:
 		differingPart = "pressure"
 	case !reflect.DeepEqual(s.Disks, other.Disks) || s.HoldDuration != other.HoldDuration:
-		differingPart = "disks, pressures or steps"
+		differingPart = "disks, pressures, varied values or steps"
 	case s.Objective != other.Objective:
 		differingPart = "objective"
 	}

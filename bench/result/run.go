@@ -14,7 +14,7 @@ import (
 type Run struct {
 	Config    string    `json:"config"`
 	Disk      string    `json:"disk,omitempty"`      // the Name of a Disk
-	Condition string    `json:"condition,omitempty"` // the Name of that disk's Condition
+	Condition string    `json:"condition,omitempty"` // the Key of that disk, if it is not its Name
 	Block     int       `json:"block"`               // from 1
 	Started   time.Time `json:"started"`             // of the first step, if there was one; Intervals count from it
 	Status    Status    `json:"status"`

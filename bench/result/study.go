@@ -118,6 +118,14 @@ func (s Study) On(d Disk) Study {
 	if c.Workload != nil {
 		s.Workload = *c.Workload
 	}
+	if v := d.Varied; v != nil {
+		s.Workload, s.Configs = v.Workload, slices.Clone(s.Configs)
+		for i, config := range s.Configs {
+			if w, hasOwn := v.ConfigWorkloads[config.Name]; hasOwn {
+				s.Configs[i].Workload = &w
+			}
+		}
+	}
 	if c.Configs != nil {
 		s.Configs = slices.DeleteFunc(slices.Clone(s.Configs), func(config Config) bool {
 			return !slices.Contains(c.Configs, config.Name)
@@ -153,6 +161,8 @@ type Config struct {
 	// Workload and Pressure, if not nil, replace those of the study. The steps stay the same.
 	Workload *Workload `json:"workload,omitempty"`
 	Pressure *string   `json:"pressure,omitempty"`
+	// Variant is set if other configurations differ from this one only in a number in Set.
+	Variant *Variant `json:"variant,omitempty"`
 
 	// RequiredFeatures lists the techniques that define the configuration. Without them it gets no
 	// verdict.

@@ -47,6 +47,7 @@ type Config struct {
 	Pressure *string              `yaml:"pressure"`
 
 	repeats string // the name to which SelectConfigs has added a number, if it has
+	variant *result.Variant
 }
 
 // Command is a program and its arguments. A study file gives it as a list, or as one string that is
@@ -230,6 +231,7 @@ func (c Config) resolve(w workload.Spec) (resolved result.Config, notes []string
 		Target:  c.Target,
 		Set:     c.Set,
 		Purpose: c.Doc,
+		Variant: c.variant,
 
 		WarmUp:           time.Duration(c.WarmUp),
 		ExtraMemoryBytes: int64(c.ExtraMemory),

@@ -16,6 +16,7 @@ const LongStudy = 5 * time.Minute
 // These assumptions stand in for what only the runs will show.
 const (
 	assumedFillRate    = 200e6 // bytes per second, unless an emulated disk is slower
+	assumedAppendRate  = 250e3 // messages per second, which limits the fill with small ones
 	assumedLadderSteps = 6
 	assumedOverhead    = 2 * time.Second // to start, warm up and stop a store
 )
@@ -27,10 +28,11 @@ type cost struct {
 }
 
 // announceCost tells the user how much time, disk space and memory the remaining runs need, if they
-// will take at least LongStudy.
+// will take at least LongStudy. A sweep multiplies the time, so it does that for any of some minutes.
 func (r *runner) announceCost(finished []*result.Run) {
 	c := r.remainingCost(finished)
-	if c.duration < LongStudy {
+	isSweep := r.plan.Disks[0].Varied != nil
+	if c.duration < LongStudy && !(isSweep && c.duration >= 2*time.Minute) {
 		return
 	}
 	space := "almost no" // if all disks are emulated, and so in memory
@@ -57,7 +59,7 @@ func (r *runner) remainingCost(finished []*result.Run) (total cost) {
 	}
 	for _, scheduled := range r.profiledSchedule() {
 		d := r.plan.Disks[0]
-		if steps := r.workload.StepLoads(nil); len(steps) > 0 { // otherwise a pilot will choose them
+		if steps := r.workloads[d.Key()].StepLoads(nil); len(steps) > 0 { // otherwise a pilot will choose them
 			d.Steps = []result.Load{r.Profiling.stretch(steps[0])}
 			total.duration += r.runCost(r.stores[scheduled.config], d).duration
 		}
@@ -67,9 +69,9 @@ func (r *runner) remainingCost(finished []*result.Run) (total cost) {
 
 // runCost estimates the duration, disk space and memory of one run.
 func (r *runner) runCost(s store, d result.Disk) cost {
-	w := s.workload
+	w := s.workloads[d.Key()]
 	c := cost{memoryBytes: max(int64(w.Memory), workload.MinMemoryBytes) + s.program.ExtraMemoryBytes}
-	fillRate := assumedFillRate
+	fillRate := min(assumedFillRate, assumedAppendRate*w.RecordBytes())
 	switch {
 	case isRealDisk(d):
 		c.diskBytes = int64(w.DiskBytes())

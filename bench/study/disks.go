@@ -76,7 +76,8 @@ func (r *runner) checkDisks() error {
 	for _, d := range r.plan.Disks {
 		if !isRealDisk(d) {
 			for _, s := range r.stores {
-				if err := disk.Check(r.diskOptions(d, s.workload), int64(s.workload.Memory)); err != nil {
+				w := s.workloads[d.Key()]
+				if err := disk.Check(r.diskOptions(d, w), int64(w.Memory)); err != nil {
 					return fmt.Errorf("%w %s: %w", ErrNoDisk, d, err)
 				}
 			}

@@ -3,8 +3,10 @@
 //
 //	Spec ─► validate, build ─► pilot ─► study.json ─► block 1 ─► block 2 ─► …
 //
-// A block runs every configuration once on every disk and under every pressure, in balanced random
-// order. Each run has a new process and a new store directory, and all runs of a table get the same
+// A block runs every configuration once on every disk, under every pressure and at every value of
+// a varied field, in balanced random order.
+//
+// Each run has a new process and a new store directory, and all runs of a table get the same
 // steps. A pilot fits the steps to the disk, unless the workload gives its rates. After a fitted
 // ladder, each run searches for the highest rate that it can hold. A run that fails is recorded,
 // and the study continues.
@@ -29,6 +31,7 @@
 //	disks: [real, gp3, "gp3,iops=6000"]      # see package disk
 //	workload: small                          # a name, a path, or the fields of a workload file
 //	rate: 5k,10k,20k                         # replaces the rates of the workload
+//	vary: {size: [100B, 1KiB, 16KiB]}        # one field of the workload; needs a single rate
 //	latencies: [append.deleting]             # compared in addition to the usual ones
 //	objective: append=20ms,end-to-end=100ms
 //	pressure: page-writer=200MB/s

@@ -21,7 +21,7 @@ func (r *runner) chooseSteps(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		r.plan.Disks[i].Steps = r.workload.StepLoads(pilotRates)
+		r.plan.Disks[i].Steps = r.workloads[d.Key()].StepLoads(pilotRates)
 	}
 	return nil
 }
@@ -33,7 +33,7 @@ func (r *runner) chooseSteps(ctx context.Context) error {
 // finishes its pilot therefore writes the rates to a file, and the others read it.
 func (r *runner) chooseRates(ctx context.Context, d result.Disk) ([]float64, error) {
 	switch {
-	case !r.workload.NeedsLadder():
+	case !r.workloads[d.Key()].NeedsLadder():
 		return nil, nil
 	case r.Shard == Shard{}: // the study is not sharded
 		return r.runPilot(ctx, d)
@@ -88,7 +88,7 @@ func (r *runner) estimateMaxRate(ctx context.Context, s store, d result.Disk) (f
 	var rate float64
 	run, err := r.execute(ctx, s, d, pilotBlock, func(p generator.Plan) (run *result.Run) {
 		// Pilot chooses its own append rates, but needs one step to get the catch-up rate from.
-		p.Steps = r.workload.StepLoads([]float64{1})[:1] // the rate is not used
+		p.Steps = r.workloads[d.Key()].StepLoads([]float64{1})[:1] // the rate is not used
 		rate, run = generator.Pilot(ctx, p)
 		return run
 	})

@@ -38,10 +38,11 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 		Pressure:     s.Pressure.String(),
 		Objective:    cmp.Or(s.Objective, result.DefaultObjective),
 	}
-	w, err := s.Workload.Resolve()
+	workloads, err := s.workloads()
 	if err != nil {
-		return p, fmt.Errorf("workload: %w", err)
+		return p, err
 	}
+	w := workloads[0]
 	s.planRates(&p, w, o)
 
 	// The user is told all mistakes at once.
@@ -51,6 +52,9 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 	p.Disks = underEach(p.Disks, s.pressures)
 	p.Notes = s.notesOn(w)
 	configsErr := s.planConfigs(&p, w)
+	if configsErr == nil { // or else each value would repeat the error
+		configsErr = s.planSweep(&p, workloads)
+	}
 	for i, c := range p.Configs {
 		// Go records no commit in a Git worktree, but the facts know that of this program.
 		if c.Build.Revision == "" && slices.Equal(c.Command, []string{o.Executable}) {
@@ -85,7 +89,7 @@ func (s Spec) planRates(p *result.Study, w workload.Spec, o Options) {
 		// HoldDuration is how long a store must sustain a rate. Setting it enables the search.
 		p.HoldDuration = cmp.Or(o.Hold, generator.LeastHold)
 	}
-	if len(w.StepLoads(nil)) == 1 {
+	if len(w.StepLoads(nil)) == 1 && s.Sweep.Field == "" {
 		p.Blocks = cmp.Or(s.Blocks, singleRateBlocks)
 	} else {
 		p.Blocks = cmp.Or(s.Blocks, multiRateBlocks)
@@ -114,7 +118,7 @@ func describeWorkload(w workload.Spec) (result.Workload, error) {
 // cannot be applied.
 func (s Spec) planMachine(p *result.Study) error {
 	facts := machineOfRuns(p)
-	workloads, err := workloadsOf(p)
+	workloads, err := allWorkloadsOf(p)
 	if err != nil {
 		return err
 	}
@@ -127,12 +131,12 @@ func (s Spec) planMachine(p *result.Study) error {
 		usedPercent = max(usedPercent, facts.Dir.UsedPercent(w.DiskBytes()))
 	}
 	p.Notes = append(p.Notes, fullDiskNotes(p.Configs, usedPercent)...)
-	limitNotApplied, fitErr := checkFit(workloads, facts, p.Configs)
+	limitNotApplied, fitErr := checkFit(p)
 	startsStores := slices.ContainsFunc(s.Configs, func(c Config) bool { return c.Target == "" })
 	if startsStores { // the memory limit never applies to a running broker
 		p.NotInEffect = limitNotApplied
 	}
-	return fitErr
+	return errors.Join(fitErr, checkMemoryVaries(p))
 }
 
 // machineOfRuns returns the machine of p, without its volume if every run gets a new file system.
@@ -144,8 +148,20 @@ func machineOfRuns(p *result.Study) host.Facts {
 	return facts
 }
 
+// allWorkloadsOf returns the workload of each configuration on each disk of p.
+func allWorkloadsOf(p *result.Study) (all []workload.Spec, err error) {
+	for _, d := range p.Disks {
+		workloads, err := workloadsOf(p.On(d))
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, workloads...)
+	}
+	return all, nil
+}
+
 // workloadsOf returns the workload of each configuration of p.
-func workloadsOf(p *result.Study) ([]workload.Spec, error) {
+func workloadsOf(p result.Study) ([]workload.Spec, error) {
 	workloads := make([]workload.Spec, len(p.Configs))
 	for i, c := range p.Configs {
 		if err := json.Unmarshal(p.WorkloadOf(c.Name).Definition, &workloads[i]); err != nil {
@@ -195,18 +211,27 @@ func (s Spec) planConfigs(p *result.Study, w workload.Spec) error {
 	return errors.Join(errs...)
 }
 
-// checkFit returns an error if a workload is too large for a machine. If the machine cannot apply
-// the workload's memory limit, missing says why.
-func checkFit(
-	workloads []workload.Spec, facts host.Facts, configs []result.Config,
-) (missing []result.Shortfall, err error) {
-	for _, w := range workloads {
-		limit, _, notApplied := MemoryLimit(w, facts.Dir, allCanEvict(configs))
-		missing = result.AppendNew(missing, notApplied...)
-		w.Memory = workload.Bytes(limit) // check only the limit that will be in effect
-		err = cmp.Or(err, w.CheckFits(facts))
+// checkFit returns an error if a workload of p is too large for its machine. If the machine cannot
+// apply the workload's memory limit, missing says why.
+func checkFit(p *result.Study) (missing []result.Shortfall, tooLarge error) {
+	facts := machineOfRuns(p)
+	for _, d := range p.Disks {
+		workloads, err := workloadsOf(p.On(d))
+		if err != nil {
+			return nil, err
+		}
+		for _, w := range workloads {
+			limit, _, notApplied := MemoryLimit(w, facts.Dir, allCanEvict(p.Configs))
+			missing = result.AppendNew(missing, notApplied...)
+			w.Memory = workload.Bytes(limit) // check only the limit that will be in effect
+			err := w.CheckFits(facts)
+			if d.Varied != nil {
+				err = atValue(d.Varied.Value, err)
+			}
+			tooLarge = cmp.Or(tooLarge, err)
+		}
 	}
-	return missing, err
+	return missing, tooLarge
 }
 
 // adaptPlanToMachine prepares the plan of an earlier study for the machine that facts describes. It
@@ -217,13 +242,10 @@ func adaptPlanToMachine(p result.Study, facts host.Facts) (result.Study, error) 
 	}
 	p.Machine = facts
 	p.Schedule = result.RandomSchedule
-	workloads, err := workloadsOf(&p)
-	if err != nil {
-		return p, err
-	}
-	p.NotInEffect, err = checkFit(workloads, machineOfRuns(&p), p.Configs) // replaces those of the earlier machine
+	var err error
+	p.NotInEffect, err = checkFit(&p) // replaces those of the earlier machine
 	checkLocking(&p)
-	return p, err
+	return p, errors.Join(err, checkMemoryVaries(&p))
 }
 
 // planIdentity returns a key that is equal for two plans if they measure the same thing. The key

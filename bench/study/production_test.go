@@ -1,7 +1,6 @@
 package study
 
 import (
-	"encoding/json"
 	"testing"
 
 	"commitlab/bench/host"
@@ -21,10 +20,6 @@ func runnerOn(t *testing.T, study, disk string) *runner {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = json.Unmarshal(r.plan.Workload.Definition, &r.workload)
-	if err != nil {
-		t.Fatal(err)
-	}
 	if err := r.decodeStores(); err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +30,7 @@ func TestProduction_OutlastsAFileAtALoadThatTheDiskCarries(t *testing.T) {
 	for _, disk := range []string{"real", "gp3", "hdd", "gp3,rate=30MB/s", "gp3,iops=100"} {
 		r := runnerOn(t, "production", disk)
 		d := r.plan.Disks[0]
-		w := r.workload
+		w := r.workloads[d.Key()]
 		load := w.StepLoads(nil)[0]
 		files := load.Offered * load.Duration.Seconds() * w.RecordBytes() / float64(w.FileSize)
 		if files < 1.3 || w.LookupRate == 0 {

@@ -45,6 +45,9 @@ func (r *runner) checkProfiling() error {
 	if len(r.Profiling.Kinds) > 0 && !slices.ContainsFunc(r.plan.Configs, canProfile) {
 		return InputError{errors.New("--profile: only the Go store can be profiled, and no configuration uses it")}
 	}
+	if v := r.plan.Disks[0].Varied; len(r.Profiling.Kinds) > 0 && v != nil {
+		return InputError{fmt.Errorf("--profile: the profiled runs have one workload, so choose one value of %s", v.Field)}
+	}
 	return nil
 }
 

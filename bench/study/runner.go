@@ -25,9 +25,9 @@ const logFile = "store.log"
 // A runner performs the runs of a plan, one after the other.
 type runner struct {
 	Options
-	plan     result.Study
-	workload workload.Spec // decoded from plan; it sets the steps
-	stores   []store       // in the order of plan.Configs
+	plan      result.Study
+	workloads map[string]workload.Spec // the study's own, by the key of the disk; they set the steps
+	stores    []store                  // in the order of plan.Configs
 
 	progress        Progress
 	forecast        forecast
@@ -39,8 +39,8 @@ type runner struct {
 // A store is a configuration that is ready to run.
 type store struct {
 	name           string
-	workload       workload.Spec
-	pressures      map[string]machine.Pressure // by the key of the disk
+	workloads      map[string]workload.Spec    // by the key of the disk
+	pressures      map[string]machine.Pressure // likewise
 	program        target.Program
 	unavailableErr error // why it cannot run on this machine, or nil
 }
@@ -52,7 +52,10 @@ func (s store) unavailableRun() *result.Run {
 
 // label records that run is the one of s on a disk in a block.
 func (s store) label(run *result.Run, d result.Disk, block int) {
-	run.Config, run.Disk, run.Condition, run.Block = s.name, d.Name, d.Condition.Name, block
+	run.Config, run.Disk, run.Block = s.name, d.Name, block
+	if d.Key() != d.Name {
+		run.Condition = d.Key()
+	}
 }
 
 // newRunner validates a plan, asks for permission to load any running broker, builds the stores,
@@ -60,9 +63,8 @@ func (s store) label(run *result.Run, d result.Disk, block int) {
 func newRunner(ctx context.Context, plan result.Study, o Options) (*runner, error) {
 	r := &runner{Options: o, plan: plan}
 	var shardErr error
-	workloadErr := json.Unmarshal(plan.Workload.Definition, &r.workload)
 	r.Shard, shardErr = ParseShard(plan.Shard)
-	if err := errors.Join(workloadErr, r.decodeStores(), shardErr, CheckBlocks(plan.Blocks)); err != nil {
+	if err := errors.Join(r.decodeStores(), shardErr, CheckBlocks(plan.Blocks)); err != nil {
 		return nil, InputError{fmt.Errorf("the plan of study %s: %w", plan.Name, err)}
 	}
 	if len(r.schedule()) == 0 {
@@ -100,21 +102,30 @@ func newRunner(ctx context.Context, plan result.Study, o Options) (*runner, erro
 	return r, nil
 }
 
-// decodeStores fills r.stores with the workload and the pressure of each configuration.
+// decodeStores fills in r.workloads, and r.stores with the workload and the pressure of each
+// configuration on each disk.
 func (r *runner) decodeStores() error {
-	workloads, err := workloadsOf(&r.plan)
-	if err != nil {
-		return err
+	r.workloads = map[string]workload.Spec{}
+	for _, c := range r.plan.Configs {
+		s := store{name: c.Name, workloads: map[string]workload.Spec{}, pressures: map[string]machine.Pressure{}}
+		r.stores = append(r.stores, s)
 	}
-	for i, c := range r.plan.Configs {
-		s := store{name: c.Name, workload: workloads[i], pressures: map[string]machine.Pressure{}}
-		for _, d := range r.plan.Disks {
-			onDisk := r.plan.On(d)
+	for _, d := range r.plan.Disks {
+		onDisk := r.plan.On(d)
+		var shared workload.Spec
+		sharedErr := json.Unmarshal(onDisk.Workload.Definition, &shared)
+		workloads, err := workloadsOf(onDisk)
+		if err := errors.Join(sharedErr, err); err != nil {
+			return err
+		}
+		r.workloads[d.Key()] = shared
+		for i, c := range onDisk.Configs {
+			s := r.stores[r.plan.ConfigIndex(c.Name)]
+			s.workloads[d.Key()] = workloads[i]
 			if s.pressures[d.Key()], err = machine.ParsePressure(onDisk.PressureOf(c.Name)); err != nil {
 				return err
 			}
 		}
-		r.stores = append(r.stores, s)
 	}
 	return nil
 }
@@ -297,7 +308,7 @@ func (r *runner) execute(ctx context.Context, s store, d result.Disk, block int,
 
 	began := time.Now()
 	plan := generator.Plan{
-		Workload:  s.workload,
+		Workload:  s.workloads[d.Key()],
 		Seed:      r.plan.Seed + uint64(block), // all runs of a block get the same messages
 		Program:   s.program,
 		Pressure:  s.pressures[d.Key()],
@@ -324,7 +335,8 @@ func (r *runner) reportNewFailure(run *result.Run, earlier []*result.Run) {
 	}
 	failedAlike := func(other *result.Run) bool { return other.Config == run.Config && other.Status == run.Status }
 	if !slices.ContainsFunc(earlier, failedAlike) {
-		r.tellUser("%s in block %d: %s", run.Config, run.Block, Outcome(run))
+		where := r.plan.Disks[r.plan.DiskIndex(run)].LabelSuffix()
+		r.tellUser("%s%s in block %d: %s", run.Config, where, run.Block, Outcome(run))
 	}
 }
 

@@ -49,7 +49,7 @@ func (r *runner) checkStaleCache(s store) error {
 	if !slices.ContainsFunc(r.plan.Disks, func(d result.Disk) bool { return s.pressures[d.Key()].StaleCache }) {
 		return nil
 	}
-	if s.workload.Memory == 0 {
+	if slices.ContainsFunc(r.plan.Disks, func(d result.Disk) bool { return s.workloads[d.Key()].Memory == 0 }) {
 		return errors.New("the workload has no memory limit; set one with --memory")
 	}
 	if v := r.plan.Machine.Dir; v.InMemory() && slices.ContainsFunc(r.plan.Disks, isRealDisk) {
@@ -91,9 +91,12 @@ func requiredTechniques(c result.Config) []string {
 func checkLocking(p *result.Study) {
 	needsLock := func(c result.Config) bool { return slices.Contains(c.RequiredFeatures, enginestore.MemoryLock) }
 	var fileBytes int64
-	for _, c := range p.Configs {
-		if needsLock(c) {
-			fileBytes = max(fileBytes, p.WorkloadOf(c.Name).FileBytes)
+	for _, d := range p.Disks {
+		onDisk := p.On(d)
+		for _, c := range onDisk.Configs {
+			if needsLock(c) {
+				fileBytes = max(fileBytes, onDisk.WorkloadOf(c.Name).FileBytes)
+			}
 		}
 	}
 	lockDenied := shortfallsIn(machine.CanLock(fileBytes))

@@ -19,7 +19,7 @@ const DefaultWorkload = "small"
 // These are the default numbers of blocks.
 const (
 	singleRateBlocks = 9 // the fewest whose 95 % interval leaves out one disturbed run
-	multiRateBlocks  = 6 // the fewest that give a 95 % interval; the runs of a ladder are long
+	multiRateBlocks  = 6 // the fewest that give a 95 % interval; the blocks of a ladder or a sweep are long
 )
 
 // A Spec describes a study. A zero Blocks or Objective selects the default.
@@ -30,6 +30,7 @@ type Spec struct {
 	Configs   []Config // the first is the baseline
 	Disks     []string // result.RealDisk or what disk.Parse accepts; default: the real disk
 	Workload  workload.Spec
+	Sweep     workload.Sweep // each of its values replaces a field of Workload in a condition of its own
 	Objective result.Objective
 	Pressure  machine.Pressure
 	// Latencies lists metrics whose p99 is compared in addition to the usual latencies.

@@ -28,6 +28,7 @@ type studyFile struct {
 	FitDisks  bool            `yaml:"fitDisks"`
 	Workload  workloadField   `yaml:"workload"`
 	Rate      *workload.Rates `yaml:"rate"`
+	Vary      *sweepField     `yaml:"vary"`
 	Latencies []result.Metric `yaml:"latencies"`
 	Objective string          `yaml:"objective"`
 	Pressure  string          `yaml:"pressure"`
@@ -148,6 +149,9 @@ func parse(data []byte, dir string) (Spec, error) {
 	s.searches = f.Workload != (workloadField{}) && s.Workload.NeedsLadder()
 	if f.Rate != nil {
 		s.SetRates(*f.Rate)
+	}
+	if f.Vary != nil {
+		check("vary", f.Vary.apply(&s))
 	}
 	if f.FitDisks && workloadErr == nil { // only a valid workload can be fitted
 		check("fitDisks", s.enableFitting())

@@ -59,9 +59,19 @@ func (r *runner) confirmBrokerLoad() error {
 
 // describeLoad says what the study will do to the broker at an address.
 func (r *runner) describeLoad(address string) string {
-	w := &r.workload
+	var text strings.Builder
+	fmt.Fprintf(&text, "This will load the broker at %s, and may make it reject the messages of other clients.\n", address)
+	for _, d := range r.plan.Disks { // one for each value of a varied field
+		r.describeRuns(&text, d)
+	}
+	return text.String()
+}
+
+// describeRuns writes what the runs of one condition do to a broker.
+func (r *runner) describeRuns(text *strings.Builder, d result.Disk) {
+	w := r.workloads[d.Key()]
 	runs := r.plan.Blocks
-	steps := r.plan.Disks[0].Steps
+	steps := d.Steps
 	if len(steps) == 0 { // only a resumed plan has its steps already
 		steps = w.StepLoads(nil)
 	}
@@ -73,10 +83,8 @@ func (r *runner) describeLoad(address string) string {
 		runs++
 		rates = []string{"rates that rise until the broker is too slow or rejects messages"}
 	}
-	var text strings.Builder
-	line := func(format string, args ...any) { fmt.Fprintf(&text, format+"\n", args...) }
-	line("This will load the broker at %s, and may make it reject the messages of other clients.", address)
-	line("Workload: %s", r.plan.Workload.Summary)
+	line := func(format string, args ...any) { fmt.Fprintf(text, format+"\n", args...) }
+	line("Workload: %s", r.plan.On(d).Workload.Summary)
 	line("Runs: %d. Each of them", runs)
 	line("  - creates topics (%d) and consumer groups (%d) with the names %s<random>-<number>,",
 		w.Topics, max(len(w.Groups), 1), remoting.NamePrefix)
@@ -87,5 +95,4 @@ func (r *runner) describeLoad(address string) string {
 			generator.SearchTime(r.plan.HoldDuration))
 	}
 	line("  - removes those topics and groups. Their messages use disk space until the broker's log expires.")
-	return text.String()
 }

@@ -63,8 +63,8 @@ func TestTechniques_EachAddsOneSettingToPlain(t *testing.T) {
 
 func TestTechniques_IsShortAndFitsTheUsualLockLimit(t *testing.T) {
 	r := runnerOn(t, techniquesStudy, "real")
-	if c := r.remainingCost(nil); c.duration >= LongStudy || 2*r.workload.FileSize > 8<<20 {
-		t.Errorf("it needs %v, with files of %v", c.duration, r.workload.FileSize)
+	if c := r.remainingCost(nil); c.duration >= LongStudy || 2*r.plan.Workload.FileBytes > 8<<20 {
+		t.Errorf("it needs %v, with files of %v", c.duration, r.plan.Workload.FileBytes)
 	}
 }
 

@@ -1,11 +1,13 @@
 package study
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"commitlab/bench/machine"
+	"commitlab/bench/result"
 )
 
 // Vary applies settings of the form KEY=VALUE or KEY=a,b,c to the last configuration. It replaces
@@ -35,8 +37,42 @@ func (s *Spec) Vary(settings []string) error {
 		variants = combined
 	}
 	shortenNames(variants, s.Configs, settings)
+	placeOnCurves(variants, s.Configs, settings)
 	s.Configs = slices.Concat(s.Configs[:last], variants)
 	return nil
+}
+
+// placeOnCurves gives the variants of the last configuration their places on the curves over the last
+// setting that has several numbers, if there is one. Variants share a curve if their other settings agree.
+func placeOnCurves(variants, configs []Config, settings []string) {
+	var values []result.Value
+	var listKeys []string
+	for _, setting := range settings {
+		choices, _ := alternatives(setting) // Vary has checked it
+		if key, _, _ := strings.Cut(setting, "="); len(choices) > 1 {
+			listKeys = append(listKeys, key)
+		}
+		if numbers := numbersOf(choices); numbers != nil {
+			values = numbers
+		}
+	}
+	original, others := configs[len(configs)-1], configs[:len(configs)-1]
+	for i, c := range variants {
+		at := slices.IndexFunc(values, func(v result.Value) bool { return c.Set[v.Field] == v.Text })
+		if at < 0 {
+			continue
+		}
+		name := cmp.Or(original.repeats, original.Name)
+		for _, key := range listKeys {
+			if key != values[at].Field {
+				name += "+" + key + "=" + c.Set[key]
+			}
+		}
+		if slices.ContainsFunc(others, func(other Config) bool { return other.Name == name }) {
+			name += "+" + values[at].Field
+		}
+		variants[i].variant = &result.Variant{Value: values[at], Curve: name}
+	}
 }
 
 // SetPressure sets the pressure of s if there is one text. With several, each gets a table, as each

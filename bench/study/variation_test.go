@@ -94,13 +94,13 @@ configs:
 		t.Fatal(err)
 	}
 	first, second := r.stores[0], r.stores[1]
-	if w := first.workload; w.Sync || w.Producers != 1 || w.Groups[0].Topics != 16 || first.pressures[""].CPUHogs != 1 {
+	if w := first.workloads[""]; w.Sync || w.Producers != 1 || w.Groups[0].Topics != 16 || first.pressures[""].CPUHogs != 1 {
 		t.Errorf("the first configuration has changed: %+v", first)
 	}
 	// The producers and the topics of the first group were defaults, which follow the changed fields.
-	w := second.workload
+	w := second.workloads[""]
 	if !w.Sync || w.Producers != workload.SyncProducers || w.Groups[0].Topics != 32 || w.Groups[1].Topics != 4 ||
-		w.LookupRate != first.workload.LookupRate || second.pressures[""].CPUHogs != 0 {
+		w.LookupRate != first.workloads[""].LookupRate || second.pressures[""].CPUHogs != 0 {
 		t.Errorf("got %+v", second)
 	}
 }

@@ -46,7 +46,7 @@ func (s Spec) check() error {
 	p.checkRange("delayed", s.DelayedShare, 0, 1)
 	p.checkRange("producers", float64(s.Producers), 1, maxProducers)
 	p.checkRange("lookups", s.LookupRate, 0, maxRate)
-	if putBytes := int64(s.BatchSize) * int64(s.BodySizes.Max()+recordOverhead); putBytes > maxBodyBytes {
+	if putBytes := s.LargestPutBytes(); putBytes > maxBodyBytes {
 		p.add("batch: a put can have %v, want at most %v; lower batch or size", Bytes(putBytes), Bytes(maxBodyBytes))
 	}
 	if s.DelayedShare > 0 && s.BatchSize > 1 {

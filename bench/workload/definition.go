@@ -38,25 +38,12 @@ func (d *Definition) Resolve(dir string) (Spec, error) {
 // Apply returns the resolved workload s with the fields that d sets. A default of s follows the
 // field that it depends on. The result offers the same rates, so d cannot set those.
 func (d *Definition) Apply(s Spec) (Spec, error) {
-	var givenFields map[string]any
-	if err := d.decode(&givenFields); err != nil {
-		return s, err
-	}
 	for _, name := range []string{"base", "name", "rate", "steps", "duration", "peak", "catchUp", "lookups"} {
-		if _, given := givenFields[name]; given {
+		if d.Sets(name) {
 			return s, fmt.Errorf("%s is the same for all configurations; set it in the study's workload", name)
 		}
 	}
-	changed := definitionFields{Spec: s}
-	if s.Producers == s.defaultProducers() {
-		changed.Producers = 0
-	}
-	changed.Groups = slices.Clone(s.Groups)
-	for i, g := range s.Groups {
-		if g.Topics == s.Topics {
-			changed.Groups[i].Topics = 0 // all
-		}
-	}
+	changed := definitionFields{Spec: s.withoutDependentDefaults()}
 	if err := d.decode(&changed); err != nil {
 		return s, err
 	}
@@ -64,6 +51,28 @@ func (d *Definition) Apply(s Spec) (Spec, error) {
 		return s, errors.New("groups: either all configurations have a group with a lag, or none")
 	}
 	return changed.Resolve()
+}
+
+// Sets reports whether the YAML of d has a field.
+func (d *Definition) Sets(name string) bool {
+	var givenFields map[string]any
+	_ = d.decode(&givenFields) // UnmarshalYAML has decoded the same mapping
+	_, given := givenFields[name]
+	return given
+}
+
+// withoutDependentDefaults clears the fields of s whose value is a default that depends on another field.
+func (s Spec) withoutDependentDefaults() Spec {
+	if s.Producers == s.defaultProducers() {
+		s.Producers = 0
+	}
+	s.Groups = slices.Clone(s.Groups)
+	for i, g := range s.Groups {
+		if g.Topics == s.Topics {
+			s.Groups[i].Topics = 0 // all
+		}
+	}
+	return s
 }
 
 // HasField reports whether a workload file has a field with this name.

@@ -218,6 +218,11 @@ const recordOverhead = 91 + 8 + 42
 // RecordBytes returns the approximate mean size of a commit log record.
 func (s Spec) RecordBytes() float64 { return s.BodySizes.Mean() + recordOverhead }
 
+// LargestPutBytes returns the approximate size of the records of the largest put.
+func (s Spec) LargestPutBytes() int64 {
+	return int64(s.BatchSize) * int64(s.BodySizes.Max()+recordOverhead)
+}
+
 // DiskBytesPerMessage returns the approximate mean size of a record with its queue entry and index
 // item.
 func (s Spec) DiskBytesPerMessage() float64 { return s.RecordBytes() + queueAndIndexBytes }

@@ -20,6 +20,7 @@ type planFlags struct {
 	Config    []string           `placeholder:"NAME|FILE" help:"The configurations, baseline first: names from loadgen list or the study file, the path of a build of loadgen or of a store's program, or that of a broker.conf, with which a whole RocketMQ 5.5.1 broker is started."`
 	Target    string             `placeholder:"HOST:PORT" help:"Load a RocketMQ broker that is already running, in place of --config. Describes the load and asks for confirmation first."`
 	Set       []string           `sep:"none" placeholder:"KEY=VALUE" help:"Change a setting of the last configuration. May be repeated. In a study, KEY=a,b,c compares those values."`
+	Vary      []string           `sep:"none" placeholder:"FIELD=A,B,C" help:"Measure at each value of one number or size of the workload, such as size=100B,1KiB,16KiB, memory, producers, queues or lookups, and draw the curves."`
 	Disk      []string           `sep:"none" placeholder:"DISK" help:"Run on a new file system, which needs root: real,fs=ext4 on your disk, or an emulated disk such as gp3, hdd or iops=6000,rate=250MiB/s,latency=1ms. Each accepts readahead=4MiB; see loadgen list. May be repeated, to compare disks. Default: the study's, or real, the disk under --dir."`
 	Rate      string             `placeholder:"RATES" help:"The append rates of the steps, such as 5k, 5k,10k,20k or 50MB/s. One rate compares latencies. Only max searches for the highest rate. Default: the workload's, or the study's."`
 	Duration  *workload.Duration `placeholder:"TIME" help:"The duration of each step, except the holds of a search. Default: the workload's, or 1.5s."`
@@ -44,7 +45,7 @@ func (s *oneSize) UnmarshalText(text []byte) error {
 	sizes, weights := bytes.Count(text, []byte(","))+1, bytes.Count(text, []byte("x"))
 	if sizes > 1 && weights < sizes {
 		return fmt.Errorf("got the list %s; to mix sizes, give all their weights, as in 128x9,8KiBx1; "+
-			"to compare them, give each configuration of a study file its own workload: {size: 128}", text)
+			"to compare them, use --vary size=%[1]s", text)
 	}
 	return (*workload.Sizes)(s).UnmarshalText(text)
 }
@@ -93,8 +94,34 @@ func (f *planFlags) overrideSpec(s *study.Spec) error {
 	if len(f.Pressure) > 0 {
 		check("--pressure", s.SetPressure(f.Pressure))
 	}
+	check("--vary", f.applySweep(s))
 	s.Name = cmp.Or(f.Name, s.Name)
 	return errors.Join(errs...)
+}
+
+// applySweep replaces the sweep of s with that of --vary. A flag that gives the field of a study
+// file's sweep a single value ends that sweep.
+func (f *planFlags) applySweep(s *study.Spec) error {
+	if len(f.Vary) > 1 {
+		return errors.New("one field varies in a study; run another study for the second")
+	}
+	if len(f.Vary) == 1 {
+		if err := s.SetSweep(f.Vary[0]); err != nil {
+			return err
+		}
+	}
+	hasFlag := map[string]bool{
+		"memory": f.Memory != nil, "log": f.LogSize != nil, "file": f.FileSize != nil, "size": f.MessageSize != nil,
+		"lookups": f.Lookups != nil, "rate": f.Rate != "", "duration": f.Duration != nil,
+	}
+	switch {
+	case !hasFlag[s.Sweep.Field]:
+	case len(f.Vary) == 1:
+		return fmt.Errorf("another flag also sets %s; omit that flag", s.Sweep.Field)
+	default:
+		s.Sweep = workload.Sweep{}
+	}
+	return nil
 }
 
 // overrideWorkload changes the fields of w for which a flag is given, without validating the result.

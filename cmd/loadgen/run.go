@@ -23,6 +23,9 @@ func (c *runCommand) Run(ctx context.Context, con console, parsed *kong.Context)
 	if len(c.Config) > 1 || len(c.Disk) > 1 || len(c.Pressure) > 1 {
 		return usageError(errors.New("run takes one configuration, disk and pressure; to compare several, use loadgen study"))
 	}
+	if len(c.Vary) > 0 {
+		return usageError(errors.New("run measures one workload; for --vary, use loadgen study"))
+	}
 	spec := study.Spec{
 		Name:      "run",
 		Blocks:    1,

@@ -20,7 +20,7 @@ import (
 type studyCommand struct {
 	Study string `arg:"" default:"quick" help:"A study file (YAML), or the name of a built-in study."`
 	planFlags
-	Blocks *int   `placeholder:"N" help:"How often each configuration runs. A verdict needs at least 6. Default: 9 for one rate, and 6 for several."`
+	Blocks *int   `placeholder:"N" help:"How often each configuration runs. A verdict needs at least 6. Default: 9 for one rate, and 6 for several or with --vary."`
 	Shard  string `placeholder:"I/N" help:"Run only part I of N: every Nth block, starting with block I. All parts need the same --out, and the report command combines them. With auto/N, I is the task of a Slurm job array."`
 	Resume bool   `help:"Continue the latest result in --out that has the same plan and machine, if there is one."`
 	profileFlag

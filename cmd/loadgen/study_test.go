@@ -193,3 +193,31 @@ func TestStudy_PrintsOneProvisionalTableOnlyIfItIsLong(t *testing.T) {
 		}
 	}
 }
+
+func TestStudy_VariesAFieldAcrossShardsAndResumes(t *testing.T) {
+	skipIfShort(t)
+	t.Parallel()
+	out := t.TempDir()
+	args := []string{"study", writeStudy(t, "blocks: 2", targettest.Store{}), "--out", out, "--vary", "rate=2k,500"}
+	for _, more := range [][]string{{"--shard", "1/2"}, {"--shard", "2/2"}, {"--shard", "1/2", "--resume"}} {
+		stdout, stderr, code := call(t, time.Hour, append(args, more...)...)
+		if code != exitOK || !strings.Contains(stdout, "Latency by appends per second") {
+			t.Fatalf("%v: exit code %d:\n%s%s", more, code, stdout, stderr)
+		}
+	}
+	shards, _ := filepath.Glob(filepath.Join(out, "*"))
+	r, err := result.Read(shards...)
+	must(t, err)
+	var rates []float64
+	for _, run := range r.Runs {
+		rates = append(rates, run.Steps[0].Offered)
+	}
+	if want := []float64{500, 2000, 500, 2000}; len(shards) != 2 || !slices.Equal(rates, want) {
+		t.Errorf("%d results have the rates %v, want 2 with %v", len(shards), rates, want)
+	}
+	for _, more := range [][]string{{"--rate", "1k"}, {"--vary", "size=1k,2k"}, {"--profile", "cpu"}} {
+		if _, _, code := call(t, time.Hour, append(args, more...)...); code != exitUsage {
+			t.Errorf("%v: got the exit code %d", more, code)
+		}
+	}
+}

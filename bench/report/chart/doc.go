@@ -1,4 +1,4 @@
-// Package chart draws latency as SVG: as a histogram, against offered load, against percentiles, over
+// Package chart draws latency as SVG: as a histogram, against offered load or another value, against percentiles, over
 // time, or as factors. It also formats durations and rates.
 //
 // Every function is deterministic. Each chart is a complete SVG document with a title, a legend and

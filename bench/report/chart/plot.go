@@ -1,6 +1,7 @@
 package chart
 
 import (
+	"slices"
 	"unicode/utf8"
 )
 
@@ -9,7 +10,12 @@ type Plot struct {
 	Title  string
 	Axis   Axis
 	XLabel string
+	Values []Value // for the axis of that name
 	Series []Series
+	// OfRates says that the vertical axis has rates in place of latencies.
+	OfRates bool
+	// Troubled explains the ring around such a point, in the legend.
+	Troubled string
 	// Objective is the latency limit in nanoseconds, which is drawn as a line unless it is 0.
 	Objective float64
 	// DiskLimit is a position on the horizontal axis, which is drawn as a line unless it is 0.
@@ -36,9 +42,10 @@ type Series struct {
 // A Point is a latency of Y nanoseconds at the position X.
 type Point struct {
 	X, Y      float64
-	Low, High float64 // the edges of a band around the curve; 0 for none
+	Low, High float64 // the edges of a band around the curve, or of a bar on the axis Values; 0 for none
 	// Uncertain points are hollow, and the line that leads to them is dotted.
 	Uncertain bool
+	Troubled  bool   // the marker has a ring
 	Tip       string // only a point with a tooltip gets a marker
 }
 
@@ -90,9 +97,13 @@ func (p Plot) Draw() Drawing {
 
 // drawAxes draws the labeled grid lines of the latencies, and the horizontal axis.
 func (p Plot) drawAxes(c *canvas, toX func(float64) float64, xLabels []label, yScale logScale) {
+	format := RoundDuration
+	if p.OfRates {
+		format = ShortNumber
+	}
 	for _, ns := range yScale.ticks() {
 		c.line("grid", plotLeftX, yScale.toPixel(ns), plotRightX, yScale.toPixel(ns))
-		c.text(plainText, plotLeftX-labelGap, yScale.toPixel(ns)+halfTextHeight, anchorEnd, RoundDuration(ns))
+		c.text(plainText, plotLeftX-labelGap, yScale.toPixel(ns)+halfTextHeight, anchorEnd, format(ns))
 	}
 	c.line("edge", plotLeftX, plotBottomY, plotRightX, plotBottomY)
 	var row labelRow
@@ -106,15 +117,19 @@ func (p Plot) drawAxes(c *canvas, toX func(float64) float64, xLabels []label, yS
 // drawSeries draws, from back to front, the bands, the objective, the curves, their markers and
 // the objective's label. An objective of 0 means that there is none.
 func (p Plot) drawSeries(c *canvas, toX func(float64) float64, yScale logScale) {
-	for _, s := range p.Series {
-		s.drawBand(c, toX, yScale.toPixel)
+	for i, s := range p.Series {
+		if p.Axis == Values {
+			s.drawBars(c, p.shifted(toX, i), yScale.toPixel)
+		} else {
+			s.drawBand(c, toX, yScale.toPixel)
+		}
 	}
 	if p.Objective > 0 {
 		c.line("objective", plotLeftX, yScale.toPixel(p.Objective), plotRightX, yScale.toPixel(p.Objective))
 	}
 	var markers []marker
-	for _, s := range p.Series {
-		markers = append(markers, s.drawCurve(c, toX, yScale.toPixel)...)
+	for i, s := range p.Series {
+		markers = append(markers, s.drawCurve(c, p.shifted(toX, i), yScale.toPixel)...)
 		s.drawMark(c, toX)
 	}
 	c.markers(markers, 3.5)
@@ -124,18 +139,39 @@ func (p Plot) drawSeries(c *canvas, toX func(float64) float64, yScale logScale) 
 	}
 }
 
+// shifted moves the i-th series a little to the side on the axis Values, so that no bar hides another.
+func (p Plot) shifted(toX func(float64) float64, i int) func(float64) float64 {
+	if p.Axis != Values {
+		return toX
+	}
+	count := float64(len(p.Series))
+	shift := min(7, 36/count) * (float64(i) - (count-1)/2)
+	return func(x float64) float64 { return toX(x) + shift }
+}
+
+// ringRadius is that of the ring around a troubled point.
+const ringRadius = 8
+
 // drawLegend draws a sample and the name of each curve below the plot, and returns where they end.
 func (p Plot) drawLegend(c *canvas) (bottomY float64) {
 	const sampleWidth = 24
 	x, y := 0.0, plotHeight+lineHeight-halfTextHeight
-	for _, s := range p.Series {
-		width := sampleWidth + labelGap + smallTextWidth(s.Name)
+	addEntry := func(text string, drawSample func(x, y float64)) {
+		width := sampleWidth + labelGap + smallTextWidth(text)
 		if x > 0 && x+width > chartWidth {
 			x, y = 0, y+lineHeight
 		}
-		c.line("curve "+s.Class, x, y-halfTextHeight, x+sampleWidth, y-halfTextHeight)
-		c.text("strong small", x+sampleWidth+labelGap, y, anchorStart, s.Name)
+		drawSample(x, y-halfTextHeight)
+		c.text("strong small", x+sampleWidth+labelGap, y, anchorStart, text)
 		x += width + 2*labelGap
+	}
+	anyTroubled := false
+	for _, s := range p.Series {
+		addEntry(s.Name, func(x, y float64) { c.line("curve "+s.Class, x, y, x+sampleWidth, y) })
+		anyTroubled = anyTroubled || slices.ContainsFunc(s.Points, func(q Point) bool { return q.Troubled })
+	}
+	if anyTroubled {
+		addEntry(p.Troubled, func(x, y float64) { c.dot("ring", x+sampleWidth/2, y, ringRadius, p.Troubled) })
 	}
 	return y + labelGap
 }
@@ -183,6 +219,15 @@ func (s Series) drawBand(c *canvas, toX, toY func(float64) float64) {
 	c.area("band "+s.Class, upper, lower)
 }
 
+// drawBars draws a vertical line from the Low to the High value of each point.
+func (s Series) drawBars(c *canvas, toX, toY func(float64) float64) {
+	for _, p := range s.Points {
+		if p.High > p.Low {
+			c.line("spread "+s.Class, toX(p.X), toY(p.Low), toX(p.X), toY(p.High))
+		}
+	}
+}
+
 // drawCurve connects the points, and returns a marker for each that has a tooltip. Uncertain points
 // have their own style, so the curve is drawn in segments of equal style.
 func (s Series) drawCurve(c *canvas, toX, toY func(float64) float64) (markers []marker) {
@@ -202,6 +247,9 @@ func (s Series) drawCurve(c *canvas, toX, toY func(float64) float64) (markers []
 		}
 	}
 	for _, p := range s.Points {
+		if p.Troubled {
+			c.dot("ring", toX(p.X), toY(p.Y), ringRadius, p.Tip)
+		}
 		if p.Tip != "" {
 			markers = append(markers, marker{point{toX(p.X), toY(p.Y)}, classOf("marker", p), p.Tip})
 		}

@@ -53,6 +53,7 @@ var styles = []struct{ classes, attributes string }{
 	{"percentile", "fill=none stroke=ink"},
 	{"percentile uncertain", "stroke-dasharray=3,3"},
 	{"band", "fill=series fill-opacity=.1"},
+	{"spread", "stroke=series stroke-width=4 stroke-opacity=.3 stroke-linecap=round"},
 	{"curve", "fill=none stroke=series stroke-width=2.5 stroke-linejoin=round"},
 	{"curve thin", "stroke-width=1"},
 	{"curve dashed", "stroke-dasharray=10,4"},
