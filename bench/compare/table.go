@@ -50,6 +50,14 @@ type Table struct {
 // HasSeveralSteps reports whether the study has several steps.
 func (t *Table) HasSeveralSteps() bool { return len(t.Disk.Steps) > 1 }
 
+// AllComparisons returns the comparison at each step if there are such, and otherwise t.Comparison, if any.
+func (t *Table) AllComparisons() []*Comparison {
+	if len(t.ByStep) > 0 || t.Comparison == nil {
+		return t.ByStep
+	}
+	return []*Comparison{t.Comparison}
+}
+
 // HasRateSearch reports whether the runs searched for their highest sustainable rate.
 func (t *Table) HasRateSearch() bool { return t.Study.HoldDuration > 0 }
 

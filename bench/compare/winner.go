@@ -45,8 +45,8 @@ func (t *Table) rank() {
 	if slices.ContainsFunc(t.Study.Configs, hasCondition) {
 		return
 	}
-	for _, c := range append([]*Comparison{t.Comparison}, t.ByStep...) {
-		if c != nil && c.ranking == nil && len(c.Sides) >= minRanked {
+	for _, c := range t.AllComparisons() {
+		if len(c.Sides) >= minRanked {
 			c.rank(t.failedUnder)
 		}
 	}

@@ -173,8 +173,12 @@ func exportJSON(w io.Writer, tables []*compare.Table) error {
 	}
 	for _, c := range compare.Comparisons(tables) {
 		s.Latencies = append(s.Latencies, jsonLatencies(c)...)
-		s.Winners = append(s.Winners, jsonWinners(c)...)
 		s.Notes = append(s.Notes, latencyNotes(c)...)
+	}
+	for _, t := range tables {
+		for _, c := range t.AllComparisons() {
+			s.Winners = append(s.Winners, jsonWinners(c)...)
+		}
 	}
 	for i, l := range s.Latencies {
 		s.Latencies[i].Varied = cmp.Or(l.Varied, variedSetting(s.Study, l.Config))

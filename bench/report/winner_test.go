@@ -92,18 +92,38 @@ func TestConclusion_SaysWhichConfigurationCannotWin(t *testing.T) {
 	}
 }
 
-func TestExport_HasTheWinnersInJSON(t *testing.T) {
-	var got struct{ Winners []jsonWinner }
+func exportedWinners(t *testing.T, r *result.Result) []jsonWinner {
+	var study struct{ Winners []jsonWinner }
 	export := func(w io.Writer, tables []*compare.Table) error { return Export(w, "json", tables) }
-	must(t, json.Unmarshal([]byte(render(t, export, analyze(t, tradeOff(t)))), &got))
-	if len(got.Winners) != 2 || !slices.Equal(got.Winners[0].Configs, []string{"d"}) || len(got.Winners[1].Configs) != 2 {
-		t.Fatalf("got %+v, want d, and two for lookups", got.Winners)
+	must(t, json.Unmarshal([]byte(render(t, export, analyze(t, r))), &study))
+	return study.Winners
+}
+
+func TestExport_HasTheWinnersInJSON(t *testing.T) {
+	got := exportedWinners(t, tradeOff(t))
+	if len(got) != 2 || !slices.Equal(got[0].Configs, []string{"d"}) || len(got[1].Configs) != 2 {
+		t.Fatalf("got %+v, want d, and two for lookups", got)
 	}
-	lead, price := got.Winners[0].Leads[0], got.Winners[0].Price[0]
+	lead, price := got[0].Leads[0], got[0].Price[0]
 	if lead.Metric != result.Append || lead.Config != "d" || lead.Verdict != compare.Better || lead.High > 0.2 {
 		t.Errorf("got the lead %+v", lead)
 	}
 	if price.Metric != result.Dispatch || price.Config != "d" || price.Verdict != compare.Worse || price.Low < 5 {
 		t.Errorf("got the price %+v", price)
+	}
+}
+
+func TestExport_HasTheWinnersAtEachRate(t *testing.T) {
+	r := tradeOff(t)
+	second := r.Study.Disks[0].Steps[0]
+	second.Offered++
+	r.Study.Disks[0].Steps = append(r.Study.Disks[0].Steps, second)
+	for _, run := range r.Runs {
+		run.Steps = append(run.Steps, run.Steps[0])
+		run.Steps[1].Load = second
+	}
+	got := exportedWinners(t, r)
+	if len(got) != 4 || got[0].Leads[0].Offered == second.Offered || got[2].Leads[0].Offered != second.Offered {
+		t.Errorf("got %+v, want two winners at each rate", got)
 	}
 }
