@@ -8,7 +8,7 @@ import (
 
 	"commitlab/engine/audit"
 	"commitlab/engine/fsutil"
-	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/internal/recovery"
 	"commitlab/engine/internal/schedule"
 	"commitlab/engine/internal/storedir"
@@ -187,7 +187,7 @@ func (s *Store) beginRebuild(check func(*recovery.Opener) error) error {
 // queue, recovery would conclude that the topic was created again, and drop the earlier messages.
 func checkRestarts(opener *recovery.Opener) error {
 	for _, q := range opener.Queues.All() {
-		span := opener.End.QueueSpans[commitlog.QueueKey{Topic: q.Topic, ID: q.ID}]
+		span := opener.End.QueueSpans[queuemap.Key{Topic: q.Topic, ID: q.ID}]
 		if span.EndBeforeRestart > 0 && q.FirstPhysical() < span.From && span.From < q.MaxPhysical() {
 			return fmt.Errorf("the record at commit log offset %d is corrupt: it has queue offset 0, but is not the first of queue %s/%d",
 				span.From, q.Topic, q.ID)
@@ -219,7 +219,7 @@ func (s *Store) queueEndsNotInLog(opener *recovery.Opener) ([]storedir.QueueEnd,
 		saved[end] = true
 	}
 	for _, e := range entries {
-		if span := opener.End.QueueSpans[commitlog.QueueKey{Topic: e.Topic, ID: e.QueueID}]; span.To > 0 {
+		if span := opener.End.QueueSpans[queuemap.Key{Topic: e.Topic, ID: e.QueueID}]; span.To > 0 {
 			continue
 		}
 		end := storedir.QueueEnd{Topic: e.Topic, ID: e.QueueID, NextOffset: e.QueueOffset + 1, LogEnd: e.End()}

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/putwait"
+	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/message"
 )
 
@@ -41,7 +41,7 @@ func (s *Store) Wait(ctx context.Context, topic string, queueID int32, offset in
 		return failure != nil
 	}
 	if !arrivedOrFailed() { // registering a waiter allocates
-		s.waiters.Wait(ctx, s.closing, commitlog.QueueKey{Topic: topic, ID: queueID}, arrivedOrFailed)
+		s.waiters.Wait(ctx, s.closing, queuemap.Key{Topic: topic, ID: queueID}, arrivedOrFailed)
 	}
 	// If several errors apply, the context's comes first, then ErrClosing, then that of dispatch.
 	err := s.reader.OrClosing(failure)

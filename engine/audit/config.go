@@ -4,8 +4,8 @@ import (
 	"context"
 	"path/filepath"
 
-	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/internal/recovery"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
@@ -23,8 +23,8 @@ func (r *Report) auditConfig(end recovery.End, queues *queueTable) {
 	check.QueueEnds, _ = dir.LoadQueueEnds()
 	for _, q := range queues.all {
 		check.QueuesSum += consumequeue.QueueDigest(q.topic, q.id, q.lengthAtLogEnd(saved.QueuesDurable))
-		key := commitlog.QueueKey{Topic: q.topic, ID: q.id}
-		check.Queues = append(check.Queues, recovery.QueueSummary{QueueKey: key, Entries: q.logRange, LengthAtLogEnd: q.lengthAtLogEnd})
+		key := queuemap.Key{Topic: q.topic, ID: q.id}
+		check.Queues = append(check.Queues, recovery.QueueSummary{Key: key, Entries: q.logRange, LengthAtLogEnd: q.lengthAtLogEnd})
 	}
 	if path, err := check.Run(); err != nil {
 		r.addFault(Fatal, Root, "config/"+filepath.Base(path), 0, "%v", err)

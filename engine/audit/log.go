@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/message"
 )
 
@@ -46,7 +47,7 @@ type logWalk struct {
 	// record is valid only until visit returns.
 	visit func(rec *message.Record) error
 	// nextQueueOffsets holds the queue offset after the latest record of each queue.
-	nextQueueOffsets commitlog.QueueMap[int64]
+	nextQueueOffsets queuemap.Map[int64]
 
 	// The remaining fields collect what is needed to determine where the log ends; see findEnd.
 	history           commitlog.History

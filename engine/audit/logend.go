@@ -3,6 +3,7 @@ package audit
 import (
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/handover"
+	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/internal/recovery"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
@@ -138,9 +139,9 @@ func (l *logWalk) lostRecordAtEnd(end recovery.End, queues *queueTable) bool {
 // [handover.FindDeletions]. It returns the deletions that are missing from r.State, and the updated
 // list of all deleted topics.
 func (r *Report) findDeletions(end recovery.End, queues *queueTable) ([]handover.Deletion, storedir.DeletedTopics) {
-	entryRanges := make(map[commitlog.QueueKey]commitlog.Range)
+	entryRanges := make(map[queuemap.Key]commitlog.Range)
 	for _, q := range queues.all {
-		entryRanges[commitlog.QueueKey{Topic: q.topic, ID: q.id}] = q.logRange
+		entryRanges[queuemap.Key{Topic: q.topic, ID: q.id}] = q.logRange
 	}
 	restarted, all := handover.FindDeletions(end.QueueSpans, entryRanges, r.State.DeletedTopics)
 	if r.State.uses(handover.RocksDBQueues) || r.State.uses(handover.BatchQueues) {

@@ -9,6 +9,7 @@ import (
 
 	"commitlab/engine/internal/blockcache"
 	"commitlab/engine/internal/putwait"
+	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/service"
 	"commitlab/engine/message"
@@ -52,7 +53,7 @@ type Log struct {
 
 	lock appendLock
 	// The append lock guards the following fields.
-	nextQueueOffsets QueueMap[int64]
+	nextQueueOffsets queuemap.Map[int64]
 	resumeQueueAt    func(topic string, id int32) int64 // see ResumeQueuesAt; may be nil
 	allocationDone   chan error                         // see allocate; nil if no allocation is in progress
 	unfinishedBytes  int64                              // see eraseUnfinished

@@ -1,6 +1,9 @@
 package commitlog
 
-import "commitlab/engine/message"
+import (
+	"commitlab/engine/internal/queuemap"
+	"commitlab/engine/message"
+)
 
 // A Span summarizes the records that one consume queue has in a part of the commit log. If the
 // queue's offsets restarted at 0 in that part, only the records since the last restart count. The
@@ -40,13 +43,13 @@ func (r *Run) Add(rec *message.Record) {
 	queued := message.TransactionOf(rec.SysFlag).Queued()
 	if r.RecordCount == 0 {
 		r.First = RecordInfo{
-			Queue:       QueueKey{string(rec.Topic), rec.QueueID},
+			Queue:       queuemap.Key{Topic: string(rec.Topic), ID: rec.QueueID},
 			QueueOffset: rec.QueueOffset,
 			Queued:      queued,
 			StoreMs:     rec.StoreTimestamp,
 		}
 		r.LatestMs = rec.StoreTimestamp
-		r.Queues = new(QueueMap[Span])
+		r.Queues = new(queuemap.Map[Span])
 	}
 	r.RecordCount++
 	r.To = rec.PhysicalOffset + int64(rec.Size)

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
@@ -70,12 +71,12 @@ type Run struct {
 	// record. It is nil if the sequence reaches the end of a full file.
 	StopReason error
 	// Queues summarizes these records by consume queue. It is nil if there are no records.
-	Queues *QueueMap[Span]
+	Queues *queuemap.Map[Span]
 }
 
 // A RecordInfo holds the queue, queue offset and store time of a record.
 type RecordInfo struct {
-	Queue       QueueKey
+	Queue       queuemap.Key
 	QueueOffset int64
 	Queued      bool // false for transaction records that are not dispatched to a queue
 	StoreMs     int64

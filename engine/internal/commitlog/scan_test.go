@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/message"
 )
 
@@ -24,7 +25,7 @@ func (c *counter) Keep()                 { c.kept.Add(c.visited) }
 func TestScan_DoesNotAllocatePerRecord(t *testing.T) {
 	l, _ := newLog(t, nil)
 	const queues, records = 8, 4000
-	want := make(map[QueueKey]int64)
+	want := make(map[queuemap.Key]int64)
 	for i := range records {
 		m := newMessage(10)
 		m.Topic, m.QueueID = fmt.Sprint("topic", i%queues), int32(i%queues)
@@ -36,7 +37,7 @@ func TestScan_DoesNotAllocatePerRecord(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		want[QueueKey{m.Topic, m.QueueID}] = p.QueueOffset + 1
+		want[queuemap.Key{Topic: m.Topic, ID: m.QueueID}] = p.QueueOffset + 1
 	}
 	l.files.Last().Seal() // as in a file that was just opened
 	var visited atomic.Int64
@@ -51,7 +52,7 @@ func TestScan_DoesNotAllocatePerRecord(t *testing.T) {
 		}
 		return scans
 	}
-	found, next := int64(0), make(map[QueueKey]int64)
+	found, next := int64(0), make(map[queuemap.Key]int64)
 	scans := scan()
 	for _, s := range scans {
 		for _, run := range s.ValidRuns {
@@ -104,7 +105,7 @@ func TestScan_InPartsFindsWhatOneReaderFinds(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		scan := func(expectedEnd int64) (runs []Run, spans []map[QueueKey]Span, visited int64) {
+		scan := func(expectedEnd int64) (runs []Run, spans []map[queuemap.Key]Span, visited int64) {
 			var kept atomic.Int64
 			scans, err := l.Scan(ScanOptions{
 				Workers: 4, ExpectedEnd: expectedEnd, History: History{DurableOffset: l.Appended()},

@@ -7,6 +7,7 @@ import (
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
@@ -60,7 +61,7 @@ type batchReader struct {
 	// verifyBelow is the log offset below which checksums are verified; see Dispatcher.Step.
 	verifyBelow int64
 
-	queueCache commitlog.QueueMap[*consumequeue.Queue]
+	queueCache queuemap.Map[*consumequeue.Queue]
 	readAhead  *segment.ReadAhead // nil if the reader does not scan the log
 }
 

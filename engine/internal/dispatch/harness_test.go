@@ -18,6 +18,7 @@ import (
 	"commitlab/engine/internal/deleted"
 	"commitlab/engine/internal/index"
 	"commitlab/engine/internal/optional"
+	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/service"
 	"commitlab/engine/internal/storedir"
@@ -209,7 +210,7 @@ func (f *fixture) startReader(topic string, condition func() bool) (wantWoken fu
 	first := true
 	go func() {
 		defer cancel()
-		f.waiters.Wait(ctx, nil, commitlog.QueueKey{Topic: topic}, func() bool {
+		f.waiters.Wait(ctx, nil, queuemap.Key{Topic: topic}, func() bool {
 			if first {
 				first = false
 				close(waiting)

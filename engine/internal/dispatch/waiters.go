@@ -5,18 +5,18 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/queuemap"
 )
 
 // Waiters tracks the readers that are waiting for new messages in consume queues. The zero value is
 // ready for use, and it is safe for concurrent use.
 type Waiters struct {
 	count atomic.Int64 // all waiting readers
-	// groups counts the entries of queues by commitlog.QueueHash, which lets notify skip the lock.
-	groups [commitlog.QueueHashes]atomic.Int32
+	// groups counts the entries of queues by queuemap.Hash, which lets notify skip the lock.
+	groups [queuemap.Hashes]atomic.Int32
 
 	mu     sync.Mutex
-	queues map[commitlog.QueueKey]*waiterGroup // guarded by mu; only queues with readers
+	queues map[queuemap.Key]*waiterGroup // guarded by mu; only queues with readers
 }
 
 // A waiterGroup is shared by all readers that are blocked on one queue. It is discarded when they
@@ -28,16 +28,16 @@ type waiterGroup struct {
 
 // notify wakes all readers that are waiting for a queue.
 func (w *Waiters) notify(topic []byte, id int32) {
-	groups := &w.groups[commitlog.QueueHash(topic, id)]
+	groups := &w.groups[queuemap.Hash(topic, id)]
 	if groups.Load() == 0 {
 		return
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	// The key is written out twice, because keeping it in a variable would copy the topic.
-	if group := w.queues[commitlog.QueueKey{Topic: string(topic), ID: id}]; group != nil {
+	if group := w.queues[queuemap.Key{Topic: string(topic), ID: id}]; group != nil {
 		close(group.ready)
-		delete(w.queues, commitlog.QueueKey{Topic: string(topic), ID: id})
+		delete(w.queues, queuemap.Key{Topic: string(topic), ID: id})
 		groups.Add(-1)
 	}
 }
@@ -48,23 +48,23 @@ func (w *Waiters) notifyAll() {
 	defer w.mu.Unlock()
 	for key, group := range w.queues {
 		close(group.ready)
-		w.groups[commitlog.QueueHash(key.Topic, key.ID)].Add(-1)
+		w.groups[queuemap.Hash(key.Topic, key.ID)].Add(-1)
 	}
 	clear(w.queues)
 }
 
 // join registers a reader that is about to wait for a queue.
-func (w *Waiters) join(key commitlog.QueueKey) *waiterGroup {
+func (w *Waiters) join(key queuemap.Key) *waiterGroup {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.queues == nil {
-		w.queues = make(map[commitlog.QueueKey]*waiterGroup)
+		w.queues = make(map[queuemap.Key]*waiterGroup)
 	}
 	group := w.queues[key]
 	if group == nil {
 		group = &waiterGroup{ready: make(chan struct{})}
 		w.queues[key] = group
-		w.groups[commitlog.QueueHash(key.Topic, key.ID)].Add(1)
+		w.groups[queuemap.Hash(key.Topic, key.ID)].Add(1)
 	}
 	group.readers++
 	return group
@@ -72,20 +72,20 @@ func (w *Waiters) join(key commitlog.QueueKey) *waiterGroup {
 
 // leave unregisters a reader. The last reader removes the queue from the map, so waiting for a
 // queue that is never created does not leak memory.
-func (w *Waiters) leave(key commitlog.QueueKey, group *waiterGroup) {
+func (w *Waiters) leave(key queuemap.Key, group *waiterGroup) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	group.readers--
 	if group.readers == 0 && w.queues[key] == group {
 		delete(w.queues, key)
-		w.groups[commitlog.QueueHash(key.Topic, key.ID)].Add(-1)
+		w.groups[queuemap.Hash(key.Topic, key.ID)].Add(-1)
 	}
 }
 
 // Wait blocks until the arrived function returns true. It calls that function once at the start,
 // and again whenever a message is dispatched to the queue, its topic is deleted or dispatch stops.
 // It also returns if ctx is done or the stop channel is closed.
-func (w *Waiters) Wait(ctx context.Context, stop <-chan struct{}, key commitlog.QueueKey, arrived func() bool) {
+func (w *Waiters) Wait(ctx context.Context, stop <-chan struct{}, key queuemap.Key, arrived func() bool) {
 	w.count.Add(1)
 	defer w.count.Add(-1)
 	for {

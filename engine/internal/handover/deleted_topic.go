@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/internal/storedir"
 )
 
@@ -24,11 +25,11 @@ var ErrLostOrDeleted = errors.New("cannot tell whether RocketMQ has deleted a to
 // queues of a deleted topic, but leaves the records in the log, so a deleted queue looks like a
 // lost one.
 type MissingQueues struct {
-	Evidence *Evidence                             // nil if RocketMQ cannot have deleted any queue
-	Spans    map[commitlog.QueueKey]commitlog.Span // the records of each queue, from a scan of the whole log
+	Evidence *Evidence                       // nil if RocketMQ cannot have deleted any queue
+	Spans    map[queuemap.Key]commitlog.Span // the records of each queue, from a scan of the whole log
 	LogEnd   int64
-	Entries  map[commitlog.QueueKey]commitlog.Range // the log range of each queue that has a directory
-	Deleted  storedir.DeletedTopics                 // the known deletions
+	Entries  map[queuemap.Key]commitlog.Range // the log range of each queue that has a directory
+	Deleted  storedir.DeletedTopics           // the known deletions
 }
 
 // A fate is what has happened to a queue.
@@ -56,7 +57,7 @@ func (m MissingQueues) Resolve(policy string) (found []Deletion, err error) {
 	if anyListed && queuedEnd == 0 {
 		return nil, nil // someone has removed all queues, so that they are rebuilt
 	}
-	var unclearQueues []commitlog.QueueKey
+	var unclearQueues []queuemap.Key
 	for _, t := range topics {
 		// The broker does not learn of the topics that this engine adds.
 		t.unlisted = m.Evidence.OnlyRocketMQ && anyListed && !m.Evidence.Topics[t.name]
@@ -78,8 +79,8 @@ func (m MissingQueues) Resolve(policy string) (found []Deletion, err error) {
 // A topicState sums up the queues of a topic. All offsets are log offsets.
 type topicState struct {
 	name     string
-	queues   []commitlog.QueueKey // those with records that are not known to be deleted
-	unlisted bool                 // the broker's list of topics can be trusted, and this one is not in it
+	queues   []queuemap.Key // those with records that are not known to be deleted
+	unlisted bool           // the broker's list of topics can be trusted, and this one is not in it
 	// The topic has not been deleted since keptSince, because a complete queue begins there.
 	keptSince int64
 	// The topic was deleted between these offsets, because the offsets of a queue restart.
@@ -114,7 +115,7 @@ func (m MissingQueues) topics() (topics []*topicState) {
 
 // isIncomplete reports whether a queue has no directory, or was created again without its first
 // records. RocketMQ does the latter at startup, for the deleted records at the end of the log.
-func (m MissingQueues) isIncomplete(key commitlog.QueueKey) bool {
+func (m MissingQueues) isIncomplete(key queuemap.Key) bool {
 	entries, exists := m.Entries[key]
 	if !exists {
 		return true
@@ -126,7 +127,7 @@ func (m MissingQueues) isIncomplete(key commitlog.QueueKey) bool {
 
 // fateOf decides what has happened to a queue of the topic t. queuedEnd is the log offset after the
 // newest record in any queue.
-func (m MissingQueues) fateOf(key commitlog.QueueKey, t *topicState, queuedEnd int64) fate {
+func (m MissingQueues) fateOf(key queuemap.Key, t *topicState, queuedEnd int64) fate {
 	span := m.Spans[key]
 	_, exists := m.Entries[key]
 	switch {
@@ -143,7 +144,7 @@ func (m MissingQueues) fateOf(key commitlog.QueueKey, t *topicState, queuedEnd i
 }
 
 // delete records the deletion of a queue in m.Deleted. The queue's offsets continue.
-func (m MissingQueues) delete(key commitlog.QueueKey, t *topicState) Deletion {
+func (m MissingQueues) delete(key queuemap.Key, t *topicState) Deletion {
 	if entries, exists := m.Entries[key]; exists && !t.unlisted { // RocketMQ serves those entries
 		m.Deleted.DeleteQueue(key.Topic, key.ID, entries.From)
 		return Deletion{key, entries.From}
@@ -156,7 +157,7 @@ func (m MissingQueues) delete(key commitlog.QueueKey, t *topicState) Deletion {
 	return Deletion{key, span.To}
 }
 
-func lostOrDeletedError(queues []commitlog.QueueKey) error {
+func lostOrDeletedError(queues []queuemap.Key) error {
 	const maxListed = 20
 	var names []string
 	for _, q := range queues[:min(len(queues), maxListed)] {

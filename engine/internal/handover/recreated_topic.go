@@ -6,13 +6,14 @@ import (
 	"strings"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 )
 
 // A Deletion states that a queue's records below a log offset were deleted with their topic.
 type Deletion struct {
-	commitlog.QueueKey
+	queuemap.Key
 	Before int64
 }
 
@@ -24,8 +25,8 @@ type Deletion struct {
 // each queue's entries refer to. FindDeletions returns the deletions that are missing from
 // recorded, sorted by queue, and a copy of recorded that includes them.
 func FindDeletions(
-	spans map[commitlog.QueueKey]commitlog.Span,
-	entryRanges map[commitlog.QueueKey]commitlog.Range,
+	spans map[queuemap.Key]commitlog.Span,
+	entryRanges map[queuemap.Key]commitlog.Range,
 	recorded storedir.DeletedTopics,
 ) (found []Deletion, all storedir.DeletedTopics) {
 	all = recorded.Clone()
@@ -42,11 +43,11 @@ func FindDeletions(
 		found = append(found, Deletion{key, span.EndBeforeRestart})
 		all.DeleteQueue(key.Topic, key.ID, span.EndBeforeRestart)
 	}
-	slices.SortFunc(found, func(a, b Deletion) int { return compareQueues(a.QueueKey, b.QueueKey) })
+	slices.SortFunc(found, func(a, b Deletion) int { return compareQueues(a.Key, b.Key) })
 	return found, all
 }
 
-func compareQueues(a, b commitlog.QueueKey) int {
+func compareQueues(a, b queuemap.Key) int {
 	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
 }
 

@@ -6,16 +6,17 @@ import (
 	"testing"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/internal/storedir"
 )
 
 // logOf returns the spans of a log whose records have 10 bytes each and are written as
 // topic/queue:offset.
-func logOf(t *testing.T, records string) map[commitlog.QueueKey]commitlog.Span {
-	spans := make(map[commitlog.QueueKey]commitlog.Span)
+func logOf(t *testing.T, records string) map[queuemap.Key]commitlog.Span {
+	spans := make(map[queuemap.Key]commitlog.Span)
 	for i, record := range strings.Fields(records) {
 		topic, rest, _ := strings.Cut(record, "/")
-		key, offset, at := commitlog.QueueKey{Topic: topic}, int64(0), int64(i)*10
+		key, offset, at := queuemap.Key{Topic: topic}, int64(0), int64(i)*10
 		if _, err := fmt.Sscanf(rest, "%d:%d", &key.ID, &offset); err != nil {
 			t.Fatal(err)
 		}
@@ -49,7 +50,7 @@ func TestFindDeletions(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			spans := logOf(t, c.log)
-			entries := map[commitlog.QueueKey]commitlog.Range{{Topic: "t"}: c.entries}
+			entries := map[queuemap.Key]commitlog.Range{{Topic: "t"}: c.entries}
 			found, all := FindDeletions(spans, entries, c.recorded)
 			var got []string
 			for _, d := range found {

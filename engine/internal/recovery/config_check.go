@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 )
@@ -30,7 +31,7 @@ type ConfigCheck struct {
 
 // A QueueSummary describes the files of a consume queue.
 type QueueSummary struct {
-	commitlog.QueueKey
+	queuemap.Key
 	Entries        commitlog.Range          // the part of the log to which its entries refer
 	LengthAtLogEnd func(logEnd int64) int64 // see consumequeue.Queue
 }
@@ -68,7 +69,7 @@ func (c ConfigCheck) checkDeletions(hasChecksum bool) error {
 		}
 	}
 	// hidesNew reports whether a queue had more messages at the time of its deletion than the file says.
-	hidesNew := func(key commitlog.QueueKey, length int64) bool {
+	hidesNew := func(key queuemap.Key, length int64) bool {
 		_, byRocketMQ := c.Deleted[key.Topic].QueueBefore[key.ID] // such a queue may have no next offset
 		return !hasChecksum && !byRocketMQ && length > c.Deleted.NextOffset(key.Topic, key.ID)
 	}
@@ -86,7 +87,7 @@ func (c ConfigCheck) checkDeletions(hasChecksum bool) error {
 		length := q.LengthAtLogEnd(before)
 		hidesUnexpired := length > q.LengthAtLogEnd(c.LogStart) || q.Entries.From >= c.LogStart
 		// The checkpoint of a closed store counts no deleted queue.
-		if hidesUnexpired && c.queuesAreAsClosed() || hidesNew(q.QueueKey, length) {
+		if hidesUnexpired && c.queuesAreAsClosed() || hidesNew(q.Key, length) {
 			return fmt.Errorf(format, q.Topic, q.ID, before)
 		}
 	}
@@ -126,7 +127,7 @@ func (c ConfigCheck) checkQueueEnds(hasChecksum bool) error {
 	for _, end := range c.QueueEnds {
 		isGone := end.LogEnd <= c.LogStart || c.End.Skipped.Overlaps(end.LogEnd-1, end.LogEnd)
 		isUnsynced := c.QueuesFrom < end.LogEnd
-		span := c.End.QueueSpans[commitlog.QueueKey{Topic: end.Topic, ID: end.ID}]
+		span := c.End.QueueSpans[queuemap.Key{Topic: end.Topic, ID: end.ID}]
 		if !isGone && isUnsynced && span.To < end.LogEnd {
 			return fmt.Errorf("queue %s/%d ends at log offset %d, but has no record there", end.Topic, end.ID, end.LogEnd)
 		}
@@ -156,7 +157,7 @@ func (o *Opener) checkConfig() error {
 	}
 	for _, q := range o.loadedQueues {
 		check.Queues = append(check.Queues, QueueSummary{
-			QueueKey:       commitlog.QueueKey{Topic: q.Topic, ID: q.ID},
+			Key:            queuemap.Key{Topic: q.Topic, ID: q.ID},
 			Entries:        commitlog.Range{From: q.FirstPhysical(), To: q.MaxPhysical()},
 			LengthAtLogEnd: q.LengthAtLogEnd,
 		})

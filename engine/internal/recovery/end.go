@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 )
@@ -30,7 +31,7 @@ type End struct {
 	// the log is truncated.
 	Corruptions []*commitlog.CorruptionError
 	// QueueSpans summarizes each queue's verified records below Offset.
-	QueueSpans map[commitlog.QueueKey]commitlog.Span
+	QueueSpans map[queuemap.Key]commitlog.Span
 	// LatestStoreMs is the latest store time of those records, in Unix milliseconds.
 	LatestStoreMs int64
 }
@@ -53,7 +54,7 @@ var errMissingFiles = errors.New("the commit log files after this one are missin
 // seconds. Invalid bytes then normally count as corruption if a valid record follows them. See
 // corruptionAtEnd and nextValidOffset for the exceptions.
 func FindEnd(scans []commitlog.FileScan, history commitlog.History, policy string) (End, error) {
-	end := End{QueueSpans: make(map[commitlog.QueueKey]commitlog.Span)}
+	end := End{QueueSpans: make(map[queuemap.Key]commitlog.Span)}
 	if len(scans) == 0 {
 		return end.checkNoFiles(history, policy)
 	}

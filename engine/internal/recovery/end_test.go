@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/queuemap"
 )
 
 var errTest = errors.New("bytes that the test calls bad")
@@ -13,8 +14,8 @@ var errTest = errors.New("bytes that the test calls bad")
 // row returns a run of one queue's records between two log offsets. The first record's queue offset
 // and store time are its log offset divided by ten.
 func row(from, to int64, toFileEnd bool) commitlog.Run {
-	key := commitlog.QueueKey{Topic: "t"}
-	r := commitlog.Run{From: from, To: to, ReachesFileEnd: toFileEnd, Queues: new(commitlog.QueueMap[commitlog.Span])}
+	key := queuemap.Key{Topic: "t"}
+	r := commitlog.Run{From: from, To: to, ReachesFileEnd: toFileEnd, Queues: new(queuemap.Map[commitlog.Span])}
 	if to > from {
 		r.RecordCount = (to - from) / 10
 		r.First = commitlog.RecordInfo{Queue: key, QueueOffset: from / 10, Queued: true, StoreMs: from / 10}
@@ -270,7 +271,7 @@ func TestFindEnd_DerivesNextQueueOffsetFromKeptRecords(t *testing.T) {
 	scans := scansOf(rows(row(0, 90, true)), rows(row(100, 130, false), row(150, 170, false)))
 	for policy, want := range map[string]int64{Skip: 17, Truncate: 13} {
 		e, err := FindEnd(scans, commitlog.History{DurableOffset: 170}, policy)
-		if got := e.QueueSpans[commitlog.QueueKey{Topic: "t"}].NextQueueOffset; err != nil || got != want {
+		if got := e.QueueSpans[queuemap.Key{Topic: "t"}].NextQueueOffset; err != nil || got != want {
 			t.Errorf("%s: next queue offset %d, %v; want %d", policy, got, err, want)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/handover"
+	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/internal/storedir"
 )
 
@@ -15,9 +16,9 @@ func (o *Opener) findDeletions() error {
 	if o.cfg.UndoInferred {
 		evidence, recorded = nil, handover.WithoutInferred(recorded)
 	}
-	entryRanges := make(map[commitlog.QueueKey]commitlog.Range)
+	entryRanges := make(map[queuemap.Key]commitlog.Range)
 	for _, q := range o.Queues.All() {
-		key := commitlog.QueueKey{Topic: q.Topic, ID: q.ID}
+		key := queuemap.Key{Topic: q.Topic, ID: q.ID}
 		entryRanges[key] = commitlog.Range{From: q.FirstPhysical(), To: q.MaxPhysical()}
 	}
 	newDeletions, allDeletions := handover.FindDeletions(o.End.QueueSpans, entryRanges, recorded)

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"slices"
 
-	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/deleted"
 	"commitlab/engine/internal/dispatch"
+	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/internal/service"
 )
 
@@ -67,7 +67,7 @@ func (o *Opener) findLostEnds() {
 	for _, end := range expired {
 		q := o.Queues.Get(end.Topic, end.ID)
 		lost := q == nil || q.MaxPhysical() == 0
-		_, inLog := o.End.QueueSpans[commitlog.QueueKey{Topic: end.Topic, ID: end.ID}]
+		_, inLog := o.End.QueueSpans[queuemap.Key{Topic: end.Topic, ID: end.ID}]
 		if lost && !inLog && end.LogEnd <= logStart {
 			o.QueueEnds = append(o.QueueEnds, end)
 		}

@@ -5,6 +5,7 @@ import (
 
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
@@ -50,7 +51,7 @@ func (o *Opener) findSkippedEnds() error {
 			}
 		}
 		for _, end := range doubtful { // the record is the only trace of its queue
-			if _, known := ends[commitlog.QueueKey{Topic: end.Topic, ID: end.ID}]; !known {
+			if _, known := ends[queuemap.Key{Topic: end.Topic, ID: end.ID}]; !known {
 				o.QueueEnds = append(o.QueueEnds, end)
 			}
 		}
@@ -60,10 +61,10 @@ func (o *Opener) findSkippedEnds() error {
 
 // knownEnds returns the end of each queue that has had a message, according to its files, the verified
 // part of the log and o.QueueEnds.
-func (o *Opener) knownEnds() map[commitlog.QueueKey]storedir.QueueEnd {
-	ends := make(map[commitlog.QueueKey]storedir.QueueEnd)
+func (o *Opener) knownEnds() map[queuemap.Key]storedir.QueueEnd {
+	ends := make(map[queuemap.Key]storedir.QueueEnd)
 	add := func(topic string, id int32, next, logEnd int64) {
-		if key := (commitlog.QueueKey{Topic: topic, ID: id}); logEnd > 0 {
+		if key := (queuemap.Key{Topic: topic, ID: id}); logEnd > 0 {
 			next, logEnd = max(next, ends[key].NextOffset), max(logEnd, ends[key].LogEnd)
 			ends[key] = storedir.QueueEnd{Topic: topic, ID: id, NextOffset: next, LogEnd: logEnd}
 		}

@@ -1,4 +1,4 @@
-package commitlog
+package queuemap
 
 import (
 	"fmt"
@@ -7,20 +7,20 @@ import (
 	"testing"
 )
 
-// Random operations on a QueueMap give the same results as on a Go map, even when queues collide in
+// Random operations on a Map give the same results as on a Go map, even when queues collide in
 // its cache.
-func TestQueueMap_BehavesLikeAMap(t *testing.T) {
+func TestMap_BehavesLikeAMap(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	var m QueueMap[int]
-	want := make(map[QueueKey]int)
+	var m Map[int]
+	want := make(map[Key]int)
 	for n := range 100_000 {
-		key := QueueKey{fmt.Sprint("topic", random.IntN(30)), int32(random.IntN(100)) - 10}
+		key := Key{fmt.Sprint("topic", random.IntN(30)), int32(random.IntN(100)) - 10}
 		if random.IntN(50) == 0 {
 			key.Topic = ""
 		}
 		if n%5000 == 4999 {
 			m.DropTopic(key.Topic)
-			maps.DeleteFunc(want, func(k QueueKey, _ int) bool { return k.Topic == key.Topic })
+			maps.DeleteFunc(want, func(k Key, _ int) bool { return k.Topic == key.Topic })
 		}
 		value := m.GetOrAdd(key.Topic, key.ID)
 		if random.IntN(2) == 0 {
@@ -36,22 +36,22 @@ func TestQueueMap_BehavesLikeAMap(t *testing.T) {
 	}
 }
 
-func TestQueueMap_VisitsOnlyTheQueuesOfOneTopic(t *testing.T) {
-	var m QueueMap[int]
+func TestMap_VisitsOnlyTheQueuesOfOneTopic(t *testing.T) {
+	var m Map[int]
 	*m.GetOrAdd("a", 9) = 1
 	m.DropTopic("a")
 	for id := range int32(3) {
 		*m.GetOrAdd("a", id) = int(id) + 10
 		*m.GetOrAdd("b", id) = 1
 	}
-	m.all[QueueKey{"b", 0}] = nil // a visit would panic
+	m.all[Key{"b", 0}] = nil // a visit would panic
 	if got, want := maps.Collect(m.Topic("a")), map[int32]int{0: 10, 1: 11, 2: 12}; !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
 
-func TestQueueMap_AllocatesOnlyForNewQueues(t *testing.T) {
-	var m QueueMap[int64]
+func TestMap_AllocatesOnlyForNewQueues(t *testing.T) {
+	var m Map[int64]
 	topics := make([][]byte, 50)
 	for i := range topics {
 		topics[i] = fmt.Append(nil, "a topic with a name of some length ", i)
@@ -69,10 +69,10 @@ func TestQueueMap_AllocatesOnlyForNewQueues(t *testing.T) {
 	}
 }
 
-func BenchmarkQueueMap(b *testing.B) {
+func BenchmarkMap(b *testing.B) {
 	for _, queues := range []int{1, 8, 100, 5000} {
 		b.Run(fmt.Sprint("queues=", queues), func(b *testing.B) {
-			var m QueueMap[int64]
+			var m Map[int64]
 			topics := make([][]byte, 50)
 			for i := range topics {
 				topics[i] = fmt.Append(nil, "topic", i)
