@@ -6,7 +6,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/logscan"
 	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/message"
 )
@@ -50,10 +50,10 @@ type logWalk struct {
 	nextQueueOffsets queuemap.Map[int64]
 
 	// The remaining fields collect what is needed to determine where the log ends; see findEnd.
-	history           commitlog.History
-	runsByFile        map[int64][]commitlog.Run // keyed by the base offset of the file
-	firstFaultOffset  int64                     // log offset; noLimit if there is none
-	corruptWasDurable map[int64]bool            // log offsets of corrupt records that were durable
+	history           logscan.History
+	runsByFile        map[int64][]logscan.Run // keyed by the base offset of the file
+	firstFaultOffset  int64                   // log offset; noLimit if there is none
+	corruptWasDurable map[int64]bool          // log offsets of corrupt records that were durable
 }
 
 // addFault reports a commit log fault at a position in f. findEnd may raise its severity later.
@@ -75,8 +75,8 @@ func newLogWalk(r *Report, root string) (*logWalk, error) {
 		scanBuffer:        window{minReadBytes: scanReadBytes},
 		lookupBuffer:      window{minReadBytes: lookupReadBytes},
 		report:            r,
-		history:           commitlog.History{DurableOffset: noLimit}, // no record counts as torn
-		runsByFile:        make(map[int64][]commitlog.Run),
+		history:           logscan.History{DurableOffset: noLimit}, // no record counts as torn
+		runsByFile:        make(map[int64][]logscan.Run),
 		firstFaultOffset:  noLimit,
 		corruptWasDurable: make(map[int64]bool),
 	}

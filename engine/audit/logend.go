@@ -3,6 +3,7 @@ package audit
 import (
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/handover"
+	"commitlab/engine/internal/logscan"
 	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/internal/recovery"
 	"commitlab/engine/internal/storedir"
@@ -11,9 +12,9 @@ import (
 
 // shutdownHistory returns the information about the last shutdown that engine.Open would use to
 // find the end of the commit log.
-func (s *State) shutdownHistory() commitlog.History {
+func (s *State) shutdownHistory() logscan.History {
 	const unknownOffset = -1
-	h := commitlog.History{Dir: "commitlog", CleanShutdown: !s.Abort, DurableOffset: unknownOffset}
+	h := logscan.History{Dir: "commitlog", CleanShutdown: !s.Abort, DurableOffset: unknownOffset}
 	if c := s.Checkpoint; c != nil {
 		h.DurableMs = c.CommitLogMs
 		if c.Positions.Known {
@@ -29,11 +30,11 @@ func (s *State) shutdownHistory() commitlog.History {
 // runEndingAt returns the run that ends at a byte position in f, so that the caller can extend it.
 // A run is a sequence of consecutive valid records. If the latest run of f does not end there,
 // runEndingAt adds an empty one to l.runsByFile.
-func (l *logWalk) runEndingAt(f numberedFile, position int64) *commitlog.Run {
+func (l *logWalk) runEndingAt(f numberedFile, position int64) *logscan.Run {
 	runs := l.runsByFile[f.Base]
 	offset := f.Base + position
 	if len(runs) == 0 || runs[len(runs)-1].To != offset {
-		runs = append(runs, commitlog.Run{From: offset, To: offset})
+		runs = append(runs, logscan.Run{From: offset, To: offset})
 		l.runsByFile[f.Base] = runs
 	}
 	return &runs[len(runs)-1]
@@ -65,12 +66,12 @@ func (l *logWalk) markFileFull(f numberedFile, position int64) {
 }
 
 // fileScans returns the valid records that the scan has found.
-func (l *logWalk) fileScans() []commitlog.FileScan {
-	var scans []commitlog.FileScan
+func (l *logWalk) fileScans() []logscan.FileScan {
+	var scans []logscan.FileScan
 	for _, file := range l.files {
 		if file.Size > 0 {
 			runs := l.runsByFile[file.Base]
-			scan := commitlog.FileScan{Path: file.name, Base: file.Base, End: file.End(), ValidRuns: runs}
+			scan := logscan.FileScan{Path: file.name, Base: file.Base, End: file.End(), ValidRuns: runs}
 			scans = append(scans, scan)
 		}
 	}

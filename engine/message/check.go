@@ -191,6 +191,17 @@ func (r *Record) check(b []byte, o CheckOptions, sum prefixSum) (size int, kind 
 	return size, KindRecord, nil
 }
 
+// PeekSize returns the size field of the record at the start of b, which may exceed len(b). It returns
+// 0 if no record starts there, or the field is above [SizeLimit].
+func PeekSize(b []byte) int64 {
+	size, magic := PeekHeader(b)
+	isRecord := magic == MagicV1 || magic == MagicV2
+	if !isRecord || size > SizeLimit(b) {
+		return 0
+	}
+	return size
+}
+
 // RecordSize returns the size and magic fields of the record or blank record at the start of b. It
 // checks only that b holds both fields and that the size does not exceed len(b). The error is a
 // *CheckError with DefectHeader or DefectBounds.

@@ -114,7 +114,7 @@ func TestBulkLoad_WritesTheFirstHeaderLast(t *testing.T) {
 	l, f, heap := newBulkLoad(t)
 	unwritten := f.Unwritten()
 	heap.SetRule(func(op mmaptest.Op, _ string) error {
-		if op == mmaptest.OpWrite && recordSize(unwritten) != 0 {
+		if op == mmaptest.OpWrite && message.PeekSize(unwritten) != 0 {
 			t.Error("the batch can be recovered before its last write")
 		}
 		return nil

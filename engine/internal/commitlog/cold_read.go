@@ -99,25 +99,14 @@ func (l *Log) loadExactly(r fileRange) {
 	l.await(r)
 }
 
-// peekSize is recordSize for mapped memory. The size is 0 if it exceeds b, or after a memory fault.
+// peekSize is message.PeekSize for mapped memory. The size is 0 if it exceeds b, or after a memory fault.
 // The caller meets the same fault when it decodes the record.
 func peekSize(b []byte) (size int64, fault error) {
 	defer mmap.Recover(&fault, mmap.GuardFaults())
-	if size := recordSize(b); size <= int64(len(b)) {
+	if size := message.PeekSize(b); size <= int64(len(b)) {
 		return size, nil
 	}
 	return 0, nil
-}
-
-// recordSize returns the size field of the record at the start of b, or 0 if none starts there
-// or the field is far too large.
-func recordSize(b []byte) int64 {
-	size, magic := message.PeekHeader(b)
-	isRecord := magic == message.MagicV1 || magic == message.MagicV2
-	if !isRecord || size > message.SizeLimit(b) {
-		return 0
-	}
-	return size
 }
 
 // ReadsDirectly reports whether Gather can be used.

@@ -75,7 +75,7 @@ func (l *Log) IsInterior(offset int64) (interior bool) {
 		if isPadding(data[startPos:], f.Size()-startPos) {
 			return true
 		}
-		recordStarts := recordSize(data[startPos:]) > 0 &&
+		recordStarts := message.PeekSize(data[startPos:]) > 0 &&
 			message.DecodeInto(&rec, data[startPos:]) == nil && rec.PhysicalOffset == f.Base()+startPos
 		if recordStarts {
 			endPos := startPos + int64(rec.Size)

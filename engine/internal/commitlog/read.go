@@ -167,7 +167,7 @@ var errBlank = &message.CheckError{Defect: message.DefectMagic, Got: int64(messa
 // returns a memory fault as an error, and errPadding for a blank record that extends to the end of the file.
 func copyAndDecode(rec *message.Record, to *Buffer, mapped []byte, offset, bytesToFileEnd int64) (_ []byte, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	if size := recordSize(mapped); 0 < size && size <= int64(len(mapped)) {
+	if size := message.PeekSize(mapped); 0 < size && size <= int64(len(mapped)) {
 		if record := to.Next(int(size)); Copy(rec, record, mapped[:size], nil, offset) {
 			return record, nil
 		}

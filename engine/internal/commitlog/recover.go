@@ -8,8 +8,11 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// Recovery has three phases. Heads and Scan read the files, package recovery decides where the log
-// ends, and ApplyRecovery applies that decision. Only the last phase modifies anything.
+// Recovery has three phases. Heads and package logscan read the files, package recovery decides where
+// the log ends, and ApplyRecovery applies that decision. Only the last phase modifies anything.
+
+// Files returns the files of the log, oldest first. The caller must not modify them or the slice.
+func (l *Log) Files() []*segment.File { return l.files.Files() }
 
 // A Head holds the offset range of a commit log file and the store time of its first record.
 type Head struct {
@@ -50,7 +53,7 @@ func readFirstStoreMs(f *segment.File) (ms int64, err error) {
 	// Prefetch only the header and then the record. A page fault would read ahead by several MiB.
 	const headerBytes = message.BlankBytes // a blank record is only a header
 	f.StartLoading(0, headerBytes)
-	f.StartLoading(0, min(recordSize(view.Bytes()), f.Size()))
+	f.StartLoading(0, min(message.PeekSize(view.Bytes()), f.Size()))
 	rec, decodeErr := message.Decode(view.Bytes())
 	if decodeErr != nil || rec.PhysicalOffset != f.Base() {
 		return 0, nil // invalid or stale bytes count as no record
@@ -70,18 +73,14 @@ type RecoveryPlan struct {
 	// CheckWholeTail searches the whole rest of the last file for stale data to erase, instead of
 	// only the bytes just after End.
 	CheckWholeTail bool
-	// BeforeErasing, if not nil, is given the runs of valid records past End, if there are any.
-	BeforeErasing func(runs []Run)
+	// TailIsClean means that such a search has already found nothing.
+	TailIsClean bool
 }
 
 // ApplyRecovery truncates the log as the plan specifies. It must be called before Start, with no
 // concurrent use of the log, and be followed by SyncRecovered. It deletes the files after the new
 // end and erases the rest of the last file.
 func (l *Log) ApplyRecovery(plan RecoveryPlan) error {
-	runs, cleanTail := l.inspectPastEnd(plan)
-	if len(runs) > 0 && plan.BeforeErasing != nil {
-		plan.BeforeErasing(runs)
-	}
 	filesBefore := l.files.Files()
 	l.skippedRanges = plan.Skipped
 	l.committedOffset.Store(plan.End)
@@ -95,7 +94,7 @@ func (l *Log) ApplyRecovery(plan RecoveryPlan) error {
 	if removedFiles := len(filesBefore) - len(l.files.Files()); removedFiles > 0 {
 		l.opt.Logger.Info("removed commit log files past the end of the log", "files", removedFiles, "end", plan.End)
 	}
-	if tail := l.files.Last(); tail != nil && tail != cleanTail {
+	if tail := l.files.Last(); tail != nil && !plan.TailIsClean {
 		return tail.Erase(plan.End-tail.Base(), plan.CheckWholeTail)
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/logscan"
 	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/internal/storedir"
 )
@@ -25,8 +26,8 @@ var ErrLostOrDeleted = errors.New("cannot tell whether RocketMQ has deleted a to
 // queues of a deleted topic, but leaves the records in the log, so a deleted queue looks like a
 // lost one.
 type MissingQueues struct {
-	Evidence *Evidence                       // nil if RocketMQ cannot have deleted any queue
-	Spans    map[queuemap.Key]commitlog.Span // the records of each queue, from a scan of the whole log
+	Evidence *Evidence                     // nil if RocketMQ cannot have deleted any queue
+	Spans    map[queuemap.Key]logscan.Span // the records of each queue, from a scan of the whole log
 	LogEnd   int64
 	Entries  map[queuemap.Key]commitlog.Range // the log range of each queue that has a directory
 	Deleted  storedir.DeletedTopics           // the known deletions

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/logscan"
 	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
@@ -25,7 +26,7 @@ type Deletion struct {
 // each queue's entries refer to. FindDeletions returns the deletions that are missing from
 // recorded, sorted by queue, and a copy of recorded that includes them.
 func FindDeletions(
-	spans map[queuemap.Key]commitlog.Span,
+	spans map[queuemap.Key]logscan.Span,
 	entryRanges map[queuemap.Key]commitlog.Range,
 	recorded storedir.DeletedTopics,
 ) (found []Deletion, all storedir.DeletedTopics) {

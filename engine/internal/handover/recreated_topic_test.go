@@ -6,21 +6,22 @@ import (
 	"testing"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/logscan"
 	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/internal/storedir"
 )
 
 // logOf returns the spans of a log whose records have 10 bytes each and are written as
 // topic/queue:offset.
-func logOf(t *testing.T, records string) map[queuemap.Key]commitlog.Span {
-	spans := make(map[queuemap.Key]commitlog.Span)
+func logOf(t *testing.T, records string) map[queuemap.Key]logscan.Span {
+	spans := make(map[queuemap.Key]logscan.Span)
 	for i, record := range strings.Fields(records) {
 		topic, rest, _ := strings.Cut(record, "/")
 		key, offset, at := queuemap.Key{Topic: topic}, int64(0), int64(i)*10
 		if _, err := fmt.Sscanf(rest, "%d:%d", &key.ID, &offset); err != nil {
 			t.Fatal(err)
 		}
-		span := commitlog.Span{From: at, To: at + 10, NextQueueOffset: offset + 1, StartsAtZero: offset == 0}
+		span := logscan.Span{From: at, To: at + 10, NextQueueOffset: offset + 1, StartsAtZero: offset == 0}
 		spans[key] = spans[key].MergeLater(span)
 	}
 	return spans

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/logscan"
 	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
@@ -136,7 +137,7 @@ func (c ConfigCheck) checkQueueEnds(hasChecksum bool) error {
 }
 
 // CheckSkipped looks for the ranges in history.Skipped again, in scans that have ignored them.
-func CheckSkipped(dir storedir.Layout, scans []commitlog.FileScan, history commitlog.History, logStart int64) error {
+func CheckSkipped(dir storedir.Layout, scans []logscan.FileScan, history logscan.History, logStart int64) error {
 	saved := history.Skipped
 	history.Skipped = nil
 	end, _ := FindEnd(scans, history, Skip) // only Reject fails

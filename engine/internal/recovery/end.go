@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/logscan"
 	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
@@ -31,7 +32,7 @@ type End struct {
 	// the log is truncated.
 	Corruptions []*commitlog.CorruptionError
 	// QueueSpans summarizes each queue's verified records below Offset.
-	QueueSpans map[queuemap.Key]commitlog.Span
+	QueueSpans map[queuemap.Key]logscan.Span
 	// LatestStoreMs is the latest store time of those records, in Unix milliseconds.
 	LatestStoreMs int64
 }
@@ -53,8 +54,8 @@ var errMissingFiles = errors.New("the commit log files after this one are missin
 // If RocketMQ wrote the log last, the durable part is unknown, because its checkpoint lags by
 // seconds. Invalid bytes then normally count as corruption if a valid record follows them. See
 // corruptionAtEnd and nextValidOffset for the exceptions.
-func FindEnd(scans []commitlog.FileScan, history commitlog.History, policy string) (End, error) {
-	end := End{QueueSpans: make(map[queuemap.Key]commitlog.Span)}
+func FindEnd(scans []logscan.FileScan, history logscan.History, policy string) (End, error) {
+	end := End{QueueSpans: make(map[queuemap.Key]logscan.Span)}
 	if len(scans) == 0 {
 		return end.checkNoFiles(history, policy)
 	}
@@ -105,7 +106,7 @@ func resumeOffset(c *commitlog.CorruptionError) (offset int64, known bool) {
 
 // checkNoFiles applies the corruption policy to a log without files. Such a log is corrupt only if
 // it is known to have had durable records.
-func (e End) checkNoFiles(history commitlog.History, policy string) (End, error) {
+func (e End) checkNoFiles(history logscan.History, policy string) (End, error) {
 	hadRecords := history.DurableOffset > 0
 	if !hadRecords {
 		return e, nil
@@ -142,7 +143,7 @@ func rejectionError(c *commitlog.CorruptionError) error {
 // checkTail decides whether the bytes after the last valid record are corrupt, and applies the
 // corruption policy if they are. If they start in a range that an earlier recovery skipped, the
 // check begins after that range.
-func (e End) checkTail(scans []commitlog.FileScan, history commitlog.History, policy string) (End, error) {
+func (e End) checkTail(scans []logscan.FileScan, history logscan.History, policy string) (End, error) {
 	filesEnd := scans[len(scans)-1].End
 	if skippedEarlier, ok := history.Skipped.AtOrAfter(e.Offset); ok && skippedEarlier.Contains(e.Offset) {
 		e.skipTo(min(skippedEarlier.To, filesEnd))
@@ -187,7 +188,7 @@ func (e *End) skipTo(to int64) {
 // The sequence is stale if its first record is older than a record before e.Offset, or reuses a
 // queue offset. Reuse of queue offset 0 does not count, because the topic may have been deleted and
 // created again.
-func (e *End) isStale(r commitlog.Run) bool {
+func (e *End) isStale(r logscan.Run) bool {
 	if r.RecordCount == 0 {
 		return true // r is only the padding at the end of a file
 	}
@@ -205,7 +206,7 @@ func (e *End) isStale(r commitlog.Run) bool {
 // is corrupt only if a valid record follows, or if the first scanned file does not look like a log
 // file after a clean shutdown.
 func (e *End) corruptionAtEnd(
-	scans []commitlog.FileScan, laterRuns []positionedRun, history commitlog.History,
+	scans []logscan.FileScan, laterRuns []positionedRun, history logscan.History,
 ) *commitlog.CorruptionError {
 	durableKnown := history.DurableOffset >= 0
 	if durableKnown && e.Offset >= history.DurableOffset {
@@ -230,7 +231,7 @@ func (e *End) corruptionAtEnd(
 // nextValidOffset looks for proof that the log continued after the invalid bytes at e.Offset.
 // laterRuns holds the sequences of valid records found after those bytes. It returns the log offset
 // of the first sequence that belongs to the log, or noOffset if there is none.
-func (e *End) nextValidOffset(laterRuns []positionedRun, history commitlog.History) int64 {
+func (e *End) nextValidOffset(laterRuns []positionedRun, history logscan.History) int64 {
 	checkpointIsBlank := history.DurableOffset < 0 && history.DurableMs <= 0 // neither offset nor time
 	neverDurable := checkpointIsBlank && !history.CleanShutdown
 	if neverDurable { // the crash may have left gaps anywhere, so later records prove nothing
@@ -249,7 +250,7 @@ func (e *End) nextValidOffset(laterRuns []positionedRun, history commitlog.Histo
 // explainEnd explains why the valid records end at a log offset. It returns the scan of the file
 // that holds the offset, and the reason. If no file does, it returns the last one and
 // errMissingFiles.
-func explainEnd(scans []commitlog.FileScan, offset int64) (file commitlog.FileScan, reason error) {
+func explainEnd(scans []logscan.FileScan, offset int64) (file logscan.FileScan, reason error) {
 	for _, scan := range scans {
 		if offset < scan.Base || offset >= scan.End {
 			continue
@@ -268,7 +269,7 @@ func explainEnd(scans []commitlog.FileScan, offset int64) (file commitlog.FileSc
 // isForeign reports whether a file starts with bytes that were never a record. Such a file may
 // belong to another program, so recovery must not erase it. The result is meaningful only after a
 // clean shutdown, because a torn write can look the same.
-func isForeign(scan commitlog.FileScan) bool {
+func isForeign(scan logscan.FileScan) bool {
 	var checkErr *message.CheckError
 	if len(scan.ValidRuns) == 0 || !errors.As(scan.ValidRuns[0].StopReason, &checkErr) {
 		return false
@@ -279,14 +280,14 @@ func isForeign(scan commitlog.FileScan) bool {
 // A positionedRun is a sequence of consecutive valid records, together with the log offset at which
 // the next record is expected.
 type positionedRun struct {
-	commitlog.Run
+	logscan.Run
 	nextOffset int64
 }
 
 // validRuns returns the runs of valid records from all scanned files, in log order. After a run
 // that reaches the end of its file, the next record is expected in the next file. Any other run
 // without records only reports a scan error, and is omitted.
-func validRuns(scans []commitlog.FileScan) (runs []positionedRun) {
+func validRuns(scans []logscan.FileScan) (runs []positionedRun) {
 	for _, s := range scans {
 		for _, r := range s.ValidRuns {
 			switch {

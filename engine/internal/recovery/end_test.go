@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/logscan"
 	"commitlab/engine/internal/queuemap"
 )
 
@@ -13,14 +14,14 @@ var errTest = errors.New("bytes that the test calls bad")
 
 // row returns a run of one queue's records between two log offsets. The first record's queue offset
 // and store time are its log offset divided by ten.
-func row(from, to int64, toFileEnd bool) commitlog.Run {
+func row(from, to int64, toFileEnd bool) logscan.Run {
 	key := queuemap.Key{Topic: "t"}
-	r := commitlog.Run{From: from, To: to, ReachesFileEnd: toFileEnd, Queues: new(queuemap.Map[commitlog.Span])}
+	r := logscan.Run{From: from, To: to, ReachesFileEnd: toFileEnd, Queues: new(queuemap.Map[logscan.Span])}
 	if to > from {
 		r.RecordCount = (to - from) / 10
-		r.First = commitlog.RecordInfo{Queue: key, QueueOffset: from / 10, Queued: true, StoreMs: from / 10}
+		r.First = logscan.RecordInfo{Queue: key, QueueOffset: from / 10, Queued: true, StoreMs: from / 10}
 		r.LatestMs = to/10 - 1
-		*r.Queues.GetOrAdd(key.Topic, key.ID) = commitlog.Span{From: from, To: to, NextQueueOffset: to / 10}
+		*r.Queues.GetOrAdd(key.Topic, key.ID) = logscan.Span{From: from, To: to, NextQueueOffset: to / 10}
 	}
 	if !toFileEnd {
 		r.StopReason = errTest
@@ -29,16 +30,16 @@ func row(from, to int64, toFileEnd bool) commitlog.Run {
 }
 
 // scansOf returns scans of 100-byte files with the given runs.
-func scansOf(runs ...[]commitlog.Run) (scans []commitlog.FileScan) {
+func scansOf(runs ...[]logscan.Run) (scans []logscan.FileScan) {
 	for i, r := range runs {
 		base := int64(i) * 100
 		path := string(rune('a' + i))
-		scans = append(scans, commitlog.FileScan{Path: path, Base: base, End: base + 100, ValidRuns: r})
+		scans = append(scans, logscan.FileScan{Path: path, Base: base, End: base + 100, ValidRuns: r})
 	}
 	return scans
 }
 
-func rows(r ...commitlog.Run) []commitlog.Run { return r }
+func rows(r ...logscan.Run) []logscan.Run { return r }
 
 // Invalid bytes are either a torn tail or corruption, and corruption is handled according to the
 // policy.
@@ -52,8 +53,8 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 	used.First.QueueOffset = 2
 	for _, c := range []struct {
 		name       string
-		scans      []commitlog.FileScan
-		history    commitlog.History
+		scans      []logscan.FileScan
+		history    logscan.History
 		torn       int64       // expected end if there is no corruption
 		corruption *corruption // expected corruption
 		ranges     commitlog.Ranges
@@ -61,45 +62,45 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 	}{
 		{
 			name:    "an empty log",
-			history: commitlog.History{DurableOffset: -1},
+			history: logscan.History{DurableOffset: -1},
 		},
 		{
 			name:       "all files are missing",
-			history:    commitlog.History{Dir: "log", DurableOffset: 150},
+			history:    logscan.History{Dir: "log", DurableOffset: 150},
 			corruption: &corruption{0, -1},
 		},
 		{
 			name:    "all records are valid",
 			scans:   scansOf(full, rows(row(100, 130, false))),
-			history: commitlog.History{DurableOffset: 130},
+			history: logscan.History{DurableOffset: 130},
 			torn:    130,
 			skipEnd: 130,
 		},
 		{
 			name:    "the last file is full",
 			scans:   scansOf(full),
-			history: commitlog.History{DurableOffset: 100},
+			history: logscan.History{DurableOffset: 100},
 			torn:    100,
 			skipEnd: 100,
 		},
 		{
 			name:    "a torn tail",
 			scans:   scansOf(full, rows(row(100, 130, false))),
-			history: commitlog.History{DurableOffset: 120},
+			history: logscan.History{DurableOffset: 120},
 			torn:    130,
 			skipEnd: 130,
 		},
 		{
 			name:    "valid records after a torn tail that were never durable",
 			scans:   scansOf(full, rows(row(100, 130, false), row(150, 170, false))),
-			history: commitlog.History{DurableOffset: 130},
+			history: logscan.History{DurableOffset: 130},
 			torn:    130,
 			skipEnd: 130,
 		},
 		{
 			name:       "corruption, records after",
 			scans:      scansOf(full, rows(row(100, 130, false), row(150, 170, false))),
-			history:    commitlog.History{DurableOffset: 160},
+			history:    logscan.History{DurableOffset: 160},
 			corruption: &corruption{130, 150},
 			ranges:     commitlog.Ranges{{From: 130, To: 150}},
 			skipEnd:    170,
@@ -107,7 +108,7 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 		{
 			name:       "corruption of the last durable record",
 			scans:      scansOf(full, rows(row(100, 130, false))),
-			history:    commitlog.History{DurableOffset: 140},
+			history:    logscan.History{DurableOffset: 140},
 			corruption: &corruption{130, -1},
 			ranges:     commitlog.Ranges{{From: 130, To: 140}},
 			skipEnd:    140,
@@ -115,7 +116,7 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 		{
 			name:       "corruption at the start of a file",
 			scans:      scansOf(full, rows(row(100, 100, false)), rows(row(200, 250, false))),
-			history:    commitlog.History{DurableOffset: 250},
+			history:    logscan.History{DurableOffset: 250},
 			corruption: &corruption{100, 200},
 			ranges:     commitlog.Ranges{{From: 100, To: 200}},
 			skipEnd:    250,
@@ -123,7 +124,7 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 		{
 			name:       "corruption of a blank",
 			scans:      scansOf(rows(row(0, 80, false)), rows(row(100, 150, false))),
-			history:    commitlog.History{DurableOffset: 150},
+			history:    logscan.History{DurableOffset: 150},
 			corruption: &corruption{80, 100},
 			ranges:     commitlog.Ranges{{From: 80, To: 100}},
 			skipEnd:    150,
@@ -134,7 +135,7 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 				rows(row(0, 20, false), row(40, 80, true)),
 				rows(row(100, 110, false), row(130, 150, false)),
 			),
-			history:    commitlog.History{DurableOffset: 150},
+			history:    logscan.History{DurableOffset: 150},
 			corruption: &corruption{20, 40},
 			ranges:     commitlog.Ranges{{From: 20, To: 40}, {From: 110, To: 130}},
 			skipEnd:    150,
@@ -142,14 +143,14 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 		{
 			name:       "files are missing at the end",
 			scans:      scansOf(full),
-			history:    commitlog.History{DurableOffset: 150},
+			history:    logscan.History{DurableOffset: 150},
 			corruption: &corruption{100, -1},
 			skipEnd:    100,
 		},
 		{
 			name:       "the clock was set back before the corruption",
 			scans:      scansOf(rows(row(0, 90, true)), rows(row(100, 130, false), stale)),
-			history:    commitlog.History{DurableOffset: 170},
+			history:    logscan.History{DurableOffset: 170},
 			corruption: &corruption{130, 150},
 			ranges:     commitlog.Ranges{{From: 130, To: 150}},
 			skipEnd:    170,
@@ -158,14 +159,14 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 		{
 			name:    "by time: nothing after",
 			scans:   scansOf(full, rows(row(100, 130, false))),
-			history: commitlog.History{DurableOffset: -1, CleanShutdown: true},
+			history: logscan.History{DurableOffset: -1, CleanShutdown: true},
 			torn:    130,
 			skipEnd: 130,
 		},
 		{
 			name:       "by time: a durable record after",
 			scans:      scansOf(full, rows(row(100, 130, false), row(150, 170, false))),
-			history:    commitlog.History{DurableOffset: -1, DurableMs: 16},
+			history:    logscan.History{DurableOffset: -1, DurableMs: 16},
 			corruption: &corruption{130, 150},
 			ranges:     commitlog.Ranges{{From: 130, To: 150}},
 			skipEnd:    170,
@@ -173,7 +174,7 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 		{
 			name:       "by time: the record after may have been durable",
 			scans:      scansOf(full, rows(row(100, 130, false), row(150, 170, false))),
-			history:    commitlog.History{DurableOffset: -1, DurableMs: 15},
+			history:    logscan.History{DurableOffset: -1, DurableMs: 15},
 			corruption: &corruption{130, 150},
 			ranges:     commitlog.Ranges{{From: 130, To: 150}},
 			skipEnd:    170,
@@ -181,14 +182,14 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 		{
 			name:    "by time: nothing was ever durable",
 			scans:   scansOf(full, rows(row(100, 130, false), row(150, 170, false))),
-			history: commitlog.History{DurableOffset: -1},
+			history: logscan.History{DurableOffset: -1},
 			torn:    130,
 			skipEnd: 130,
 		},
 		{
 			name:       "by time: clean shutdown, a record after",
 			scans:      scansOf(full, rows(row(100, 130, false), row(150, 170, false))),
-			history:    commitlog.History{DurableOffset: -1, CleanShutdown: true},
+			history:    logscan.History{DurableOffset: -1, CleanShutdown: true},
 			corruption: &corruption{130, 150},
 			ranges:     commitlog.Ranges{{From: 130, To: 150}},
 			skipEnd:    170,
@@ -196,21 +197,21 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 		{
 			name:    "by time: clean shutdown, an older record after",
 			scans:   scansOf(full, rows(row(100, 130, false), stale)),
-			history: commitlog.History{DurableOffset: -1, CleanShutdown: true},
+			history: logscan.History{DurableOffset: -1, CleanShutdown: true},
 			torn:    130,
 			skipEnd: 130,
 		},
 		{
 			name:    "by time: clean shutdown, a record whose queue offset was reused",
 			scans:   scansOf(full, rows(row(100, 130, false), used)),
-			history: commitlog.History{DurableOffset: -1, CleanShutdown: true},
+			history: logscan.History{DurableOffset: -1, CleanShutdown: true},
 			torn:    130,
 			skipEnd: 130,
 		},
 		{
 			name:       "by time: the older record is not the last evidence",
 			scans:      scansOf(full, rows(row(100, 130, false), stale), rows(row(200, 230, false))),
-			history:    commitlog.History{DurableOffset: -1, CleanShutdown: true},
+			history:    logscan.History{DurableOffset: -1, CleanShutdown: true},
 			corruption: &corruption{130, 200},
 			ranges:     commitlog.Ranges{{From: 130, To: 200}},
 			skipEnd:    230,
@@ -218,7 +219,7 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 		{
 			name:    "by time: a blank alone is no evidence",
 			scans:   scansOf(full, rows(row(100, 130, false)), rows(row(200, 200, true))),
-			history: commitlog.History{DurableOffset: -1, CleanShutdown: true},
+			history: logscan.History{DurableOffset: -1, CleanShutdown: true},
 			torn:    130,
 			skipEnd: 130,
 		},
@@ -270,7 +271,7 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 func TestFindEnd_DerivesNextQueueOffsetFromKeptRecords(t *testing.T) {
 	scans := scansOf(rows(row(0, 90, true)), rows(row(100, 130, false), row(150, 170, false)))
 	for policy, want := range map[string]int64{Skip: 17, Truncate: 13} {
-		e, err := FindEnd(scans, commitlog.History{DurableOffset: 170}, policy)
+		e, err := FindEnd(scans, logscan.History{DurableOffset: 170}, policy)
 		if got := e.QueueSpans[queuemap.Key{Topic: "t"}].NextQueueOffset; err != nil || got != want {
 			t.Errorf("%s: next queue offset %d, %v; want %d", policy, got, err, want)
 		}

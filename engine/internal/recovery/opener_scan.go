@@ -4,8 +4,8 @@ import (
 	"math"
 	"path/filepath"
 
-	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/handover"
+	"commitlab/engine/internal/logscan"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/service"
 )
@@ -38,8 +38,8 @@ func (o *Opener) findEnd() error {
 }
 
 // history returns what is known about the log without reading it.
-func (o *Opener) history() commitlog.History {
-	h := commitlog.History{
+func (o *Opener) history() logscan.History {
+	h := logscan.History{
 		Dir:           o.cfg.Dir.CommitLogDir(),
 		CleanShutdown: o.onDisk.CleanShutdown,
 		DurableOffset: noOffset, // unknown, unless the checkpoint has offsets
@@ -54,11 +54,11 @@ func (o *Opener) history() commitlog.History {
 
 // scan verifies the log from o.start on, and sets o.found. It fails if a record uses an unsupported
 // feature.
-func (o *Opener) scan() ([]commitlog.FileScan, error) {
+func (o *Opener) scan() ([]logscan.FileScan, error) {
 	o.found.dispatchedBelow, o.found.indexedBelow = math.MaxInt64, math.MaxInt64
 	options := o.scanOptions()
 	options.NewVisitor = o.newVisitor
-	scans, err := o.Log.Scan(options)
+	scans, err := logscan.Scan(o.Log.Files()[o.start.FileIndex:], options)
 	if err != nil {
 		return nil, err
 	}
@@ -69,16 +69,15 @@ func (o *Opener) scan() ([]commitlog.FileScan, error) {
 }
 
 // scanOptions returns the options for verifying the log from o.start on.
-func (o *Opener) scanOptions() commitlog.ScanOptions {
+func (o *Opener) scanOptions() logscan.Options {
 	scanFiles := len(o.onDisk.LogFiles) - o.start.FileIndex
 	scanBytes := int64(scanFiles) * o.cfg.Log.Files.FileBytes
-	options := commitlog.ScanOptions{
-		FirstFileIndex: o.start.FileIndex,
-		VerifyFrom:     o.start.VerifyFrom,
-		Workers:        o.cfg.Workers,
-		ExpectedEnd:    max(o.queuedEnd, o.loadedCheckpoint.Positions.LogDurable),
-		History:        o.history(),
-		OnProgress:     service.Progress(o.cfg.Logger, "verifying the commit log", scanBytes),
+	options := logscan.Options{
+		VerifyFrom:  o.start.VerifyFrom,
+		Workers:     o.cfg.Workers,
+		ExpectedEnd: max(o.queuedEnd, o.loadedCheckpoint.Positions.LogDurable),
+		History:     o.history(),
+		OnProgress:  service.Progress(o.cfg.Logger, "verifying the commit log", scanBytes),
 	}
 	if o.onDisk.UncheckedSkipped != nil {
 		options.History.Skipped = nil // see CheckSkipped
@@ -87,6 +86,7 @@ func (o *Opener) scanOptions() commitlog.ScanOptions {
 		// After a crash, the dispatcher may read the log again from o.start.DispatchFrom. Keep the
 		// start of that part in the page cache, and drop later data once it is verified.
 		options.DropFrom = o.start.DispatchFrom + o.cfg.Log.ColdAfterBytes/2
+		options.Drop = o.Log.DropScanned
 	}
 	return options
 }
@@ -98,7 +98,7 @@ func (o *Opener) logFileAt(offset int64) string {
 }
 
 // reportScans records in o.result how much of the log was verified, and why.
-func (o *Opener) reportScans(scans []commitlog.FileScan) {
+func (o *Opener) reportScans(scans []logscan.FileScan) {
 	r := &o.result
 	r.Reason = o.start.Reason
 	r.Files = len(o.onDisk.LogFiles)

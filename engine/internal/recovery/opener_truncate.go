@@ -9,6 +9,7 @@ import (
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/logscan"
 	"commitlab/engine/internal/storedir"
 )
 
@@ -77,17 +78,19 @@ func (o *Opener) truncateLog(savedDurable int64) error {
 		End:           o.End.Offset,
 		DurableOffset: o.End.Offset,
 		Skipped:       o.result.Skipped,
-		BeforeErasing: o.reportErased,
 	}
 	if !o.onDisk.CleanShutdown {
 		plan.CheckWholeTail = true
 		plan.DurableOffset = savedDurable
 	}
+	erased, tailIsClean := logscan.PastEnd(o.Log.Files(), plan.End, plan.CheckWholeTail)
+	o.reportErased(erased)
+	plan.TailIsClean = tailIsClean
 	return o.Log.ApplyRecovery(plan)
 }
 
 // reportErased counts and logs the valid records past the end of the log.
-func (o *Opener) reportErased(runs []commitlog.Run) {
+func (o *Opener) reportErased(runs []logscan.Run) {
 	for _, run := range runs {
 		truncatedByRocketMQ := !o.loadedCheckpoint.Positions.Known && o.End.isStale(run)
 		if !truncatedByRocketMQ {

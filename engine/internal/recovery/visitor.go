@@ -3,10 +3,10 @@ package recovery
 import (
 	"math"
 
-	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/handover"
 	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/logscan"
 	"commitlab/engine/message"
 )
 
@@ -23,7 +23,7 @@ type findings struct {
 	indexedBelow int64
 }
 
-// A visitor collects the findings for one part of the log. It implements commitlog.Visitor.
+// A visitor collects the findings for one part of the log. It implements logscan.Visitor.
 type visitor struct {
 	findings
 	opener  *Opener
@@ -37,7 +37,7 @@ func (o *Opener) onlyAdds() bool {
 	return checkpointApplies && !o.cfg.Replicated && !o.cfg.Dispatch.Extended
 }
 
-func (o *Opener) newVisitor() commitlog.Visitor {
+func (o *Opener) newVisitor() logscan.Visitor {
 	v := &visitor{opener: o}
 	v.indexedBelow = math.MaxInt64
 	// RocketMQ keeps its index when it truncates the log, and then skips the keys of the new records.

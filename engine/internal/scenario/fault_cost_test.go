@@ -7,6 +7,7 @@ import (
 
 	. "commitlab/engine"
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/logscan"
 )
 
 func TestGet_ReadsRecordsTogetherDespiteASkippedRange(t *testing.T) {
@@ -43,9 +44,9 @@ func TestScan_OmitsDurableDataDespiteASkippedRange(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer log.Close()
-	scans, err := log.Scan(commitlog.ScanOptions{
+	scans, err := logscan.Scan(log.Files(), logscan.Options{
 		VerifyFrom: last.PhysicalOffset,
-		History:    commitlog.History{Skipped: commitlog.Ranges{{To: int64(last.Size)}}},
+		History:    logscan.History{Skipped: commitlog.Ranges{{To: int64(last.Size)}}},
 	})
 	if err != nil {
 		t.Fatal(err)

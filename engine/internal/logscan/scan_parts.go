@@ -1,4 +1,4 @@
-package commitlog
+package logscan
 
 import (
 	"sync"
@@ -68,7 +68,7 @@ func (s *scanner) divide(pos int64, maxParts int) []*part {
 // read reads the consecutive valid records from the first one in the part on. It ignores errors,
 // because the file's own scanner then reads the part again and reports them.
 func (p *part) read(s *scanner, readAhead segment.ReadAhead) {
-	p.scanner = &scanner{log: s.log, opt: s.opt, file: s.file, data: s.data, readAhead: readAhead, visitor: s.opt.newVisitor()}
+	p.scanner = &scanner{opt: s.opt, file: s.file, data: s.data, readAhead: readAhead, visitor: s.opt.newVisitor()}
 	_ = mmap.Guard(func() error {
 		pos, found, err := p.scanner.findRecordSkippingHoles(p.from, min(p.to, p.from+searchPartBytes))
 		if found {

@@ -1,4 +1,7 @@
-package commitlog
+// Package logscan finds the valid records in the files of a commit log, for recovery. It modifies
+// nothing and decides nothing. [Scan] describes each file as runs of valid records, from which package
+// recovery determines the end of the log. [PastEnd] then reports what lies beyond that end.
+package logscan
 
 import (
 	"bytes"
@@ -9,6 +12,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
@@ -30,7 +34,7 @@ type History struct {
 	DurableMs int64
 	// Skipped lists the corrupt ranges that an earlier recovery skipped. A scan resumes after each
 	// of them.
-	Skipped Ranges
+	Skipped commitlog.Ranges
 }
 
 // knowsDurableOffset reports whether the DurableOffset field holds an offset.
@@ -50,7 +54,7 @@ type FileScan struct {
 	Path      string
 	Base, End int64 // range of log offsets that the file covers
 	// OmittedBytes is the number of bytes at the beginning of the file that were not scanned; see
-	// ScanOptions.VerifyFrom.
+	// Options.VerifyFrom.
 	OmittedBytes int64
 	// ValidRuns lists the sequences of consecutive valid records in the file, in ascending order.
 	// The first sequence always starts where the scan did, and is empty if no valid record is
@@ -82,10 +86,9 @@ type RecordInfo struct {
 	StoreMs     int64
 }
 
-// ScanOptions configure a call to Scan.
-type ScanOptions struct {
-	FirstFileIndex int // index of the first file to scan
-	Workers        int // number of CPUs to use
+// Options configure a call to Scan.
+type Options struct {
+	Workers int // number of CPUs to use
 	// ExpectedEnd is a guess at the end of the log. It affects only the speed.
 	ExpectedEnd int64
 	// VerifyFrom is a log offset before which nothing needs to be verified. The scan starts at a
@@ -93,8 +96,9 @@ type ScanOptions struct {
 	// crash, VerifyFrom should be the start or end of a record.
 	VerifyFrom int64
 	// DropFrom, if positive, is the log offset from which durable data leaves the page cache once
-	// it is verified.
+	// it is verified. Drop does that, and is called concurrently.
 	DropFrom int64
+	Drop     func(from, to int64)
 	History  History
 	// NewVisitor, if not nil, returns the Visitor for one part of the log. It is called concurrently.
 	NewVisitor func() Visitor
@@ -117,18 +121,16 @@ type noVisitor struct{}
 func (noVisitor) Visit(*message.Record) {}
 func (noVisitor) Keep()                 {}
 
-func (o *ScanOptions) newVisitor() Visitor {
+func (o *Options) newVisitor() Visitor {
 	if o.NewVisitor == nil {
 		return noVisitor{}
 	}
 	return o.NewVisitor()
 }
 
-// Scan validates the lengths, checksum and physical offset of every record, starting at the file
-// with index o.FirstFileIndex. It does not modify the log. After invalid data, it searches for the
-// next valid record in the same file, up to the durable offset if that is known.
-func (l *Log) Scan(o ScanOptions) ([]FileScan, error) {
-	files := l.files.Files()[o.FirstFileIndex:]
+// Scan validates the lengths, checksum and physical offset of every record in the files. After invalid
+// data, it searches for the next valid record in the same file, up to the durable offset if that is known.
+func Scan(files []*segment.File, o Options) ([]FileScan, error) {
 	scans := make([]FileScan, len(files))
 	errs := make([]error, len(files))
 	workerCount := max(o.Workers, 1)
@@ -139,7 +141,7 @@ func (l *Log) Scan(o ScanOptions) ([]FileScan, error) {
 			if i >= len(files) {
 				return
 			}
-			s := scanner{log: l, opt: &o, file: files[i], visitor: o.newVisitor()}
+			s := scanner{opt: &o, file: files[i], visitor: o.newVisitor()}
 			// Aim at two readers for each CPU, because some wait for the disk or have little to read.
 			scans[i], errs[i] = s.scanFile((2*workerCount + len(files) - 1) / len(files))
 			if errs[i] != nil {
@@ -162,8 +164,7 @@ var errMissing = errors.New("the file is missing")
 
 // A scanner validates the records of one commit log file.
 type scanner struct {
-	log  *Log
-	opt  *ScanOptions
+	opt  *Options
 	file *segment.File
 	data []byte
 
@@ -274,7 +275,7 @@ func (s *scanner) reportProgress(pos int64) {
 	if s.opt.DropFrom > 0 { // otherwise dropping is off
 		from := max(s.file.Base()+s.reportedPos, s.opt.DropFrom)
 		to := min(s.file.Base()+pos, s.opt.History.DurableOffset) // dirty pages cannot be dropped
-		s.log.DropScanned(from, to)
+		s.opt.Drop(from, to)
 	}
 	s.reportedPos = pos
 }
@@ -320,7 +321,7 @@ func (s *scanner) loadRecord(pos int64) {
 		noScanEnd   = math.MaxInt64 // read ahead as far as the end of the file
 	)
 	s.readAhead.Load(s.file, pos, headerBytes, noScanEnd)
-	s.readAhead.Load(s.file, pos, recordSize(s.data[pos:]), noScanEnd)
+	s.readAhead.Load(s.file, pos, message.PeekSize(s.data[pos:]), noScanEnd)
 }
 
 // nextValidRecord returns the file position of the first valid record after the invalid data at

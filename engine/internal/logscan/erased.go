@@ -1,4 +1,4 @@
-package commitlog
+package logscan
 
 import (
 	"bytes"
@@ -8,20 +8,21 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// inspectPastEnd returns the runs of valid records that a plan erases, except for those of a write
-// that a crash has interrupted. It also returns the file that holds the end of the log, if that file
-// has nothing to erase. It ignores read errors, which only make the list incomplete.
-func (l *Log) inspectPastEnd(plan RecoveryPlan) (runs []Run, cleanTail *segment.File) {
+// PastEnd returns the runs of valid records after the log offset end, except for those of a write that
+// a crash has interrupted. It also reports whether the file that holds the end has nothing to erase.
+// wholeTail makes it search the whole rest of that file. It ignores read errors, which only make the
+// list incomplete.
+func PastEnd(files []*segment.File, end int64, wholeTail bool) (runs []Run, tailIsClean bool) {
 	interrupted := false // the first run belongs to such a write
-	for _, f := range l.files.Files() {
-		if f.End() <= plan.End || f.Missing() {
+	for _, f := range files {
+		if f.End() <= end || f.Missing() {
 			continue
 		}
-		isTail := f.Base() <= plan.End
-		from := max(plan.End-f.Base(), 0)
-		dataPos, found, err := f.FindNonzero(from, isTail && plan.CheckWholeTail)
+		isTail := f.Base() <= end
+		from := max(end-f.Base(), 0)
+		dataPos, found, err := f.FindNonzero(from, isTail && wholeTail)
 		if isTail && !found && err == nil {
-			cleanTail = f
+			tailIsClean = true
 		}
 		if !found {
 			continue
@@ -30,7 +31,7 @@ func (l *Log) inspectPastEnd(plan RecoveryPlan) (runs []Run, cleanTail *segment.
 		if err != nil {
 			continue
 		}
-		s := scanner{log: l, opt: new(ScanOptions), file: f, data: view.Bytes(), visitor: noVisitor{}}
+		s := scanner{opt: new(Options), file: f, data: view.Bytes(), visitor: noVisitor{}}
 		_ = mmap.Guard(func() error {
 			const sizeBytes = 4 // a record may begin with zeros
 			runs = append(runs, s.readRunsFrom(max(from, dataPos-sizeBytes))...)
@@ -42,9 +43,9 @@ func (l *Log) inspectPastEnd(plan RecoveryPlan) (runs []Run, cleanTail *segment.
 		view.Release()
 	}
 	if interrupted && len(runs) == 1 {
-		return nil, cleanTail
+		return nil, tailIsClean
 	}
-	return runs, cleanTail
+	return runs, tailIsClean
 }
 
 // readRunsFrom returns the runs of valid records from pos on. It gives up after searchPartBytes
@@ -67,8 +68,8 @@ func (s *scanner) readRunsFrom(pos int64) (runs []Run) {
 }
 
 // isInterruptedWrite reports whether the invalid record at pos and the run after it are one write that
-// was never completed. Such a write stores the size of its first record last; see Log.append and
-// writeRecords. A lost disk sector leaves no size either, but zeroes the rest of the sector too.
+// was never completed. Such a write stores the size of its first record last; see write_path.go
+// in package commitlog. A lost disk sector leaves no size either, but zeroes the rest of the sector too.
 func (s *scanner) isInterruptedWrite(pos int64, run Run) bool {
 	if size, _ := message.PeekHeader(s.data[pos:]); size != 0 {
 		return false

@@ -1,15 +1,68 @@
-package commitlog
+package logscan
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"reflect"
 	"sync/atomic"
 	"testing"
 
+	"commitlab/engine/fsutil/dirtest"
+	"commitlab/engine/internal/optional"
 	"commitlab/engine/internal/queuemap"
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
+	"commitlab/engine/mmap/mmaptest"
 )
+
+// A testLog is a list of files on a simulated disk, to which a test appends records.
+type testLog struct {
+	*segment.List
+	t       *testing.T
+	end     int64
+	offsets map[queuemap.Key]int64 // the next of each queue
+}
+
+func newLog(t *testing.T, fileBytes int64) *testLog {
+	heap := mmaptest.NewHeap()
+	files, err := segment.OpenList(dirtest.Scratch(t), &segment.Options{
+		FileBytes: fileBytes, Allocate: segment.Fallocate, Advise: segment.AdviseNormal,
+		Mapper: heap, Disk: heap, OptionalCalls: optional.NewCalls(nil),
+	}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(files.Close)
+	return &testLog{List: files, t: t, offsets: make(map[queuemap.Key]int64)}
+}
+
+func (l *testLog) append(m *message.Message) {
+	plan, err := message.Prepare(m, message.Limits{})
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	f := l.Last()
+	if f == nil || len(f.Unwritten()) < plan.Size+message.BlankBytes {
+		if f != nil {
+			message.PutBlank(f.Unwritten(), len(f.Unwritten()))
+			f.Seal()
+			l.end = f.End()
+		}
+		if f, err = l.Create(l.end); err != nil {
+			l.t.Fatal(err)
+		}
+	}
+	queue := queuemap.Key{Topic: m.Topic, ID: m.QueueID}
+	plan.Encode(f.Unwritten(), m, l.offsets[queue], l.end, 1)
+	f.Publish(int64(plan.Size))
+	l.offsets[queue]++
+	l.end += int64(plan.Size)
+}
+
+func newMessage(bodyBytes int) *message.Message {
+	return &message.Message{Topic: "t", Body: bytes.Repeat([]byte("b"), bodyBytes)}
+}
 
 // A counter is a Visitor that counts records.
 type counter struct {
@@ -23,26 +76,18 @@ func (c *counter) Keep()                 { c.kept.Add(c.visited) }
 // This is related to apache/rocketmq#472. A scan once allocated whenever consecutive records
 // belonged to different queues. Its allocations must depend only on the number of queues and files.
 func TestScan_DoesNotAllocatePerRecord(t *testing.T) {
-	l, _ := newLog(t, nil)
+	l := newLog(t, 16<<10)
 	const queues, records = 8, 4000
-	want := make(map[queuemap.Key]int64)
 	for i := range records {
 		m := newMessage(10)
 		m.Topic, m.QueueID = fmt.Sprint("topic", i%queues), int32(i%queues)
-		plan, err := message.Prepare(m, message.Limits{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		p, err := l.Append([]message.Message{*m}, []message.Plan{plan}, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		want[queuemap.Key{Topic: m.Topic, ID: m.QueueID}] = p.QueueOffset + 1
+		l.append(m)
 	}
-	l.files.Last().Seal() // as in a file that was just opened
+	l.Last().Seal() // as in a file that was just opened
+	want := l.offsets
 	var visited atomic.Int64
 	scan := func() []FileScan {
-		scans, err := l.Scan(ScanOptions{
+		scans, err := Scan(l.Files(), Options{
 			Workers:    2,
 			History:    History{DurableOffset: -1},
 			NewVisitor: func() Visitor { return &counter{kept: &visited} },
@@ -78,7 +123,7 @@ func TestScan_DoesNotAllocatePerRecord(t *testing.T) {
 func TestScan_InPartsFindsWhatOneReaderFinds(t *testing.T) {
 	const records, bodyBytes, expectedEnd = 9, minPartBytes / 2, 4 * minPartBytes
 	for _, corrupt := range []int{-1, 0, 3, 4, 8} { // the number of a record, or -1
-		l, _ := newLog(t, func(o *Options) { o.Files.FileBytes, o.TransientBuffers = 8*minPartBytes, 0 })
+		l := newLog(t, 8*minPartBytes)
 		for i := range records {
 			m := newMessage(bodyBytes)
 			if i == 1 { // the second part begins near the end of this body
@@ -88,17 +133,11 @@ func TestScan_InPartsFindsWhatOneReaderFinds(t *testing.T) {
 					t.Fatal(err)
 				}
 				const bodyAt = 88
-				plan.Encode(m.Body[minPartBytes-l.Appended()-bodyAt:], decoy, 99, minPartBytes, 1)
+				plan.Encode(m.Body[minPartBytes-l.end-bodyAt:], decoy, 99, minPartBytes, 1)
 			}
-			plan, err := message.Prepare(m, message.Limits{})
-			if err != nil {
-				t.Fatal(err)
-			}
-			if _, err := l.Append([]message.Message{*m}, []message.Plan{plan}, nil); err != nil {
-				t.Fatal(err)
-			}
+			l.append(m)
 		}
-		file := l.files.Files()[0]
+		file := l.Files()[0]
 		file.Seal()
 		if corrupt >= 0 {
 			if err := file.Write([]byte("corrupt"), int64(corrupt)*bodyBytes+4096); err != nil {
@@ -107,8 +146,8 @@ func TestScan_InPartsFindsWhatOneReaderFinds(t *testing.T) {
 		}
 		scan := func(expectedEnd int64) (runs []Run, spans []map[queuemap.Key]Span, visited int64) {
 			var kept atomic.Int64
-			scans, err := l.Scan(ScanOptions{
-				Workers: 4, ExpectedEnd: expectedEnd, History: History{DurableOffset: l.Appended()},
+			scans, err := Scan(l.Files(), Options{
+				Workers: 4, ExpectedEnd: expectedEnd, History: History{DurableOffset: l.end},
 				NewVisitor: func() Visitor { return &counter{kept: &kept} },
 			})
 			if err != nil {

@@ -1,4 +1,4 @@
-package commitlog
+package logscan
 
 import (
 	"commitlab/engine/internal/queuemap"
