@@ -127,7 +127,7 @@ func (c *cursor) readEntries(entries *consumequeue.Entries) (err error) {
 		return nil
 	}
 	log, first := c.store.log, entries.At(0)
-	mayBeDeleted := first.PhysicalOffset < log.MinOffset() || log.IsOld(first.PhysicalOffset)
+	mayBeDeleted := first.PhysicalOffset < log.MinOffset() || log.Loader().IsOld(first.PhysicalOffset)
 	if mayBeDeleted && c.skipDeleted() {
 		return nil
 	}
@@ -139,7 +139,7 @@ func (c *cursor) readEntries(entries *consumequeue.Entries) (err error) {
 	c.load(entries, &source)
 	err = c.addMessages(entries, &source)
 	if source.assumedCached {
-		log.CountAssumed(source.guess)
+		log.Loader().CountAssumed(source.guess)
 	}
 	if c.catchUp.Next = c.batch.Next; c.catchingUp && c.identity == nil {
 		c.queue.PutCatchUp(c.catchUp)
@@ -250,7 +250,7 @@ func (c *cursor) addMessages(entries *consumequeue.Entries, source *recordSource
 // isTooCold reports whether the message of entry e, which is not known to be in the page cache, exceeds the
 // lower limits for old messages. count and bytes describe the batch with it.
 func (c *cursor) isTooCold(e consumequeue.Entry, count int, bytes int64, source *recordSource) bool {
-	return !source.hasCopy() && !c.store.readLimits.cold.allows(count, bytes) && c.store.log.IsOld(e.PhysicalOffset)
+	return !source.hasCopy() && !c.store.readLimits.cold.allows(count, bytes) && c.store.log.Loader().IsOld(e.PhysicalOffset)
 }
 
 // rejectsEntry reports whether the filter rejects a message by its queue entry.
@@ -294,5 +294,5 @@ func (s *Store) isProbablyOld(offset, first, next int64) bool {
 	logEnd := s.log.Committed()
 	newerShare := float64(next-offset) / float64(next-first)
 	newerBytes := int64(newerShare * float64(logEnd-s.log.MinOffset()))
-	return s.log.IsOld(logEnd - newerBytes)
+	return s.log.Loader().IsOld(logEnd - newerBytes)
 }

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"commitlab/engine/internal/blockcache"
+	"commitlab/engine/internal/coldread"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
 )
@@ -29,7 +30,7 @@ func (c *cursor) load(entries *consumequeue.Entries, source *recordSource) {
 	}
 	if !c.catchingUp {
 		likelyBytes := min(int64(count)*int64(first.Size), c.cachedLimit().bytes)
-		source.guess, source.assumedCached = s.log.AssumeCached(first.PhysicalOffset, last.PhysicalOffset, likelyBytes)
+		source.guess, source.assumedCached = s.log.Loader().AssumeCached(first.PhysicalOffset, last.PhysicalOffset, likelyBytes)
 		if source.assumedCached {
 			source.cachedBefore = math.MaxInt64
 			return
@@ -42,7 +43,7 @@ func (c *cursor) load(entries *consumequeue.Entries, source *recordSource) {
 // loadUnlessCached is the part of load that asks the kernel. It reports whether the next batch continues a
 // read from the disk.
 func (c *cursor) loadUnlessCached(entries *consumequeue.Entries, limit batchLimit, source *recordSource) (catchingUp bool) {
-	s, continues := c.store, c.catchingUp
+	s, loader, continues := c.store, c.store.log.Loader(), c.catchingUp
 	g := coldBatches.Get().(*coldBatch)
 	source.cold = g
 	g.log, g.lookAheadEntries = s.log, s.readLimits.entriesToExamine
@@ -51,13 +52,13 @@ func (c *cursor) loadUnlessCached(entries *consumequeue.Entries, limit batchLimi
 	if len(g.needed) == 0 {
 		return continues
 	}
-	s.log.Plan(&g.batch, g.needed)
+	loader.Plan(&g.batch, g.needed)
 	isolated := !continues && g.batch.Requests() == 1
-	direct := !isolated && s.log.ReadsDirectly() && !s.log.Fits(g.needed[0].Offset)
+	direct := !isolated && loader.ReadsDirectly() && !loader.Fits(g.needed[0].Offset)
 	source.cachedBefore = g.needed[len(g.needed)-1].Offset + 1
 
 	if readingAhead := continues && !direct; !readingAhead {
-		cached, known := s.log.Cached(&g.batch)
+		cached, known := loader.Cached(&g.batch)
 		if cached {
 			source.cachedBefore = math.MaxInt64
 			return false
@@ -68,7 +69,7 @@ func (c *cursor) loadUnlessCached(entries *consumequeue.Entries, limit batchLimi
 	switch {
 	case isolated:
 		g.batch.RequestExactly()
-		s.log.Await(&g.batch)
+		loader.Await(&g.batch)
 	case direct:
 		source.cachedBefore = 0
 		var reader any = c.identity
@@ -78,9 +79,9 @@ func (c *cursor) loadUnlessCached(entries *consumequeue.Entries, limit batchLimi
 		source.copies = g.gather(reader, countWithin(g.needed, s.readLimits.cold))
 		source.loaded = len(source.copies)
 	default:
-		bytesPerRecord := s.log.RequestBlocks(&g.batch)/int64(len(g.needed)) + 1
+		bytesPerRecord := loader.RequestBlocks(&g.batch)/int64(len(g.needed)) + 1
 		allCached := continues && g.readAhead(&c.catchUp, bytesPerRecord) && g.batch.Requests() == 0
-		s.log.Await(&g.batch)
+		loader.Await(&g.batch)
 		return !allCached
 	}
 	return true
@@ -96,8 +97,8 @@ type coldBatch struct {
 
 	// These buffers are reused by later batches.
 	needed, upcoming []blockcache.Item
-	batch, ahead     commitlog.Batch // of those records
-	copyBuffer       []byte          // for the block cache's copies
+	batch, ahead     coldread.Batch // of those records
+	copyBuffer       []byte         // for the block cache's copies
 }
 
 var coldBatches = sync.Pool{New: func() any { return new(coldBatch) }}
@@ -114,7 +115,7 @@ func (g *coldBatch) release() {
 // need a new disk read.
 func (g *coldBatch) gather(reader any, maxFromDisk int) []blockcache.Item {
 	var supplied int
-	g.copyBuffer, supplied = g.log.Gather(reader, g, g.needed, maxFromDisk, g.copyBuffer[:0])
+	g.copyBuffer, supplied = g.log.Loader().Gather(reader, g, g.needed, maxFromDisk, g.copyBuffer[:0])
 	return g.needed[:supplied]
 }
 
@@ -155,8 +156,8 @@ func (g *coldBatch) readAhead(state *consumequeue.CatchUp, bytesPerRecord int64)
 			break
 		}
 		state.RequestedTo = next
-		g.log.Plan(&g.ahead, records)
-		bytes += g.log.RequestBlocks(&g.ahead)
+		g.log.Loader().Plan(&g.ahead, records)
+		bytes += g.log.Loader().RequestBlocks(&g.ahead)
 		allCached = allCached && g.ahead.Requests() == 0
 	}
 	return allCached

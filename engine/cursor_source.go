@@ -2,6 +2,7 @@ package engine
 
 import (
 	"commitlab/engine/internal/blockcache"
+	"commitlab/engine/internal/coldread"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
@@ -18,7 +19,7 @@ type recordSource struct {
 	cachedBefore int64
 	// assumedCached means that the kernel was not asked about that. guess then counts the pages.
 	assumedCached bool
-	guess         commitlog.Guess
+	guess         coldread.Guess
 	// loaded is the number of records that were read from the disk for this batch, or 0 if it needed
 	// none. used is the number of calls of next.
 	loaded, used int

@@ -70,7 +70,8 @@ func (s *Store) Snapshot() Snapshot {
 	snap.Failures = s.failures(snap.Index)
 	snap.PutWaits = putWaits(s.writer.Waits)
 	snap.LogSyncs = Timing(s.log.Syncs())
-	snap.DirectReads = Timing(s.log.DirectReads())
+	directReads, _ := s.log.Loader().DirectReads()
+	snap.DirectReads = Timing(directReads)
 	return snap
 }
 

@@ -157,7 +157,7 @@ func (j *job) copyLog() error {
 			return err
 		}
 		f := j.logFiles[0]
-		isOld := func(position int64) bool { return j.src.Log.IsOld(f.base + position) }
+		isOld := func(position int64) bool { return j.src.Log.Loader().IsOld(f.base + position) }
 		if err := j.copyFile(f.file, logPath(j.dest, f.base), j.end-f.base, isOld); err != nil {
 			return err
 		}

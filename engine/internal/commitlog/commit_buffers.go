@@ -101,8 +101,7 @@ func (l *Log) zeroAhead() {
 	l.opt.Files.OptionalCalls.Record("zero ahead", err, "each sync also updates the file's metadata")
 }
 
-// pageBytes is the page size used to count the pages awaiting a commit or flush, and to size reads
-// of uncached records.
+// pageBytes is the page size used to count the pages awaiting a commit or flush.
 const pageBytes = 4096
 
 // pagesBetween returns the number of page boundaries between two log offsets.

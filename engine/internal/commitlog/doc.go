@@ -12,7 +12,8 @@
 //	Flush     page cache ─► disk, periodically or once for a group of waiting appends
 //
 // write_path.go decides where an append writes. The files named prefault_* prepare the pages that it
-// will write, and preallocate.go creates the next file.
+// will write, and preallocate.go creates the next file. Package coldread loads uncached records for
+// readers, and package logscan finds the valid records after a restart.
 //
 // # Watermarks
 //

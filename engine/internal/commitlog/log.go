@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"commitlab/engine/internal/blockcache"
+	"commitlab/engine/internal/coldread"
 	"commitlab/engine/internal/putwait"
 	"commitlab/engine/internal/queuemap"
 	"commitlab/engine/internal/segment"
@@ -47,9 +47,9 @@ type Log struct {
 	window         *window           // nil unless pages are prefaulted ahead of the writer
 	folios         *folioWriter      // nil unless the window creates the folios
 	buffers        *transientBuffers // nil if appends write to the mapping
-	blockCache     *blockcache.Cache // nil unless old records are read with direct I/O
-	maxAppendBytes int64             // immutable; for a record or a batch
-	skippedRanges  Ranges            // immutable after ApplyRecovery
+	loader         *coldread.Loader
+	maxAppendBytes int64  // immutable; for a record or a batch
+	skippedRanges  Ranges // immutable after ApplyRecovery
 
 	lock appendLock
 	// The append lock guards the following fields.
@@ -66,10 +66,6 @@ type Log struct {
 	lastStoreMs atomic.Int64 // store time of the last published append; written under lock
 
 	failedReads atomic.Int64
-	guesses     *cacheGuesses // nil if readers take page faults
-	// readsDirectly is true from Start, because recovery may change data that the block cache would
-	// keep, until the file system rejects a direct read.
-	readsDirectly atomic.Bool
 
 	retired retired
 
@@ -130,10 +126,14 @@ func Open(dir string, o Options) (*Log, error) {
 		return nil, errors.Join(err, l.buffers.close())
 	}
 	l.files = files
-	if o.ManagePageCache {
-		l.blockCache = blockcache.New(o.ColdCacheBytes, files.Find, l.putsWaitForDisk, l.directReadFailed, o.Files.OptionalCalls)
-		l.guesses = newCacheGuesses(o.ColdAfterBytes)
-	}
+	l.loader = coldread.New(files, coldread.Options{
+		Enabled:         o.ManagePageCache,
+		ColdAfterBytes:  o.ColdAfterBytes,
+		CacheBytes:      o.ColdCacheBytes,
+		Committed:       l.Committed,
+		PutsWaitForDisk: l.putsWaitForDisk,
+		OptionalCalls:   o.Files.OptionalCalls,
+	})
 	l.prealloc = newPreallocator(l)
 	l.services.Prealloc.Service = l.prealloc
 	if o.PopulateWindowBytes > 0 {
@@ -162,7 +162,7 @@ func (l *Log) openBuffers() (err error) {
 // Start prepares a recovered log for appends and requests its next file. The caller then runs the
 // Services.
 func (l *Log) Start() {
-	l.readsDirectly.Store(l.blockCache != nil)
+	l.loader.Start()
 	tail := l.files.Last()
 	if tail != nil {
 		tail.AdviseWriting()
@@ -254,9 +254,7 @@ func (l *Log) Finish() error {
 // Close unmaps all files of the log. If Start was called, Finish must be called before Close. Views
 // that are still held remain valid until they are released.
 func (l *Log) Close() error {
-	if l.blockCache != nil {
-		l.blockCache.Close()
-	}
+	l.loader.Close()
 	l.files.Close()
 	return l.buffers.close()
 }

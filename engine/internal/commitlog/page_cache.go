@@ -122,7 +122,7 @@ func (c *PageCache) processNextChunk(cursorOffset *int64, limitOffset int64, cal
 // is left for the next call. Without direct reads, DropScanned does nothing. It is safe for
 // concurrent use.
 func (l *Log) DropScanned(from, to int64) {
-	if l.blockCache == nil { // direct reads are off
+	if !l.opt.ManagePageCache { // direct reads are off
 		return
 	}
 	for f := l.files.Find(from); f != nil && f.Base() < to; f = l.files.Find(f.End()) {

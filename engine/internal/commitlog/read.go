@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"commitlab/engine/internal/coldread"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
@@ -28,9 +29,7 @@ func (l *Log) ReadRecord(rec *message.Record, to *Buffer, offset, sizeHint int64
 	}
 	defer view.Release()
 	pos := offset - f.Base()
-	if l.guesses != nil {
-		l.loadRecord(f, pos, sizeHint, view.Bytes())
-	}
+	l.loader.LoadRecord(f, pos, sizeHint, view.Bytes())
 	record, err := copyAndDecode(rec, to, view.Bytes(), offset, f.Size()-pos)
 	if err != nil {
 		rec.Topic, rec.Body, rec.Properties = nil, nil, nil // they may point into the mapping
@@ -38,6 +37,9 @@ func (l *Log) ReadRecord(rec *message.Record, to *Buffer, offset, sizeHint int64
 	}
 	return record, nil
 }
+
+// Loader returns what brings the log's records into memory.
+func (l *Log) Loader() *coldread.Loader { return l.loader }
 
 // ViewFrom returns a view of the log from an offset on, which the caller must release. The view ends with
 // the file, or before a range that recovery has skipped. The errors are those of ReadRecord.

@@ -40,22 +40,12 @@ func (l *Log) Snapshot() Snapshot {
 		RetiredFiles:    l.retired.deletedCount.Load(),
 		FailedReads:     l.failedReads.Load(),
 	}
-	if l.blockCache != nil {
-		s.DirectBlockBytes = l.blockCache.ReadBytes()
-	}
+	_, s.DirectBlockBytes = l.loader.DirectReads()
 	return s
 }
 
 // Syncs returns the timing of the successful syncs that had data to write.
 func (l *Log) Syncs() timing.Timing { return l.syncs.durations.Timing() }
-
-// DirectReads returns the timing of the reads with direct I/O.
-func (l *Log) DirectReads() timing.Timing {
-	if l.blockCache == nil {
-		return timing.Timing{}
-	}
-	return l.blockCache.Reads()
-}
 
 // ReservedBytes returns the bytes of disk space that are allocated for future appends.
 func (l *Log) ReservedBytes() (bytes int64) {

@@ -1,4 +1,4 @@
-package commitlog
+package coldread
 
 import (
 	"math/bits"
@@ -100,8 +100,8 @@ var clockStart = time.Now()
 
 // AssumeCached reports whether about n bytes of records, between the log offsets first and last,
 // should be read from the mapping without asking the kernel. A caller that does so must add each record
-// to the guess, and call CountAssumed afterwards. The log must have Options.ManagePageCache.
-func (l *Log) AssumeCached(first, last, n int64) (Guess, bool) {
+// to the guess, and call CountAssumed afterwards. Options.Enabled must be set.
+func (l *Loader) AssumeCached(first, last, n int64) (Guess, bool) {
 	if l.guesses.inDoubt(last) || !l.guesses.trusts(first, n) {
 		return Guess{}, false
 	}
@@ -117,7 +117,7 @@ func (g *Guess) Add(offset, size int64) {
 
 // CountAssumed notes the most page faults that a finished guess can have cost. That is one for each
 // page, as far as they fit in the time that it took.
-func (l *Log) CountAssumed(g Guess) {
+func (l *Loader) CountAssumed(g Guess) {
 	elapsed := time.Since(clockStart) - g.began
 	if faults := min(g.pages, int64(elapsed/l.guesses.shortestFault)); faults > 0 {
 		l.guesses.spend(g.offset, faults)

@@ -1,8 +1,6 @@
-package commitlog
+package coldread
 
-import (
-	"commitlab/engine/internal/blockcache"
-)
+import "commitlab/engine/internal/blockcache"
 
 const (
 	// loadBlockBytes is the unit in which consumers load the page cache. A disk transfers that much
@@ -31,7 +29,7 @@ func (b *Batch) Requests() int { return len(b.ranges) }
 
 // Plan sets b to the parts of the log that hold the given records. It leaves out those that are not
 // in the log.
-func (l *Log) Plan(b *Batch, records []blockcache.Item) {
+func (l *Loader) Plan(b *Batch, records []blockcache.Item) {
 	b.Reset()
 	for _, record := range records {
 		f := l.files.Find(record.Offset)
@@ -55,7 +53,7 @@ func (l *Log) Plan(b *Batch, records []blockcache.Item) {
 
 // Cached asks the kernel whether b is in the page cache. If it cannot say, both results are false.
 // Unless there has been a miss nearby, the first and the last part stand for all.
-func (l *Log) Cached(b *Batch) (cached, known bool) {
+func (l *Loader) Cached(b *Batch) (cached, known bool) {
 	if len(b.ranges) == 0 {
 		return true, true
 	}
@@ -82,7 +80,7 @@ func (b *Batch) RequestExactly() {
 
 // RequestBlocks starts to read the blocks that hold b into the page cache. It removes the parts from
 // b that were there already, and returns the size of all its blocks.
-func (l *Log) RequestBlocks(b *Batch) (bytes int64) {
+func (l *Loader) RequestBlocks(b *Batch) (bytes int64) {
 	missing := b.ranges[:0]
 	for _, r := range b.ranges {
 		pos := r.pos &^ (loadBlockBytes - 1)
@@ -102,7 +100,7 @@ func (l *Log) RequestBlocks(b *Batch) (bytes int64) {
 }
 
 // Await waits until the parts of b, which have been requested, are in the page cache.
-func (l *Log) Await(b *Batch) {
+func (l *Loader) Await(b *Batch) {
 	for _, r := range b.ranges {
 		l.await(r)
 	}

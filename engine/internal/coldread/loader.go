@@ -1,26 +1,86 @@
-package commitlog
+// Package coldread brings records of the commit log into memory before they are read, so that readers
+// wait for the disk in system calls and not in page faults. It decides when to ask the kernel what is
+// cached, and requests the rest for the page cache or the block cache. It never decodes a record.
+package coldread
 
 import (
 	"errors"
+	"sync/atomic"
 
 	"commitlab/engine/internal/blockcache"
+	"commitlab/engine/internal/optional"
 	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/timing"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 )
 
+// pageBytes is the page size that is assumed for the size of a read.
+const pageBytes = 4096
+
+// Options configure a Loader.
+type Options struct {
+	// Enabled is false if readers take page faults. Plan, AssumeCached and Gather must not be called then.
+	Enabled        bool
+	ColdAfterBytes int64        // see Loader.IsOld
+	CacheBytes     int64        // size of the block cache
+	Committed      func() int64 // returns the end of the readable log
+	// PutsWaitForDisk makes the block cache issue fewer reads while it returns true.
+	PutsWaitForDisk func() bool
+	OptionalCalls   *optional.Calls
+}
+
+// A Loader loads the records of one log. It is safe for concurrent use.
+type Loader struct {
+	opt        Options
+	files      *segment.List
+	guesses    *cacheGuesses     // nil unless enabled
+	blockCache *blockcache.Cache // the same
+	// readsDirectly is true from Start, because recovery may change data that the block cache would
+	// keep, until the file system rejects a direct read.
+	readsDirectly atomic.Bool
+}
+
+// New returns a Loader for the files of a log. The caller must close it before the files.
+func New(files *segment.List, o Options) *Loader {
+	l := &Loader{opt: o, files: files}
+	if o.Enabled {
+		l.blockCache = blockcache.New(o.CacheBytes, files.Find, o.PutsWaitForDisk, l.directReadFailed, o.OptionalCalls)
+		l.guesses = newCacheGuesses(o.ColdAfterBytes)
+	}
+	return l
+}
+
+// Start allows direct reads. The log must have been recovered.
+func (l *Loader) Start() { l.readsDirectly.Store(l.opt.Enabled) }
+
+// Close frees the block cache.
+func (l *Loader) Close() {
+	if l.opt.Enabled {
+		l.blockCache.Close()
+	}
+}
+
+// DirectReads returns the timing and the total size of the reads with direct I/O.
+func (l *Loader) DirectReads() (_ timing.Timing, bytes int64) {
+	if !l.opt.Enabled {
+		return timing.Timing{}, 0
+	}
+	return l.blockCache.Reads(), l.blockCache.ReadBytes()
+}
+
 // IsOld reports whether the record at a log offset is more than ColdAfterBytes before the end.
-func (l *Log) IsOld(offset int64) bool { return l.Committed()-offset > l.opt.ColdAfterBytes }
+func (l *Loader) IsOld(offset int64) bool { return l.opt.Committed()-offset > l.opt.ColdAfterBytes }
 
 // Fits reports whether the log from an offset on is expected to fit in the page cache.
 // ColdAfterBytes is less than half of the memory, so a whole log of twice that size fits too.
-func (l *Log) Fits(offset int64) bool {
-	return !l.IsOld(offset) || (l.Committed()-l.MinOffset())/2 <= l.opt.ColdAfterBytes
+func (l *Loader) Fits(offset int64) bool {
+	return !l.IsOld(offset) || (l.opt.Committed()-l.files.MinOffset())/2 <= l.opt.ColdAfterBytes
 }
 
 // ask asks the kernel whether all of r is in the page cache. If it cannot say, both results are
 // false.
-func (l *Log) ask(r fileRange) (cached, known bool) {
+func (l *Loader) ask(r fileRange) (cached, known bool) {
 	cached, err := r.file.Resident(r.pos, r.end-r.pos)
 	if err != nil {
 		l.recordFailure(r.file, "mincore", err, "every read asks the kernel to load its pages")
@@ -37,16 +97,16 @@ func (l *Log) ask(r fileRange) (cached, known bool) {
 
 // await waits until r is in the page cache, and maps it. If that fails, the reader faults the pages
 // in, and gets any error of the disk that way.
-func (l *Log) await(r fileRange) {
+func (l *Loader) await(r fileRange) {
 	if err := r.file.LoadPages(r.pos, r.end-r.pos); err != nil {
 		l.recordFailure(r.file, "populate cold record", err, "readers take page faults")
 	}
 }
 
 // recordFailure records the failure of an optional call, unless f has been deleted or closed.
-func (l *Log) recordFailure(f *segment.File, call string, err error, fallback string) {
+func (l *Loader) recordFailure(f *segment.File, call string, err error, fallback string) {
 	if f.Available() {
-		l.opt.Files.OptionalCalls.Record(call, err, fallback)
+		l.opt.OptionalCalls.Record(call, err, fallback)
 	}
 }
 
@@ -66,10 +126,13 @@ const (
 	maxHintBytes = 64 << 10
 )
 
-// loadRecord brings the record at byte pos of f into the page cache, unless it is probably there.
+// LoadRecord brings the record at byte pos of f into the page cache, unless it is probably there.
 // mapped is the readable part of f from pos on. The pages of sizeHint bytes are read with one
 // request, and a longer record takes a second one.
-func (l *Log) loadRecord(f *segment.File, pos, sizeHint int64, mapped []byte) {
+func (l *Loader) LoadRecord(f *segment.File, pos, sizeHint int64, mapped []byte) {
+	if !l.opt.Enabled {
+		return
+	}
 	loadedEnd := pos
 	if offset := f.Base() + pos; l.guesses.trusts(offset, 1) {
 		l.guesses.spend(offset, 1)
@@ -90,7 +153,7 @@ func (l *Log) loadRecord(f *segment.File, pos, sizeHint int64, mapped []byte) {
 }
 
 // loadExactly reads the pages of r that are not in the page cache, and no others.
-func (l *Log) loadExactly(r fileRange) {
+func (l *Loader) loadExactly(r fileRange) {
 	if cached, _ := l.ask(r); cached {
 		l.guesses.noteHit(r.offset())
 		return
@@ -110,7 +173,7 @@ func peekSize(b []byte) (size int64, fault error) {
 }
 
 // ReadsDirectly reports whether Gather can be used.
-func (l *Log) ReadsDirectly() bool { return l.readsDirectly.Load() }
+func (l *Loader) ReadsDirectly() bool { return l.readsDirectly.Load() }
 
 // Gather reads old records of one queue with direct I/O, in few disk requests. It appends their
 // bytes to copies, and points each item's Bytes at its copy. It returns the extended buffer and the
@@ -118,7 +181,7 @@ func (l *Log) ReadsDirectly() bool { return l.readsDirectly.Load() }
 //
 // The copies are not verified. The caller must leave out the records in ranges that recovery
 // skipped.
-func (l *Log) Gather(
+func (l *Loader) Gather(
 	reader any, consumer blockcache.Consumer, records []blockcache.Item, maxFromDisk int, copies []byte,
 ) (_ []byte, n int) {
 	return l.blockCache.Gather(reader, consumer, records, maxFromDisk, copies)
@@ -127,9 +190,9 @@ func (l *Log) Gather(
 // directReadFailed notes that the block cache could not read. The records are then read through the
 // mapping, which works even if the process is out of descriptors. That hides no disk error, because
 // reading the mapping then fails too.
-func (l *Log) directReadFailed(err error) {
+func (l *Loader) directReadFailed(err error) {
 	if errors.Is(err, errors.ErrUnsupported) {
 		l.readsDirectly.Store(false)
 	}
-	l.opt.Files.OptionalCalls.Record("direct read", err, "old records are read through the page cache")
+	l.opt.OptionalCalls.Record("direct read", err, "old records are read through the page cache")
 }
