@@ -28,6 +28,24 @@ func TestPut_ContinuesAcrossFiles(t *testing.T) {
 	wantRange(t, reopen(t, q, o), 0, 12)
 }
 
+func TestPutRun_StopsAtAnExistingEntryAndAtTheEndOfAFile(t *testing.T) {
+	o, _ := onHeap(5)
+	q := openQueue(t, dirtest.Scratch(t), o)
+	put(t, q, 0, 2)
+	var entries []Entry
+	for n := range int64(12) {
+		entries = append(entries, entryAt(n))
+	}
+	offset := 0
+	for _, want := range []int{1, 1, 3, 5, 2} {
+		if got, err := q.PutRun(int64(offset), entries[offset:]); got != want || err != nil {
+			t.Fatalf("from offset %d: stored %d entries with the error %v, want %d", offset, got, err, want)
+		}
+		offset += want
+	}
+	wantRange(t, reopen(t, q, o), 0, 12)
+}
+
 // Recovery dispatches records again that were already dispatched before the restart.
 func TestPut_IsIdempotent(t *testing.T) {
 	o, heap := onHeap(5)
