@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"commitlab/bench/compare"
+	"commitlab/bench/internal/human"
 	"commitlab/bench/report/chart"
 )
 
@@ -30,9 +31,10 @@ func sweepSections(tables []*compare.Table, bare bool) (sections []sweepSection)
 		}
 		return drawAll(plots, note)
 	}
-	setup := fmt.Sprintf("%s. %s.", describeWorkloads(tables)[0], describeMachine(tables))
+	study := tables[0].Study
+	setup := "Workload " + joinNonEmpty(study.Workload.Name, human.Count(study.Machine.CPUs, "CPU")) + "."
 	for _, s := range sweepsOf(tables) {
-		note := fmt.Sprintf("%s. Lower is faster. Median and range of %s. %s", s.title(), describeMethod(tables), setup)
+		note := fmt.Sprintf("%s. %s\nMedian and range of %s. Lower is faster.", s.title(), setup, describeMethod(tables))
 		section := sweepSection{Title: bindUnitsToNumbers(s.title()), Curves: []figure{
 			{capitalized(clientHeading), sweepCaption, draw(s.plots(s.client), note)},
 			{capitalized(storeHeading), sweepCaption, draw(s.plots(s.store), note)},

@@ -152,26 +152,30 @@ func (p Plot) shifted(toX func(float64) float64, i int) func(float64) float64 {
 // ringRadius is that of the ring around a troubled point.
 const ringRadius = 8
 
-// drawLegend draws a sample and the name of each curve below the plot, and returns where they end.
+// drawLegend draws a sample and the name of each curve below the plot, and returns where they end. A plot
+// over Values is shown at a smaller size, and so has larger names.
 func (p Plot) drawLegend(c *canvas) (bottomY float64) {
 	const sampleWidth = 24
 	x, y := 0.0, plotHeight+lineHeight-halfTextHeight
-	addEntry := func(text string, drawSample func(x, y float64)) {
-		width := sampleWidth + labelGap + smallTextWidth(text)
+	addEntry := func(text string, large bool, drawSample func(x, y float64)) {
+		class, width := "strong small", sampleWidth+labelGap+smallTextWidth(text)
+		if large {
+			class, width = "strong", sampleWidth+labelGap+letterWidth*float64(utf8.RuneCountInString(text))
+		}
 		if x > 0 && x+width > chartWidth {
 			x, y = 0, y+lineHeight
 		}
 		drawSample(x, y-halfTextHeight)
-		c.text("strong small", x+sampleWidth+labelGap, y, anchorStart, text)
+		c.text(class, x+sampleWidth+labelGap, y, anchorStart, text)
 		x += width + 2*labelGap
 	}
 	anyTroubled := false
 	for _, s := range p.Series {
-		addEntry(s.Name, func(x, y float64) { c.line("curve "+s.Class, x, y, x+sampleWidth, y) })
+		addEntry(s.Name, p.Axis == Values, func(x, y float64) { c.line("curve "+s.Class, x, y, x+sampleWidth, y) })
 		anyTroubled = anyTroubled || slices.ContainsFunc(s.Points, func(q Point) bool { return q.Troubled })
 	}
 	if anyTroubled {
-		addEntry(p.Troubled, func(x, y float64) { c.dot("ring", x+sampleWidth/2, y, ringRadius, p.Troubled) })
+		addEntry(p.Troubled, false, func(x, y float64) { c.dot("ring", x+sampleWidth/2, y, ringRadius, p.Troubled) })
 	}
 	return y + labelGap
 }
