@@ -76,7 +76,10 @@ func (s *Sources) compareTags(sources []Source, logsBySource [][]log) error {
 		}
 		groups = append(groups, tags)
 	}
-	if !slices.ContainsFunc(groups, func(tags map[string]group) bool { return len(tags) > 0 }) {
+	hasLatencies := func(tags map[string]group) bool {
+		return slices.ContainsFunc(sortedKeys(tags), func(tag string) bool { return len(tags[tag].runs) > 0 })
+	}
+	if !slices.ContainsFunc(groups, hasLatencies) {
 		return fmt.Errorf("%w: all requests failed in %s", ErrNothing, strings.Join(s.Paths, " and "))
 	}
 	s.countWork(sources, logsBySource, groups)
@@ -204,10 +207,11 @@ func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error
 	}
 	if source.Tag != "" && len(groups) > 0 {
 		selected, ok := groups[source.Tag]
-		hasFailed := func(l log) bool { return l.Kinds[source.Tag] != nil && l.Kinds[source.Tag].Served == 0 }
-		if !ok && slices.ContainsFunc(logs, hasFailed) {
-			return map[string]group{}, nil // all of its requests failed
-		} else if !ok {
+		hasFailed := func(l log) bool { // then the empty group shows that
+			k := l.Kinds[source.Tag]
+			return k != nil && k.Role < latencyfile.Outcome
+		}
+		if !ok && !slices.ContainsFunc(logs, hasFailed) {
 			return nil, fmt.Errorf("%w: %s has no tag %q, only %s", ErrNothing, source.Path, source.Tag, listNames(groups))
 		}
 		groups = map[string]group{source.Tag: selected}

@@ -260,7 +260,10 @@ func mainDeficits(tags []*Tag, side int) []Deficit {
 	}
 	ofOthers = filter(ofOthers, func(d Deficit) bool { return covering(slices.Concat(ofTotals, ofRequests), d) == 0 })
 	ofTotals = filter(ofTotals, func(d Deficit) bool { n := covering(ofRequests, d); return n == 0 || n > few })
-	ofTags := append(ofRequests, ofOthers...)
+	ofTags := filter(append(ofRequests, ofOthers...), func(d Deficit) bool {
+		asLarge := filter(ofTotals, func(total Deficit) bool { return d.lostShare() <= total.lostShare()+sameTolerance })
+		return d.Kind.IsShare() || covering(asLarge, d) == 0
+	})
 	slices.SortStableFunc(ofTags, func(a, b Deficit) int { return cmp.Compare(b.lostShare(), a.lostShare()) })
 	all := result.AppendNew(ofTotals, ofTags...)
 	return append(filter(all, func(d Deficit) bool { return !d.Shared }), filter(all, func(d Deficit) bool { return d.Shared })...)

@@ -3,6 +3,7 @@ package compare
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"commitlab/bench/compare/internal/latencyfile"
 )
@@ -45,10 +46,11 @@ func (s *Sources) withholdVerdicts(t *Tag) {
 		}
 		var ofBaseline []Deficit
 		for _, other := range slices.Concat(s.totals, s.Tags) {
-			if other == t || other.isTotal || other.role >= latencyfile.Outcome {
-				if d, ok := other.moreUndone(0, side, Failed); ok {
-					ofBaseline = append(ofBaseline, d)
-				}
+			if other != t && !other.isTotal && other.role < latencyfile.Outcome {
+				continue
+			}
+			if d, ok := other.moreUndone(0, side, Failed); ok {
+				ofBaseline = append(ofBaseline, d)
 			}
 		}
 		isRare := min(len(t.Sides[0].work), len(t.Sides[side].work)) >= MinRuns && !t.isLacking(side) &&
@@ -58,7 +60,7 @@ func (s *Sources) withholdVerdicts(t *Tag) {
 			switch cell := &row.Cells[side]; {
 			case cell.appears(Better) && slices.ContainsFunc(c.Sides[side].Deficits, distorts):
 				cell.Verdict = LessWork
-			case cell.appears(Worse) && slices.ContainsFunc(ofBaseline, distorts):
+			case isLoss(row, *cell) && slices.ContainsFunc(ofBaseline, distorts):
 				cell.Verdict = MoreWork
 			case cell.Verdict == TooFewRuns && isRare: // there are enough runs, but some happen to lack the tag
 				cell.Verdict = TooFewValues
@@ -67,20 +69,25 @@ func (s *Sources) withholdVerdicts(t *Tag) {
 	}
 }
 
+// isLoss reports whether a cell has a loss, or a likely one that is not just noise in a tail.
+func isLoss(row LatencyRow, c Cell) bool {
+	return c.Verdict == Worse || c.appears(Worse) && (c.Verdict == TooFewRuns || row.Percentile == 50 && c.Verdict == Unconfirmed)
+}
+
 // excuseHiccups keeps a single long request from stopping a gate if the baseline has one as long in another tag.
 // A hiccup hits any tag, so among many tags there is usually one that has it only on one side.
 func (s *Sources) excuseHiccups() {
-	var longest Stall
+	var longest time.Duration
 	for _, c := range s.Comparisons {
-		maxima, _ := c.Sides[0].samples(c.Load, Statistic{Percentile: 100})
-		if own := c.Sides[0].longestAt(c.Load, tagMetric); own.Length > stallThreshold(maxima) && own.Length > longest.Length {
-			longest = own
+		medians, _ := c.Sides[0].samples(c.Load, Statistic{Percentile: 50})
+		if length := c.Sides[0].longestAt(c.Load, tagMetric).Length; length > stallThreshold(medians) {
+			longest = max(longest, length)
 		}
 	}
 	for _, c := range s.Comparisons {
 		for i, d := range c.doubts {
 			maxima, _ := c.Sides[d.Side].samples(c.Load, d.Statistic)
-			if d.Kind == MaxDiffers && d.To < maxFactor*longest.Length && median(maxima) < maxFactor*d.From {
+			if d.Kind == MaxDiffers && d.To < maxFactor*longest && median(maxima) < maxFactor*d.From {
 				c.doubts[i].stopsGate = false
 			}
 		}

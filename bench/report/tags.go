@@ -70,76 +70,118 @@ func summarizeTag(t *compare.Tag) string {
 }
 
 func tagsTitle(s *compare.Sources) string {
-	if hasManyTags(s) {
+	if hasManyTags(s) && len(s.Names) == 1 {
+		return "Latency of each tag"
+	} else if hasManyTags(s) {
 		return "Each tag in the value that differs most, the worst first. --tag shows all values of one."
 	}
 	return "Tags whose latencies are not compared"
 }
 
+// A tagTable is a grid with a row for each tag.
+type tagTable struct {
+	*grid
+	tags  []*compare.Tag
+	sides []string
+}
+
 // tagsGrid returns a row for each of many tags. Of a few, it lists those that have no table of their own and
 // were not served alike. It is nil if there are none.
 func tagsGrid(s *compare.Sources, withIntervals bool) *grid {
-	const widestTag = 30
+	const widestTag = 36
 	tags := slices.DeleteFunc(slices.Clone(s.Tags), func(t *compare.Tag) bool {
 		return t.Latency == nil && !t.HasUndoneWork() || t.Latency != nil && !hasManyTags(s)
 	})
 	if len(tags) == 0 {
 		return nil
 	}
-	g := newGrid(leftAligned + "tag")
+	table := tagTable{newGrid(leftAligned + "tag"), tags, s.Names}
 	for _, t := range tags {
-		g.addRow(Shorten(oneLine(t.Name), widestTag))
+		table.addRow(Shorten(oneLine(t.Name), widestTag))
 	}
-	addColumn := func(c column, cellOf func(*compare.Tag) cell) {
-		g.Columns = append(g.Columns, c)
-		for i, t := range tags {
-			g.Rows[i] = append(g.Rows[i], cellOf(t))
-		}
+	if hasManyTags(s) && len(s.Names) == 1 {
+		table.addPercentiles()
+	} else if hasManyTags(s) {
+		table.addMainRows(withIntervals)
 	}
-	addLatencyColumn := func(c column, cellOf func(compare.LatencyRow) cell) {
-		if hasManyTags(s) {
-			addColumn(c, func(t *compare.Tag) cell {
-				if t.Latency == nil {
-					return cell{}
-				}
-				return cellOf(t.MainRow())
-			})
-		}
-	}
-	addLatencyColumn(column{"value", alignLeft}, func(row compare.LatencyRow) cell { return cell{Text: statisticName(row.Statistic)} })
-	for side, name := range s.Names {
-		addLatencyColumn(column{Name: oneLine(name)}, func(row compare.LatencyRow) cell { return latencyCell(row.Statistic, row.Cells[side]) })
-		if side > 0 {
-			addLatencyColumn(column{Left: alignLeft}, func(row compare.LatencyRow) cell {
-				return scaleOf(row.Statistic).ratioCell(row.Cells[side].Ratio, row.Cells[side].Verdict, withIntervals)
-			})
-		}
-	}
-	addSides := func(what string, format func(compare.Outcomes) string) {
-		addColumn(column{Name: what}, func(t *compare.Tag) cell {
-			var values []string
-			for _, o := range t.Outcomes {
-				values = append(values, format(o))
-			}
-			if len(values) == 1 {
-				return cell{Text: values[0]}
-			}
-			legend := fact{"→", "from " + oneLine(strings.Join(s.Names, " to ")) + ", in all runs together"}
-			return cell{Text: strings.Join(values, " → "), Legend: []fact{legend}}
-		})
-	}
-	if !hasManyTags(s) || slices.ContainsFunc(tags, (*compare.Tag).ServedLess) {
-		addSides("served", func(o compare.Outcomes) string { return chart.Count(o.Served) })
+	if !hasManyTags(s) || len(s.Names) == 1 || slices.ContainsFunc(tags, (*compare.Tag).ServedLess) {
+		table.addOutcome("served", func(o compare.Outcomes) string { return chart.Count(o.Served) })
 	}
 	for _, kind := range undoneKinds {
 		hasAny := func(t *compare.Tag) bool {
 			return slices.ContainsFunc(t.Outcomes, func(o compare.Outcomes) bool { return o.Share(kind) > 0 })
 		}
 		if slices.ContainsFunc(tags, hasAny) {
-			addSides(undoneName(kind), func(o compare.Outcomes) string { return formatShare(o.Share(kind)) })
+			table.addOutcome(undoneName(kind), func(o compare.Outcomes) string { return formatShare(o.Share(kind)) })
 		}
 	}
-	return g
+	return table.grid
+}
+
+func (table tagTable) addColumn(c column, cellOf func(*compare.Tag) cell) {
+	table.Columns = append(table.Columns, c)
+	for i, t := range table.tags {
+		table.Rows[i] = append(table.Rows[i], cellOf(t))
+	}
+}
+
+// addLatencyColumn adds a column that is empty for the tags whose latencies are not compared.
+func (table tagTable) addLatencyColumn(c column, cellOf func(*compare.Tag) cell) {
+	table.addColumn(c, func(t *compare.Tag) cell {
+		if t.Latency == nil {
+			return cell{}
+		}
+		shown := cellOf(t)
+		if shown.hasTooFewValues() {
+			shown.Legend = append(shown.Legend, fact{tooFewMark, "too few values for this percentile"})
+		}
+		return shown
+	})
+}
+
+// addPercentiles adds the latencies of the only side.
+func (table tagTable) addPercentiles() {
+	for _, percentile := range []float64{50, 99, 100} {
+		s := compare.Statistic{Percentile: percentile}
+		table.addLatencyColumn(column{Name: statisticName(s)}, func(t *compare.Tag) cell {
+			i := slices.IndexFunc(t.Latency.Rows, func(row compare.LatencyRow) bool { return row.Statistic == s })
+			return latencyCell(s, t.Latency.Rows[i].Cells[0])
+		})
+	}
+}
+
+// addMainRows adds the name, the values and the verdicts of the row that says most about each tag.
+func (table tagTable) addMainRows(withIntervals bool) {
+	table.addLatencyColumn(column{"value", alignLeft}, func(t *compare.Tag) cell {
+		return cell{Text: statisticName(t.MainRow().Statistic)}
+	})
+	for side, name := range table.sides {
+		table.addLatencyColumn(column{Name: oneLine(name)}, func(t *compare.Tag) cell {
+			row := t.MainRow()
+			return latencyCell(row.Statistic, row.Cells[side])
+		})
+		if side > 0 {
+			table.addLatencyColumn(column{Left: alignLeft}, func(t *compare.Tag) cell {
+				row := t.MainRow()
+				return scaleOf(row.Statistic).ratioCell(row.Cells[side].Ratio, row.Cells[side].Verdict, withIntervals)
+			})
+		}
+	}
+}
+
+// addOutcome adds a column with a value for each side.
+func (table tagTable) addOutcome(name string, format func(compare.Outcomes) string) {
+	var legend []fact
+	if len(table.sides) > 1 {
+		legend = []fact{{"→", "from " + oneLine(strings.Join(table.sides, " to ")) + ", in all runs together"}}
+	}
+	table.addColumn(column{Name: name}, func(t *compare.Tag) cell {
+		var values []string
+		for _, o := range t.Outcomes {
+			values = append(values, format(o))
+		}
+		return cell{Text: strings.Join(values, " → "), Legend: legend}
+	})
 }
 
 // jsonOutcome has the counts of one tag on one side.

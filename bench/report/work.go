@@ -59,6 +59,9 @@ func describeDeficit(c *compare.Comparison, d compare.Deficit) string {
 	if d.Estimate {
 		inOther += ", as an estimate"
 	}
+	if d.Shared && d.Factor() > 1.1 {
+		inOther += ", which may be chance"
+	}
 	d.Operation = oneLine(d.Operation)
 	switch {
 	case d.Kind.IsShare():

@@ -52,6 +52,7 @@ func TestCompare_WeighsTheWorkOfEachTag(t *testing.T) {
 			}
 		}
 	}
+	hiccup := func(now bool) int { return map[bool]int{true: 9000}[now] }
 	for name, c := range map[string]struct {
 		old, new change
 		want     string
@@ -79,6 +80,10 @@ func TestCompare_WeighsTheWorkOfEachTag(t *testing.T) {
 		"a step is never reached": {
 			healthy, dropping(func(_, i int) bool { return i%20 == 0 }), "it completed 0 requests of pay per run (30 in old)", 3,
 		},
+		"a hiccup in another tag": {
+			func(run, i int, s *sample) { s.ms += hiccup(run == 0 && i == 1) },
+			func(run, i int, s *sample) { s.ms += hiccup(run == 0 && i == 0) }, "The longest operation took 9", 0,
+		},
 		"a renamed tag": {
 			healthy, func(_, _ int, s *sample) { s.label = strings.Replace(s.label, "pay", "buy", 1) },
 			"pay: the baseline has it, but another side does not", 1,
@@ -100,6 +105,16 @@ func TestCompare_WeighsTheWorkOfEachTag(t *testing.T) {
 	}
 }
 
+func TestCompare_DoesNotCountTagsThatAreOutcomes(t *testing.T) {
+	cache := func(misses int) func(int) string {
+		return always("ms,status\n" + strings.Repeat("1.5,hit\n", 200-misses) + strings.Repeat("9.5,miss\n", misses))
+	}
+	sixRuns(cache(100), cache(10)).enter(t)
+	if text := output(t, "compare", "old", "new", "--by", "status"); strings.Contains(text, "less work") {
+		t.Errorf("got:\n%s", text)
+	}
+}
+
 func TestCompare_HasOneRowForEachOfManyTags(t *testing.T) {
 	labels := strings.Fields("account browse cart home login pay search")
 	steps := func(factors map[string]int, failing string) func(int) string {
@@ -110,6 +125,8 @@ func TestCompare_HasOneRowForEachOfManyTags(t *testing.T) {
 	}
 	old := steps(map[string]int{"browse": 2}, "")
 	checkAnswer(t, "many-tags", sixRuns(old, steps(map[string]int{"login": 2, "search": 9}, "")), "old new --fail-if-worse 50")
+	checkAnswer(t, "many-tags-alone", files{"run.jtl": steps(nil, "pay")(0)}, "run.jtl")
+	checkAnswer(t, "selected-tag-dead", files{"old": old(0), "new": steps(nil, "pay")(0)}, "old new --tag cart,pay --fail-if-worse 50")
 	checkAnswer(t, "many-tags-one-dead", sixRuns(old, steps(map[string]int{"search": 9}, "pay")), "old new --fail-if-worse 50")
 }
 

@@ -17,9 +17,8 @@ type columns struct {
 	declared                       time.Duration // the unit that the header or the tool gives
 
 	describe func(cells []string) (request, error)
-	// These may be nil. repeatedHeader checks a header between the rows, and atEnd follows the last row.
-	repeatedHeader func(cells []string) error
-	atEnd          func()
+	isHeader func(cells []string) (bool, error) // between the rows
+	atEnd    func()                             // may be nil
 }
 
 // hasWord reports whether a name has one of the words, each of which has a space on both sides.
@@ -63,6 +62,10 @@ func (l *layout) index(names ...string) int {
 // chooseColumns decides what to read from a table.
 func (t *table) chooseColumns() (err error) {
 	t.columns = columns{latency: noColumn, operation: noColumn, unit: t.index("unit"), time: noColumn}
+	t.isHeader = func(cells []string) (bool, error) {
+		cell := cellAt(cells, t.latency)
+		return cell != "" && cell == t.name(t.latency), nil
+	}
 	ofTool := t.asK6() || t.asJMeter() || t.asYCSB() || t.asVegeta() || t.asFio()
 	t.HasAllRequests = ofTool
 	if t.options.Column != "" {
@@ -84,6 +87,9 @@ func (t *table) chooseColumns() (err error) {
 	}
 	if !ofTool {
 		t.describe = t.describeByHeader()
+	}
+	if statusName.MatchString(strings.Join(wordsOf(t.name(t.operation)), " ")) { // fewer misses are not less work
+		t.HasAllRequests = false
 	}
 	return err
 }

@@ -65,7 +65,7 @@ func (t *table) asK6() bool {
 func (k *k6Table) readerOf(metric string) k6Reader {
 	isDuration := strings.HasSuffix(metric, "_duration") || metric == "ws_connecting"
 	switch {
-	case metric == k.selected && metric != "", isDuration && k6Times.MatchString(metric):
+	case metric == k.selected && metric != "" && metric != "checks", isDuration && k6Times.MatchString(metric):
 		return k.readTime
 	case metric == "http_req_failed" && k.expected >= 0, namesLatency(metric) || hasWord(metric, " time "):
 	case metric == "checks", metric == "dropped_iterations", strings.HasSuffix(metric, "_msgs_received"),
@@ -125,7 +125,8 @@ func (k *k6Table) iterationsOf(cells []string) (operation, noun string) {
 }
 
 func (k *k6Table) hasFailed(metric string, cells []string) (bool, error) {
-	switch status := cellAt(cells, k.status); {
+	status := strings.TrimSuffix(cellAt(cells, k.status), ".0") // as pandas saves a column with empty cells
+	switch {
 	case cellAt(cells, k.expected) != "": // a script may expect a status such as 404
 		return k.outcomeIn(k.expected, true, false)(cells)
 	case metric == "grpc_req_duration":
@@ -161,7 +162,7 @@ func (k *k6Table) readCount(metric string, cells []string) (request, error) {
 	case strings.HasSuffix(metric, "_msgs_received"):
 		r.noun, r.ignored = "received messages", n == 0
 	case k6Failures.MatchString(metric):
-		r.role, r.noun = Counter, "requests that "+metric+" counts"
+		r.role, r.noun = Counter, "requests (by the metric "+metric+")"
 		r.work = &Work{Served: r.work.Failed, Failed: r.work.Served}
 	}
 	return r, nil

@@ -125,11 +125,8 @@ func (t *table) readRows(text io.Reader, linesAbove int) error {
 // addRow adds the latency in a row. It skips only comments, empty rows and repeated headers.
 func (t *table) addRow(cells []string, line int) error {
 	cell := cellAt(cells, t.latency)
-	isHeader := cell != "" && cell == t.name(t.latency)
-	if isHeader && t.repeatedHeader != nil {
-		return t.repeatedHeader(cells)
-	} else if isHeader || isEmpty(cells) || isComment(cells[0]) {
-		return nil
+	if isHeader, err := t.isHeader(cells); isHeader || isEmpty(cells) || isComment(cells[0]) {
+		return err
 	}
 	r, err := t.describe(cells)
 	if r.ignored || err != nil {

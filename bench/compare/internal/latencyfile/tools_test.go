@@ -116,12 +116,12 @@ func TestRead_CountsEachKindOfRequest(t *testing.T) {
 		{k6 + "checks,1,has id,,,,default,\nchecks,0,has id,,,,default,\n", "checks/has id 1/1/0", Options{}},
 		{k6 + "errors,0,,,,,,\nerrors,3,,,,,,\nlogin_success,0,,,,,,\nerror_time,7,,,,,,\n", "errors 1/3/0, login_success 0/1/0", Options{}},
 		{
-			k6 + "ws_connecting,3,,,,ws://h/chat,,101\nws_connecting,1,,,,ws://h/chat,,\nws_connecting,1,,,,ws://h/chat,,200\nws_msgs_received,1,,,,,,101\n",
+			k6 + "ws_connecting,3,,,,ws://h/chat,,101.0\nws_connecting,1,,,,ws://h/chat,,\nws_connecting,1,,,,ws://h/chat,,200\nws_msgs_received,1,,,,,,101\n",
 			"ws_connecting//chat 1/2/0, ws_msgs_received 1/0/0", Options{},
 		},
 		{jmeterSample, "cart 1/0/0, home 1/1/0", Options{}},
 		{vegetaSample, "GET / 2/3/0", Options{}},
-		{read + "READ-THROTTLED,1,5\nREAD-MODIFY-WRITE,1,9\nCLEANUP,2,900\n", "READ 1/1/0, READ-MODIFY-WRITE 1/0/0", Options{}},
+		{read + "READ-THROTTLED,1,5\nREAD-ERROR-ABORTED,1,5\nREAD-MODIFY-WRITE,1,9\nCLEANUP,2,900\n", "READ 1/2/0, READ-MODIFY-WRITE 1/0/0", Options{}},
 		{read + "VERIFY,1,5\nVERIFY,1,5\n[VERIFY], Return=OK, 1\n[VERIFY], Return=ERROR, 1\n", "READ 1/0/0, VERIFY 1/1/0", Options{}},
 		{"#[Logging for: READ-THROTTLED]\n" + intervalLog(everySecond), "READ 0/5/0", Options{}},
 		{"op,ms,status\nget,1,ok\nput,1,timeout\n", "get 1/0/0, put 0/1/0", Options{}},
@@ -134,7 +134,8 @@ func TestRead_CountsEachKindOfRequest(t *testing.T) {
 		t.Errorf("got the gaps %q, want one for the unknown status", f.Gaps)
 	}
 	for text, want := range map[string]string{
-		read + read: "line 3: a second run",
+		vegetaSample + "```\n": "status code",
+		read + read:            "line 3: a second run",
 		"metric_name,metric_value,expected_response\nhttp_req_duration,1,maybe\n": "may or may not be a failure",
 	} {
 		if _, err := parse(text, Options{}); err == nil || !strings.Contains(err.Error(), want) {

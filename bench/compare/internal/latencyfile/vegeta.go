@@ -1,6 +1,7 @@
 package latencyfile
 
 import (
+	"fmt"
 	"regexp"
 	"strings"
 	"time"
@@ -21,6 +22,9 @@ func (t *table) asVegeta() bool {
 	t.latency, t.declared, t.time = 2, time.Nanosecond, 0
 	t.describe = func(cells []string) (request, error) {
 		status := cellAt(cells, 1)
+		if status == "" || status[0] < '0' || status[0] > '9' {
+			return request{}, fmt.Errorf("got %.30q in the second column, want vegeta's status code", status)
+		}
 		return request{
 			operation: requestName(cellAt(cells, 9), cellAt(cells, 10)), // which older versions do not write
 			failed:    status < "200" || status >= "400" || cellAt(cells, 5) != "",

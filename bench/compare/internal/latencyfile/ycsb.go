@@ -19,7 +19,7 @@ var (
 	ycsbOperation = regexp.MustCompile(`(?m)^#\[Logging for: (.+)\]`)
 	// YCSB appends the name of any status but OK to the operation, and each binding can define its own.
 	// Forks add operations, so after other names only a status that says so is a failure.
-	ycsbFailure      = regexp.MustCompile(`^((?:Intended-)?(?:READ|UPDATE|INSERT|SCAN|DELETE))-[^-]+$`)
+	ycsbFailure      = regexp.MustCompile(`^((?:Intended-)?(?:READ|UPDATE|INSERT|SCAN|DELETE))-.+$`)
 	ycsbKnownFailure = regexp.MustCompile(`^(.+)-(\w*(FAILED|ERROR|TIMEOUT)|NOT_FOUND|NOT_IMPLEMENTED|UNEXPECTED_STATE|` +
 		`BAD_REQUEST|FORBIDDEN|SERVICE_UNAVAILABLE)$`)
 )
@@ -31,9 +31,12 @@ func cutFailure(name string, ofYCSB bool) (operation string, failed bool) {
 	if !strings.Contains(name, "-") {
 		return name, false
 	}
-	m := ycsbKnownFailure.FindStringSubmatch(name)
-	if m == nil && ofYCSB {
+	var m []string
+	if ofYCSB && !strings.Contains(name, "READ-MODIFY-WRITE") {
 		m = ycsbFailure.FindStringSubmatch(name)
+	}
+	if m == nil {
+		m = ycsbKnownFailure.FindStringSubmatch(name)
 	}
 	if m == nil {
 		return name, false
@@ -62,14 +65,17 @@ func (t *table) asYCSB() bool {
 	}
 	t.latency, t.time = t.index("latency us"), t.index("timestamp ms")
 	sections := map[string]bool{t.name(operation): true}
-	t.repeatedHeader = func(cells []string) error {
+	t.isHeader = func(cells []string) (bool, error) {
 		header := cellAt(cells, operation)
+		if !strings.Contains(header, " ") || !ycsbRaw.MatchString(header) {
+			return false, nil
+		}
 		if sections[header] {
-			return errors.New("a second run starts here, because YCSB appends to a file that exists; " +
+			return true, errors.New("a second run starts here, because YCSB appends to a file that exists; " +
 				"give each run its own measurement.raw.output_file")
 		}
 		sections[header] = true
-		return nil
+		return true, nil
 	}
 	var unverified int64
 	t.describe = func(cells []string) (request, error) {
