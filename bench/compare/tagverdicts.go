@@ -55,13 +55,14 @@ func (s *Sources) withholdVerdicts(t *Tag) {
 		}
 		isRare := min(len(t.Sides[0].work), len(t.Sides[side].work)) >= MinRuns && !t.isLacking(side) &&
 			t.Outcomes[0].Served < Statistic{Percentile: 99}.MinValues() && t.counted
+		withheld := false // then estimates of the higher percentiles would contradict that
 		for _, row := range c.Rows {
 			distorts := func(d Deficit) bool { return d.distorts(row) }
 			switch cell := &row.Cells[side]; {
 			case cell.appears(Better) && slices.ContainsFunc(c.Sides[side].Deficits, distorts):
 				cell.Verdict = LessWork
-			case isLoss(row, *cell) && slices.ContainsFunc(ofBaseline, distorts):
-				cell.Verdict = MoreWork
+			case (isLoss(row, *cell) || withheld && cell.appears(Worse)) && slices.ContainsFunc(ofBaseline, distorts):
+				cell.Verdict, withheld = MoreWork, true
 			case cell.Verdict == TooFewRuns && isRare: // there are enough runs, but some happen to lack the tag
 				cell.Verdict = TooFewValues
 			}

@@ -40,7 +40,8 @@ func distributionFigures(c *compare.Comparison, colors map[string]string) []figu
 	for _, f := range latencyFigures(c, colors, chartNote(c)) {
 		if c.ByTag() { // each kind of chart has only one panel, so they share a figure
 			panels := append(figures[0].Panels, f.Panels...)
-			return []figure{{"Histogram and percentiles", histogramCaption + " " + latencyCaption, panels}}
+			caption := strings.TrimSpace(workNote(c) + " " + histogramCaption + " " + latencyCaption)
+			return []figure{{"Histogram and percentiles", caption, panels}}
 		}
 		figures = append(figures, figure{"Percentiles " + strings.ToLower(f.Title), latencyCaption, f.Panels})
 	}

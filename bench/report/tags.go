@@ -73,7 +73,7 @@ func tagsTitle(s *compare.Sources) string {
 	if hasManyTags(s) && len(s.Names) == 1 {
 		return "Latency of each tag"
 	} else if hasManyTags(s) {
-		return "Each tag in the value that differs most, the worst first. --tag shows all values of one."
+		return "The value of each tag that differs most, the worst first (--tag shows more)"
 	}
 	return "Tags whose latencies are not compared"
 }
@@ -179,6 +179,9 @@ func (table tagTable) addOutcome(name string, format func(compare.Outcomes) stri
 		var values []string
 		for _, o := range t.Outcomes {
 			values = append(values, format(o))
+		}
+		if !slices.ContainsFunc(values, func(value string) bool { return value != formatShare(0) }) {
+			return cell{}
 		}
 		return cell{Text: strings.Join(values, " → "), Legend: legend}
 	})
