@@ -23,4 +23,7 @@ func BenchmarkPipeline(b *testing.B) { benchtest.RunPipeline(b, jobStores...) }
 
 func BenchmarkFind(b *testing.B) { benchtest.RunFind(b, jobStores...) }
 
-func BenchmarkRestart(b *testing.B) { benchtest.RunRestart(b, jobStores...) }
+func BenchmarkRestart(b *testing.B) {
+	benchtest.RunRestart(b, jobStores...)
+	benchtest.RunQuietRestart(b, jobStores...)
+}

@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# Compares the store of a Git revision ("old") with that of the working tree ("new"), and names the
-# functions that gained or lost time.
+# Compares the store of a Git revision ("old") with that of the working tree ("new"): under load, and
+# in the jobs at full speed. It also names the functions that gained or lost time under load.
 #
 #   scripts/compare-revision.sh [REVISION] [flags of loadgen]
 #
-# The default revision is HEAD. Flags such as --fail-if-worse 50 or --rate 5k are passed on.
+# The default revision is HEAD. Flags such as --jobs Replay or --rate 5k are passed on. With
+# --fail-if-worse, profiles are recorded only if you add --profile.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 revision=HEAD
@@ -22,16 +23,26 @@ git init --quiet "$build/source"
 git -C "$build/source" fetch --quiet --depth 1 "$root" "$commit"
 git -C "$build/source" checkout --quiet --detach "$commit"
 echo "building $revision and the working tree" >&2
-go build -C "$build/source" -buildvcs=auto -o "$build/old" ./cmd/loadgen
-go build -C "$root" -buildvcs=auto -o "$build/new" ./cmd/loadgen
+# With -trimpath, Go's cache has the packages that both trees share, and those of the last call.
+build_tree() {
+  go build -C "$1" -trimpath -buildvcs=auto -o "$build/$2" ./cmd/loadgen
+  go test -C "$1" -trimpath -vet=off -c -o "$build/$2.test" ./bench
+}
+build_tree "$build/source" old
+build_tree "$root" new
 
 # The answer ends with this command, and not with the temporary paths.
 COMMITLAB_COMMAND="scripts/compare-revision.sh ${commit:0:10}"
 [[ $# -eq 0 ]] || COMMITLAB_COMMAND+=$(printf ' %q' "$@")
 export COMMITLAB_COMMAND
 
-# A profile shows a cost per operation only if the operation is frequent, so the rates are higher than
-# those of the default study. Another workload keeps its own.
-load=(--rate 15k --lookups 1k)
-[[ " $* " != *" --workload"* ]] || load=()
-"$build/new" study --name revision --config "$build/old,$build/new" "${load[@]}" --profile cpu,wall "$@"
+flags=()
+if [[ " $* " != *" --fail-if-worse"* ]]; then
+  flags+=(--profile cpu,wall)
+  # A profile shows a cost per operation only if the operation is frequent, so the rates are higher than
+  # those of the default study. Another workload keeps its own.
+  [[ " $* " == *" --workload"* ]] || flags+=(--rate 15k --lookups 1k)
+fi
+# Older revisions have no jobs.
+[[ ! -f $build/source/bench/jobs_test.go ]] || flags+=(--benchmarks "$build/old.test,$build/new.test")
+"$build/new" study --name revision --config "$build/old,$build/new" "${flags[@]}" "$@"

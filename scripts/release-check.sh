@@ -150,9 +150,10 @@ step_known_regression() {
   echo "{\"Replace\": {\"$PWD/engine/query.go\": \"$out/query.go\"}}" > "$out/overlay.json"
 
   COLUMNS=200 GOFLAGS="${GOFLAGS:-} -overlay=$out/overlay.json" scripts/compare-revision.sh HEAD --quiet --out "$out" \
-    --blocks 7 --duration 700ms --rate 2k --lookups 500 --log-size 16MiB --memory 0 | tee "$out/answer.txt"
+    --jobs 'load|Find' --job-time 0s --blocks 7 --duration 700ms --rate 2k --lookups 500 --log-size 16MiB --memory 0 | tee "$out/answer.txt"
   grep -A1 '^lookups take .* more in new' "$out/answer.txt" |
     has -E "waiting +engine\.\(\*Store\)\.Query → time\.Sleep \(query\.go:$line\)"
+  has '“Find” took over 10× as long' "$out/answer.txt"
   has 'href="profiles/new/wall-vs-old.html"' "$out"/*-revision/report.html
   has time.Sleep "$out"/*-revision/profiles/new/wall-vs-old.html
 }

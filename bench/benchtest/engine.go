@@ -29,13 +29,14 @@ func engineStore(name string) Store {
 // An engineLog does the steps of the jobs on an engine.Store.
 type engineLog struct {
 	*engine.Store
+	dir       string
 	load      Load
 	consumers []engine.Consumer // by queue number
 	batch     []message.Message // reused by put
 }
 
 func openEngine(dir string, load Load, options engine.Options) (Log, error) {
-	l := &engineLog{load: load, batch: make([]message.Message, load.Batch)}
+	l := &engineLog{dir: dir, load: load, batch: make([]message.Message, load.Batch)}
 	for q := range load.Queues {
 		l.consumers = append(l.consumers, engine.Consumer{Name: "bench", Topic: fmt.Sprint("t", q/4), QueueID: int32(q % 4)})
 	}
@@ -53,6 +54,8 @@ func (l *engineLog) Do(step Step) error {
 	switch step {
 	case Write:
 		return l.write(ctx)
+	case WriteLongAgo:
+		return l.writeLongAgo(ctx)
 	case Rewind: // costs a sync for each consumer
 		return l.eachConsumer(func(c engine.Consumer) error { return l.SetPosition(c, 0) })
 	case Replay:
@@ -87,6 +90,18 @@ func (l *engineLog) write(ctx context.Context) error {
 	}
 	err := l.eachConsumer(func(c engine.Consumer) error { return l.Wait(ctx, c.Topic, c.QueueID, l.lastOffset()) })
 	return errors.Join(err, l.Flush())
+}
+
+// writeLongAgo closes and opens the store after writing, which saves the wait for its next checkpoint.
+func (l *engineLog) writeLongAgo(ctx context.Context) (err error) {
+	options := l.Options()
+	if err := errors.Join(l.write(ctx), l.Close()); err != nil {
+		return err
+	}
+	if l.Store, err = engine.Open(l.dir, options); err != nil {
+		return err
+	}
+	return l.put(l.consumers[0], l.load.Messages)
 }
 
 // put writes the batch that starts with message number first to a consumer's queue.

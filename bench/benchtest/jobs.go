@@ -42,9 +42,16 @@ func RunFind(b *testing.B, stores ...Store) {
 // store has opened, has returned an old message and has accepted a new one.
 func RunRestart(b *testing.B, stores ...Store) {
 	for _, load := range singleLoads() {
-		eachStore(b, stores, Resume, load, "/files=cached", func(j *job) { j.measureRestarts(false) })
+		eachStore(b, stores, Resume, load, "/files=cached", func(j *job) { j.measureRestarts(Write, false) })
 	}
-	eachStore(b, stores, Resume, newLoad(1024, 1, UsualQueues), "/files=evicted", func(j *job) { j.measureRestarts(true) })
+	eachStore(b, stores, Resume, newLoad(1024, 1, UsualQueues), "/files=evicted", func(j *job) { j.measureRestarts(Write, true) })
+}
+
+// RunQuietRestart is RunRestart for a store whose messages were written long before the kill. Its time
+// should not grow with the log.
+func RunQuietRestart(b *testing.B, stores ...Store) {
+	load := newLoad(1024, 1, UsualQueues)
+	eachStore(b, stores, WriteLongAgo, load, "/files=old", func(j *job) { j.measureRestarts(WriteLongAgo, false) })
 }
 
 func singleLoads() []Load { return []Load{newLoad(100, 1, UsualQueues), newLoad(1024, 1, UsualQueues)} }
@@ -72,10 +79,11 @@ func eachStore(b *testing.B, stores []Store, step Step, load Load, suffix string
 // A job is one benchmark of one store. Its loops leave the benchmark's timer running while they
 // prepare an operation, so -benchtime limits the total time. Only the measured parts are reported.
 type job struct {
-	b         *testing.B
-	store     Store
-	load      Load
-	wall, cpu time.Duration // the sums of the measured parts
+	b     *testing.B
+	store Store
+	load  Load
+	wall  time.Duration // the sum of the measured parts
+	used  usage         // their sums, and the most memory after any of them
 }
 
 func (j *job) measureOnEmptyLogs(step Step) {
@@ -90,6 +98,9 @@ func (j *job) measureOnEmptyLogs(step Step) {
 		Check(j.b, os.RemoveAll(dir))
 	}
 	j.reportPerMessage(j.load.Messages)
+	if j.used.writtenBytes > 0 {
+		j.b.ReportMetric(float64(j.used.writtenBytes)/float64(j.b.N*j.load.Messages), "written-B/message")
+	}
 }
 
 func (j *job) measureOnFullLog(step Step, messages int) {
@@ -105,10 +116,10 @@ func (j *job) measureOnFullLog(step Step, messages int) {
 	j.reportPerMessage(messages)
 }
 
-func (j *job) measureRestarts(evict bool) {
+func (j *job) measureRestarts(beforeKill Step, evict bool) {
 	for j.b.Loop() {
 		dir := Dir(j.b)
-		Check(j.b, j.store.writeAndKill(dir, j.load))
+		Check(j.b, j.store.writeAndKill(dir, j.load, beforeKill))
 		if evict {
 			Check(j.b, EvictFiles(dir))
 		}
@@ -129,23 +140,28 @@ func (j *job) open(dir string) Log {
 	return log
 }
 
-// measure adds the time that work takes, and the CPU time that the store's process uses meanwhile.
+// measure adds the time that work takes, and what the store's process uses meanwhile.
 func (j *job) measure(work func()) {
 	runtime.GC() // of the garbage from the preparation
-	before, err := j.store.cpu()
+	before, err := j.store.usage()
 	Check(j.b, err)
 	start := time.Now()
 	work()
 	j.wall += time.Since(start)
-	after, err := j.store.cpu()
+	after, err := j.store.usage()
 	Check(j.b, err)
-	j.cpu += after - before
+	j.used.cpu += after.cpu - before.cpu
+	j.used.writtenBytes += after.writtenBytes - before.writtenBytes
+	j.used.memoryBytes = max(j.used.memoryBytes, after.memoryBytes)
 }
 
 func (j *job) reportPerMessage(perOperation int) { j.report("message", j.b.N*perOperation) }
 
 func (j *job) report(unit string, count int) {
 	j.b.ReportMetric(float64(j.wall)/float64(count), "ns/"+unit)
-	j.b.ReportMetric(float64(j.cpu)/float64(count), "cpu-ns/"+unit)
+	j.b.ReportMetric(float64(j.used.cpu)/float64(count), "cpu-ns/"+unit)
+	if j.used.memoryBytes > 0 {
+		j.b.ReportMetric(float64(j.used.memoryBytes), "memory-B")
+	}
 	j.b.ReportMetric(0, "ns/op") // omits it
 }

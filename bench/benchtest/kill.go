@@ -18,14 +18,15 @@ const victimVariable = "COMMITLAB_BENCH_VICTIM"
 type victim struct {
 	Store, Dir string
 	Load       Load
+	Step       Step
 }
 
-// writeAndKill leaves dir as a process does that gets SIGKILL right after the step Write.
-func (s Store) writeAndKill(dir string, load Load) error {
+// writeAndKill leaves dir as a process does that gets SIGKILL right after a step that writes.
+func (s Store) writeAndKill(dir string, load Load, step Step) error {
 	if s.Process != nil {
 		return s.Process.WriteAndKill(dir, load)
 	}
-	text, err := json.Marshal(victim{s.Name, dir, load})
+	text, err := json.Marshal(victim{s.Name, dir, load, step})
 	if err != nil {
 		return err
 	}
@@ -54,7 +55,7 @@ func dieIfVictim(stores []Store) {
 	store := stores[slices.IndexFunc(stores, func(s Store) bool { return s.Name == v.Store })]
 	opened, err := store.Open(v.Dir, v.Load)
 	if err == nil {
-		err = opened.Do(Write)
+		err = opened.Do(v.Step)
 	}
 	if err != nil {
 		log.Fatal(err)

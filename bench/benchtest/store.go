@@ -1,9 +1,12 @@
 package benchtest
 
 import (
+	"os"
 	"syscall"
 	"testing"
 	"time"
+
+	"commitlab/bench/host"
 )
 
 // A Store is an implementation on which the jobs can run. Only Name and Open are required.
@@ -39,6 +42,8 @@ type Step string
 const (
 	// Write writes all messages to an empty log, and waits until they are readable and on disk.
 	Write Step = "write"
+	// WriteLongAgo is Write, after which nothing is left to recover, and one more batch. Only the Go store has it.
+	WriteLongAgo Step = "write long ago"
 	// Rewind moves a consumer of each queue to its start. It is never measured.
 	Rewind Step = "rewind"
 	// Replay reads all messages, one queue after the other.
@@ -54,12 +59,21 @@ const (
 // Finds is the number of lookups in the step Find.
 const Finds = 100_000
 
-// cpu returns the CPU time of the whole process in which the store runs, in user and kernel mode.
-func (s Store) cpu() (time.Duration, error) {
+// A usage holds what the whole process of a store has used so far. Of a Process, only the CPU time is known.
+type usage struct {
+	cpu          time.Duration // in user and kernel mode
+	writtenBytes int64         // made dirty in the page cache, or written directly
+	memoryBytes  int64         // at this moment; see host.OwnMemory
+}
+
+func (s Store) usage() (u usage, err error) {
 	if s.Process != nil {
-		return s.Process.CPU()
+		u.cpu, err = s.Process.CPU()
+		return u, err
 	}
+	const blockBytes = 512
 	var used syscall.Rusage
-	err := syscall.Getrusage(syscall.RUSAGE_SELF, &used)
-	return time.Duration(used.Utime.Nano() + used.Stime.Nano()), err
+	err = syscall.Getrusage(syscall.RUSAGE_SELF, &used)
+	cpu := time.Duration(used.Utime.Nano() + used.Stime.Nano())
+	return usage{cpu, int64(used.Oublock) * blockBytes, host.OwnMemory(os.Getpid())}, err
 }

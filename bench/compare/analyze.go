@@ -27,6 +27,11 @@ func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
 		configOrder := slices.Index(configNames, a.Config) - slices.Index(configNames, b.Config)
 		return cmp.Or(a.Block-b.Block, configOrder)
 	})
+	jobs := compareJobs(r.Jobs, configNames)
+	if r.Study.OnlyJobs && len(jobs) > 0 {
+		confirm(claimsOfJobs(jobs))
+		return []*Table{{Dirs: r.Dirs, Plan: r.Study, Study: r.Study, Jobs: jobs}}, nil
+	}
 	if err := checkAnyValid(runs); err != nil {
 		return nil, err
 	}
@@ -51,6 +56,8 @@ func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
 	if d := tables[0].Disk; len(configNames) == 1 && !tables[0].HasRateSearch() && !d.HasCondition() && d.Varied == nil {
 		compareAcrossDisks(tables)
 	}
+	tables[0].Jobs = jobs
+	tables[0].weighJobs()
 	confirmStudy(tables)
 	return tables, nil
 }
@@ -200,6 +207,7 @@ func compareAt(load result.Load, study result.Study, d result.Disk, sides []Side
 	for i, side := range c.Sides {
 		if j := study.ConfigIndex(side.Name); j >= 0 {
 			c.Sides[i].hasDefaults = study.Configs[j].Base == defaultsConfig && len(study.Configs[j].Set) == 0
+			c.Sides[i].IsBuild = study.Configs[j].IsBuild
 		}
 	}
 	return c

@@ -84,7 +84,7 @@ func (c *Comparison) evaluate(sides []Side, statistics []Statistic) {
 		}
 	}
 	c.compareParts()
-	c.compareWrites()
+	c.compareCosts()
 	c.weighWork()
 }
 

@@ -3,6 +3,7 @@ package compare
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"commitlab/bench/compare/internal/stat"
 )
@@ -66,7 +67,7 @@ func claimsOf(comparisons ...*Comparison) (claims []claim) {
 		seen[c] = true
 		claims = append(claims, c.ranking.claims()...)
 		for i := range c.Sides {
-			claims = append(claims, claim{c.Sides[i].writes.Ratio, &c.Sides[i].writes.Verdict})
+			claims = append(claims, claimsOfAmounts(c.Sides[i].Costs, LoadMeasures)...)
 		}
 		for _, row := range c.Rows {
 			for i := range row.Cells {
@@ -82,7 +83,7 @@ func confirmStudy(tables []*Table) {
 	var claims []claim
 	var comparisons []*Comparison
 	for _, t := range tables {
-		claims = append(claims, t.rateClaims...)
+		claims = slices.Concat(claims, t.rateClaims, claimsOfJobs(t.Jobs))
 		comparisons = append(append(comparisons, t.Comparison, t.AcrossDisks), t.ByStep...)
 	}
 	confirm(append(claims, claimsOf(comparisons...)...))

@@ -1,7 +1,6 @@
 package compare
 
 import (
-	"cmp"
 	"slices"
 
 	"commitlab/bench/compare/internal/stat"
@@ -12,7 +11,6 @@ import (
 // nil if no run has it.
 type Counters struct {
 	DiskReads   *float64 // bytes per second, by the store's processes; if that is unknown, by the whole device
-	DiskWrites  *float64 // the same for writes
 	MajorFaults *float64 // per second, in the store's processes
 	StolenCPU   *float64 // share of the CPU time that the hypervisor took, from 0 to 1
 }
@@ -39,51 +37,9 @@ func (s Side) counters(load result.Load) Counters {
 	}
 	return Counters{
 		DiskReads:   medianOrNil(readRates),
-		DiskWrites:  medianOrNil(valuesOf(s.writeRates(load))),
 		MajorFaults: medianOrNil(faultRates),
 		StolenCPU:   medianOrNil(stolenShares),
 	}
-}
-
-// writeRates returns the bytes per second that each run wrote under a load, if they are known.
-func (s Side) writeRates(load result.Load) (rates []sample) {
-	for _, run := range s.runs {
-		u := run.Steps[stepIndex(run, load)].Usage
-		inStep := cmp.Or(u.StoreWrittenBytes, u.WrittenBytes) // all that the results of earlier versions have
-		bytes := cmp.Or(int64(u.WrittenPerMessage*float64(u.Messages)), inStep)
-		if u.Elapsed > 0 && (bytes > 0 || !u.Unknown.Disk) {
-			rates = append(rates, sample{run.Block, float64(bytes) / u.Elapsed.Seconds()})
-		}
-	}
-	return rates
-}
-
-// minExtraWrites is the factor from which more writes are worth a mention. In a short run, one flush
-// more or less changes the bytes by a fifth.
-const minExtraWrites = 1.3
-
-// compareWrites compares the bytes that each side wrote with those of the baseline.
-func (c *Comparison) compareWrites() {
-	for i := 1; i < len(c.Sides) && c.Paired; i++ {
-		baseline, side := c.Sides[0], &c.Sides[i]
-		ratio := ratioByBlock(baseline.writeRates(c.Load), side.writeRates(c.Load))
-		if ratio != nil && !baseline.missingTechnique && !side.missingTechnique {
-			side.writes = Cell{Ratio: ratio, Verdict: ratio.verdict(Worse, Better)}
-		}
-	}
-}
-
-// ExtraWrites returns how many times as much a side wrote to the disk as the baseline. It returns 0
-// unless that is much more, and the runs agree on it by the rule for verdicts.
-func (c *Comparison) ExtraWrites(side int) float64 {
-	baseline, other := c.Sides[0], c.Sides[side]
-	if other.writes.Verdict != Worse || *baseline.Counters.DiskWrites == 0 {
-		return 0
-	}
-	if factor := *other.Counters.DiskWrites / *baseline.Counters.DiskWrites; factor >= minExtraWrites {
-		return factor
-	}
-	return 0
 }
 
 func medianOrNil(values []float64) *float64 {

@@ -18,9 +18,12 @@ var (
 	ErrUndecided = errors.New("cannot check for a regression")
 )
 
-// A Gate fails a comparison whose runs are clearly worse, by a factor above 1 + Percent/100. It uses
-// the ratios of the single runs, not the quotient of the medians that a report shows. It passes only
-// if it can rule out such a regression in at least half of the values, and none is likely.
+// A Gate fails a comparison whose runs are clearly worse in any value, by a factor above 1 + Percent/100.
+// It uses the ratios of the single runs, not the quotient of the medians that a report shows.
+//
+// Whether it has seen enough to pass depends on the steady values: the medians and the costs. It must
+// rule out such a regression in at least half of them, and none may be likely. A tail is too noisy for
+// that on most machines. If there are only tails, they all count as steady.
 type Gate struct{ Percent float64 }
 
 // CheckPlan returns an error that wraps ErrUndecided if a study could not give verdicts.
@@ -51,11 +54,13 @@ func (g Gate) CheckStudy(tables []*Table) *Findings {
 		}
 		if c := t.Comparison; c != nil {
 			f.checkLatencies(c)
+			f.checkCosts(c)
 			// If the study searched for the highest rates, checkRate finds a loss of capacity.
 			if !t.HasRateSearch() {
 				f.checkHigherLoads(c)
 			}
 		}
+		f.checkJobs(t.Jobs)
 		for i, row := range t.Rows {
 			name := row.Config + t.Disk.LabelSuffix()
 			switch {
@@ -77,6 +82,7 @@ func (g Gate) CheckSources(s *Sources) *Findings {
 	f.checkWorkOfSources(s)
 	for _, c := range s.Comparisons {
 		f.checkLatencies(c)
+		f.checkCosts(c)
 		f.checkHigherLoads(c)
 		f.checkDoubts(c)
 		if slices.ContainsFunc(c.Sides[0].runs, hasHolds) {
@@ -109,23 +115,60 @@ func (t *Table) failedRuns() (lines []string) {
 type Findings struct {
 	// Passed counts the values in which a regression is ruled out.
 	Passed int
-	// Caveats name what a pass does not cover, one line each.
-	Caveats []string
+	// Covered names the kinds of values that were checked, and Caveats what a pass does not cover, one
+	// line each.
+	Covered, Caveats []string
 
 	gate             Gate
 	worse, undecided []string
-	runsNeeded       []float64 // for each value that is too noisy to rule out a regression
+	steady, tails    evidence
+}
+
+// evidence holds what some values say about a regression, other than that there is one.
+type evidence struct {
+	passed     int
+	likely     []string  // regressions that are not confirmed
+	runsNeeded []float64 // for each value that is too noisy to rule out a regression
+}
+
+// A value is one thing that a gate checks.
+type value struct {
+	name   string
+	steady bool
+}
+
+func (f *Findings) evidenceOf(v value) *evidence {
+	if v.steady {
+		return &f.steady
+	}
+	return &f.tails
+}
+
+func (f *Findings) pass(v value) {
+	f.Passed++
+	f.evidenceOf(v).passed++
+}
+
+func (f *Findings) cover(what string) { f.Covered = result.AppendNew(f.Covered, what) }
+
+// doubts returns the reasons why the deciding values do not rule out a regression.
+func (f *Findings) doubts() []string {
+	e := f.steady
+	if e.passed+len(e.likely)+len(e.runsNeeded) == 0 {
+		e = f.tails
+	}
+	if noisy := len(e.runsNeeded); noisy > e.passed && len(f.worse) == 0 {
+		return append(slices.Clone(e.likely),
+			fmt.Sprintf("%d of %d values vary too much to rule out a regression of %g %%; use an idle machine, or %s",
+				noisy, noisy+e.passed, f.gate.Percent, MeasureAgain(int(math.Ceil(stat.Median(e.runsNeeded))))))
+	}
+	return e.likely
 }
 
 // Err returns nil for a pass. Otherwise the error wraps ErrWorse if any value is too much worse, or
 // else ErrUndecided. It has a line for each reason.
 func (f *Findings) Err() error {
-	undecided := f.undecided
-	if noisy := len(f.runsNeeded); noisy > f.Passed && len(f.worse) == 0 {
-		undecided = append(slices.Clone(undecided),
-			fmt.Sprintf("%d of %d values vary too much to rule out a regression of %g %%; use an idle machine, or %s",
-				noisy, noisy+f.Passed, f.gate.Percent, MeasureAgain(int(math.Ceil(stat.Median(f.runsNeeded))))))
-	}
+	undecided := slices.Concat(f.undecided, f.doubts())
 	reasons := strings.Join(slices.Concat(f.worse, undecided), "\n  ")
 	switch {
 	case len(f.worse) > 0:
@@ -161,6 +204,9 @@ func (c *Comparison) label(side Side) string {
 func (f *Findings) checkLatencies(c *Comparison) {
 	for i := 1; i < len(c.Sides); i++ { // side 0 is the baseline
 		side := c.Sides[i]
+		if !c.ByTag() {
+			f.cover(fmt.Sprintf("the latencies and the CPU time at %.0f appends/s", c.Load.Offered))
+		}
 		for _, row := range c.Rows {
 			name, baseline, cell := c.label(side)+", "+row.name(), row.Cells[0], row.Cells[i]
 			switch {
@@ -168,11 +214,12 @@ func (f *Findings) checkLatencies(c *Comparison) {
 			case row.IsReadTime() && cell.Verdict == NotCompared:
 				f.Caveats = append(f.Caveats, name+": not compared, because version 0.8 timed replies of any size")
 			case row.Share && cell.Ratio != nil:
-				f.checkCell(fmt.Sprintf("%s (from %.3g to %.3g %%)", name, 100*baseline.Share(), 100*cell.Share()), baseline, cell)
+				name += fmt.Sprintf(" (from %.3g to %.3g %%)", 100*baseline.Share(), 100*cell.Share())
+				f.checkCell(value{name: name}, baseline, cell)
 			case row.IsPart() && (cell.Ratio == nil || cell.Verdict == TooFewRuns):
 				// Some runs lack this hump, which the share shows.
 			default:
-				f.checkCell(name, baseline, cell)
+				f.checkCell(value{name, row.isSteady()}, baseline, cell)
 			}
 		}
 	}
@@ -231,7 +278,8 @@ func (s Side) highestSustained() (rate float64) {
 
 // checkCell records the outcome for one latency of one side. A latency that a store cannot provide,
 // that neither side measured, or that has too few values, is only a caveat.
-func (f *Findings) checkCell(name string, baseline, cell Cell) {
+func (f *Findings) checkCell(v value, baseline, cell Cell) {
+	name := v.name
 	switch {
 	case cell.Verdict.IsUnequalWork(): // checkWork has recorded any loss
 	case baseline.unavailable() || cell.unavailable() || baseline.Count+cell.Count == 0:
@@ -245,28 +293,29 @@ func (f *Findings) checkCell(name string, baseline, cell Cell) {
 	case cell.Ratio == nil:
 		f.addUndecided(name, "one side has no values")
 	case cell.Value == 0 && (cell.Verdict.Decided() || cell.Verdict == NotCompared): // a latency of 0 cannot be slower
-		f.Passed++
+		f.pass(v)
 	case cell.Verdict == NotCompared && cell.Ratio.High <= f.smallestRegression(): // rounded, but finely enough
-		f.Passed++
+		f.pass(v)
 	case cell.Verdict == NotCompared:
 		f.addUndecided(name, "the values give no ratio")
 	case cell.Ratio.Bound == AtLeast && cell.Verdict.Decided() && !f.isClearlyWorse(*cell.Ratio):
 		f.addUndecided(name, "the ratio is only a lower bound")
 	default:
-		f.checkSlowdown(name, *cell.Ratio, cell.Verdict)
+		f.checkSlowdown(v, *cell.Ratio, cell.Verdict)
 	}
 }
 
 // checkRate records whether the highest rate of a row has regressed from that of the baseline.
 func (f *Findings) checkRate(name string, row Row) {
-	ratio := row.Ratio
+	f.cover("the highest rate")
+	ratio, v := row.Ratio, value{name: name, steady: true}
 	if ratio == nil {
 		// A side met the objective at no rate, or the sides share no block. The verdict decides.
 		switch row.Verdict {
 		case Worse:
 			f.worse = append(f.worse, name+": no rate was held")
 		case Better: // it was the baseline that held no rate
-			f.Passed++
+			f.pass(v)
 		default:
 			f.addUndecided(name, "no rates to compare")
 		}
@@ -280,11 +329,12 @@ func (f *Findings) checkRate(name string, row Row) {
 		f.addUndecided(name, "the ratio is only an upper bound")
 		return
 	}
-	f.checkSlowdown(name, slowdown, row.Verdict)
+	f.checkSlowdown(v, slowdown, row.Verdict)
 }
 
 // checkSlowdown records a slowdown factor as undecided, worse, too noisy or passed.
-func (f *Findings) checkSlowdown(name string, slowdown Ratio, verdict Verdict) {
+func (f *Findings) checkSlowdown(v value, slowdown Ratio, verdict Verdict) {
+	name, e := v.name, f.evidenceOf(v)
 	switch {
 	case !verdict.Decided():
 		f.addUndecided(name, string(verdict)) // a reason, such as "too few runs"
@@ -293,13 +343,14 @@ func (f *Findings) checkSlowdown(name string, slowdown Ratio, verdict Verdict) {
 	case f.isClearlyWorse(slowdown):
 		f.worse = append(f.worse, fmt.Sprintf("%s: %.2f× worse, run against run", name, slowdown.runsValue))
 	case f.exceedsLimit(slowdown.runsValue) && (slowdown.Low > 1+leastDifference || slowdown.runsValue >= 2):
-		f.addUndecided(name, fmt.Sprintf("%.2f× worse, which may be chance; %s",
-			slowdown.runsValue, MeasureAgain(slowdown.RunsToConfirm())))
+		doubt := fmt.Sprintf("%s: %.2f× worse, which may be chance", name, slowdown.runsValue)
+		e.likely = append(e.likely, doubt+"; "+MeasureAgain(slowdown.RunsToConfirm()))
+		f.Caveats = append(f.Caveats, doubt)
 	case slowdown.High > f.smallestRegression():
-		f.runsNeeded = append(f.runsNeeded, f.runsToRuleOut(slowdown))
+		e.runsNeeded = append(e.runsNeeded, f.runsToRuleOut(slowdown))
 		f.Caveats = append(f.Caveats, fmt.Sprintf("%s: up to %.2f× worse is not ruled out", name, slowdown.High))
 	default:
-		f.Passed++
+		f.pass(v)
 	}
 }
 

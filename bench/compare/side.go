@@ -19,17 +19,18 @@ type Side struct {
 	Achieved          float64            // median of the runs, in messages per second
 	Objective         result.Objective   // zero for logs
 	Durability        string             // as the store states it
+	IsBuild           bool               // it is another build of the Go store
 
 	LongestAppend time.Duration // of all runs
 	Lateness      time.Duration // p99 of the generator's own delay, median of the runs
 	Stalls        []Stall       // those that the percentiles hide, at most one for each operation
 	Counters      Counters
+	Costs         map[result.Measure]*Amount // those of LoadMeasures that are known
 	Deficits      []Deficit
 	Outcomes      Outcomes // of a tag
 
 	runs             []*result.Run // valid ones
 	work             []work
-	writes           Cell // only its ratio and its verdict; see ExtraWrites
 	resolution       hist.Resolution
 	missingTechnique bool // see Table.missedRequiredFeature
 	hasDefaults      bool // it is the Go store with nothing changed

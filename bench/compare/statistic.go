@@ -59,6 +59,12 @@ var (
 // IsCost reports whether s has one value for each run, and no distribution.
 func (s Statistic) IsCost() bool { return s.Metric == CPU || s.Metric == CatchUp || s.IsReadTime() }
 
+// isSteady reports whether runs usually agree on s even on a busy machine. A run has few deletions, and
+// any further part of a latency comes from the disk or from stalls.
+func (s Statistic) isSteady() bool {
+	return s.Metric == CPU || s.Percentile == 50 && s.Metric != result.Destroy && !s.IsPart()
+}
+
 // IsReadTime reports whether s is ReadTime or ClientReadTime.
 func (s Statistic) IsReadTime() bool { return s.Metric == ReadTime || s.Metric == ClientReadTime }
 

@@ -34,6 +34,8 @@ type Table struct {
 	// AcrossDisks compares the disks of a study that has a single configuration and fixed rates. It is
 	// the same in all tables, and nil in other studies.
 	AcrossDisks *Comparison `json:"-"`
+	// Jobs compares the builds at full speed. Only the first table has any.
+	Jobs []Job `json:"jobs,omitempty"`
 
 	// NotInEffect lists what was asked for but was not in effect, each kind once.
 	NotInEffect []result.Shortfall `json:"-"`

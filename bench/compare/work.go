@@ -120,7 +120,7 @@ func (v Verdict) IsUnequalWork() bool { return v == LessWork || v == MoreWork }
 
 // DidLessWork reports whether s has a deficit that the side it was compared with does not share.
 func (s Side) DidLessWork() bool {
-	return slices.ContainsFunc(s.Deficits, func(d Deficit) bool {
+	return s.SyncsFarLess() || slices.ContainsFunc(s.Deficits, func(d Deficit) bool {
 		return !d.Shared && d.Factor() > 1+sameTolerance
 	})
 }

@@ -119,9 +119,9 @@ func TestCounters_AreThoseOfTheStoreAndNotOfOtherProcesses(t *testing.T) {
 	steps := working(func(s *result.Step) {
 		s.Usage = result.Usage{Elapsed: time.Second, ReadBytes: 101e6, WrittenBytes: 90e6, StoreWrittenBytes: 6e6}
 	})
-	got := analyze(t, repeated(1, steps, steps), "").Comparison.Sides[0].Counters
-	if *got.DiskReads != 0 || *got.DiskWrites != 6e6 {
-		t.Errorf("got %g read and %g written, want 0 and 6e6", *got.DiskReads, *got.DiskWrites)
+	side := analyze(t, repeated(1, steps, steps), "").Comparison.Sides[0]
+	if *side.Counters.DiskReads != 0 || side.Costs[result.WrittenBytes].Value != 6e6 {
+		t.Errorf("got %g read and %g written, want 0 and 6e6", *side.Counters.DiskReads, side.Costs[result.WrittenBytes].Value)
 	}
 }
 
@@ -129,7 +129,7 @@ func TestCounters_IncludeWritesThatPrefaultingMovedOutOfTheStep(t *testing.T) {
 	steps := working(func(s *result.Step) {
 		s.Usage = result.Usage{Elapsed: time.Second, Messages: 5000, StoreWrittenBytes: 1e6, WrittenPerMessage: 1200}
 	})
-	if got := *analyze(t, repeated(1, steps, steps), "").Comparison.Sides[0].Counters.DiskWrites; got != 6e6 {
+	if got := analyze(t, repeated(1, steps, steps), "").Comparison.Sides[0].Costs[result.WrittenBytes].Value; got != 6e6 {
 		t.Errorf("got %g bytes per second, want 6e6", got)
 	}
 }

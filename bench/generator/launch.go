@@ -71,6 +71,9 @@ func (s *Session) startProcess() (err error) {
 	program.Env = append([]string{"GOMAXPROCS=" + strconv.Itoa(procs), s.meter.StoreMark()}, program.Env...)
 
 	limits := target.Limits{OpenFiles: s.plan.Pressure.MaxOpenFiles}
+	if program.CountSyncs {
+		limits.OnThread = s.meter.CountSyncs
+	}
 	if s.cgroup != nil {
 		limits.Cgroup = s.cgroup.ProcsFile()
 		if err := s.cgroup.SetLimit(s.plan.MemoryLimit + program.ExtraMemoryBytes); err != nil {

@@ -3,6 +3,7 @@ package machine
 import (
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"commitlab/bench/host"
@@ -19,6 +20,9 @@ type Meter struct {
 	device        string // kernel name, or "" if the file system has none
 	quota         host.Quota
 	emulatedUsage func() result.DiskUsage
+
+	countsSyncs atomic.Bool // see CountSyncs
+	logSyncs    atomic.Int64
 
 	mu      sync.Mutex
 	inStore map[int]bool // guarded by mu; for each process of the last reading
@@ -53,6 +57,9 @@ type Counters struct {
 func (m *Meter) Read(storePid int) Counters {
 	c := Counters{at: time.Now(), quotaCPUs: m.quota.CPUs, quotaUsed: m.quota.Used()}
 	m.read(&c, storePid)
+	if m.countsSyncs.Load() {
+		c.total.LogSyncs = new(m.logSyncs.Load())
+	}
 	if m.emulatedUsage != nil {
 		c.total.Emulated = m.emulatedUsage()
 	}
@@ -86,6 +93,9 @@ func (c Counters) Since(before Counters) result.Usage {
 			ModelledTime: max(end.Emulated.ModelledTime-start.Emulated.ModelledTime, 0),
 			ExtraDelay:   max(end.Emulated.ExtraDelay-start.Emulated.ExtraDelay, 0),
 		},
+	}
+	if start.LogSyncs != nil {
+		u.LogSyncs = new(*end.LogSyncs - *start.LogSyncs)
 	}
 	setStoreUsage(&u, before.store, c.store)
 	if !u.Unknown.CPU { // without the idle time, a total would suggest busy CPUs

@@ -23,6 +23,9 @@ func (m *Meter) read(c *Counters, _ int) {
 	c.total.Unknown = result.Unknown{CPU: true, Disk: true, Stalls: true}
 }
 
+// CountSyncs does nothing, because it needs Linux.
+func (m *Meter) CountSyncs() (stop func()) { return func() {} }
+
 func listProcesses() []int { return nil }
 
 func enableDirectIO(*os.File) bool { return false }

@@ -11,6 +11,7 @@ type processUsage struct {
 	parent                               int // 0 if only the CPU time is known
 	cpu                                  time.Duration
 	majorFaults, readBytes, writtenBytes int64
+	memoryBytes                          int64 // of the process alone, at the moment
 }
 
 // setStoreUsage sets what the processes of a store have used between two readings.
@@ -25,6 +26,7 @@ func setStoreUsage(u *result.Usage, before, after map[int]processUsage) {
 	faultsKnown := false
 	for _, p := range after {
 		add(p, 1)
+		u.StoreMemoryBytes += p.memoryBytes
 		faultsKnown = faultsKnown || p.parent != 0
 	}
 	for pid, p := range before {

@@ -75,6 +75,7 @@ func readProcess(pid int) (u processUsage, exists bool) {
 	io := host.ReadWords("/proc", strconv.Itoa(pid), "io")
 	u.readBytes = int64(host.ValueOf(io, "read_bytes:"))
 	u.writtenBytes = int64(host.ValueOf(io, "write_bytes:"))
+	u.memoryBytes = host.OwnMemory(pid)
 	return u, true
 }
 

@@ -56,12 +56,15 @@ func TestMeter_CountsAllProcessesOfTheStoreAndNoOthers(t *testing.T) {
 
 func TestCounters_CountAnEndedProcessOnce(t *testing.T) {
 	const root, child, grandchild, daemon = 10, 11, 12, 13
-	each := func(parent int, n int64) processUsage { return processUsage{parent, time.Duration(n), n, n, n} }
+	each := func(parent int, n int64) processUsage { return processUsage{parent, time.Duration(n), n, n, n, n} }
 	before := Counters{store: map[int]processUsage{
 		root: each(2, 100), child: each(root, 20), grandchild: each(child, 3), daemon: each(1, 1000),
 	}}
 	// The counters of the daemon have gone to init, and those of the other two to root.
 	u := Counters{store: map[int]processUsage{root: each(2, 123+7)}}.Since(before)
+	if u.StoreMemoryBytes != 130 {
+		t.Errorf("got %d bytes of memory, want the 130 of the process that remains", u.StoreMemoryBytes)
+	}
 	if u.StoreCPU != 7 || *u.MajorFaults != 7 || u.StoreReadBytes != 7 || u.StoreWrittenBytes != 7 {
 		t.Errorf("got %+v, want 7 of each", u)
 	}

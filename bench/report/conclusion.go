@@ -14,6 +14,9 @@ import (
 
 // studyConclusion returns the paragraphs that open the answer of a study.
 func studyConclusion(tables []*compare.Table) (paragraphs []string) {
+	if tables[0].OnlyJobs() {
+		return withJobs(nil, tables[0])
+	}
 	paragraphs = studyWorkConclusion(tables)
 	for _, t := range tables {
 		paragraphs = append(paragraphs, rateConclusion(t)...)
@@ -23,8 +26,9 @@ func studyConclusion(tables []*compare.Table) (paragraphs []string) {
 			}
 		}
 	}
-	return slices.Concat(paragraphs, sweepConclusion(sweepsOf(tables)),
+	paragraphs = slices.Concat(paragraphs, sweepConclusion(sweepsOf(tables)),
 		latencyConclusion(outsideSweeps(tables), tables[0].HasSeveralSteps()))
+	return withJobs(paragraphs, tables[0])
 }
 
 // outsideSweeps returns the comparisons of a study that no sweep has.
@@ -135,14 +139,17 @@ func sideParagraph(c *compare.Comparison, side int, isFirst bool, winners []comp
 	stalls := unequalStalls(c, side, isFirst)
 	if len(winners) > 0 && len(c.Sides) > maxSideBySide && !c.Sides[side].HasDefaults() {
 		if isWinner(winners, side) {
-			return strings.TrimSpace(stalls + extraWrites(c, side))
+			return strings.TrimSpace(stalls + costsSentence(c.Sides[side]))
 		}
 		return stalls
 	}
 	if stalls != "" {
 		stalls += " Otherwise, "
 	}
-	return stalls + sideConclusion(c, side) + extraWrites(c, side)
+	if s := c.Sides[side]; opensWithCosts(s) {
+		return "it " + extraCosts(s) + ". Besides, " + stalls + sideConclusion(c, side)
+	}
+	return stalls + sideConclusion(c, side) + costsSentence(c.Sides[side])
 }
 
 // unequalStalls returns a sentence if a side stalled in more or fewer runs than the baseline. Only the first
@@ -177,14 +184,6 @@ func qualify(name string, c *compare.Comparison, withSubject, withRate bool) str
 		name += " at " + formatRate(c.Load.Offered)
 	}
 	return name
-}
-
-// extraWrites returns a sentence if a side wrote much more to the disk than the baseline.
-func extraWrites(c *compare.Comparison, side int) string {
-	if factor := c.ExtraWrites(side); factor > 0 {
-		return " It writes " + formatFactor(factor) + "× as much to the disk."
-	}
-	return ""
 }
 
 func versus(c *compare.Comparison, side int) string {

@@ -129,10 +129,10 @@ func jsonLatencies(c *compare.Comparison) (latencies []jsonLatency) {
 // one. It returns nil if the study has several disks, configurations or valid runs.
 func newSingleRun(tables []*compare.Table) *singleRun {
 	t := tables[0]
-	runs := t.Rows[0].Runs
-	if len(tables) > 1 || len(t.Rows) > 1 || len(runs) > 1 {
+	if len(tables) > 1 || len(t.Rows) != 1 || len(t.Rows[0].Runs) > 1 {
 		return nil
 	}
+	runs := t.Rows[0].Runs
 	if len(runs) == 0 { // the run is not valid
 		return &singleRun{Steps: []result.Step{}} // encodes as [] rather than null
 	}

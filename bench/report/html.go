@@ -41,7 +41,8 @@ type page struct {
 	Configs    []fact   // follow the conclusion and the curves
 	Before     []string // the conditions, which follow the configurations
 	Latencies  []latencySection
-	OverTime   string // follows them: how to see other heat maps, or why there are none
+	Jobs       *latencySection // only its title, method, grid and legend
+	OverTime   string          // follows them: how to see other heat maps, or why there are none
 	Profiles   []profileAnswer
 	Disks      []diskSection
 	Partial    []partialSection
@@ -105,12 +106,19 @@ func studyPage(tables []*compare.Table, partial []*result.Run) page {
 		return page{Name: "Partial result", Partial: partialSections(partial)}
 	}
 	first := tables[0]
+	if first.OnlyJobs() {
+		p := page{Name: "Study " + first.Study.Name, Configs: describeConfigs(tables), Jobs: jobsSection(first.Jobs)}
+		p.Before, p.Facts = []string{describeMachine(tables)}, studyFacts(first)
+		p.addConclusion(studyConclusion(tables), nil, withoutRate)
+		return p
+	}
 	setup := append(describeWorkloads(tables), describeMethod(tables), describeMachine(tables))
 	p := page{
 		Name:     "Study " + first.Study.Name,
 		Before:   append(setup, describeEviction(tables)...),
 		Warnings: append(shortfallLines(tables), warnings(tables)...),
 		Configs:  describeConfigs(tables),
+		Jobs:     jobsSection(first.Jobs),
 		OverTime: heatMapAdvice(compare.Comparisons(tables)),
 		Partial:  partialSections(partial),
 		Facts:    studyFacts(first),

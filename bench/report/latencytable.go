@@ -213,15 +213,16 @@ func (g *grid) addValuesRow(c *compare.Comparison, name string, value func(side 
 	g.Rows = append(g.Rows, cells)
 }
 
-// A counterRow is a row of a latencyGrid that shows one of the Counters.
+// A counterRow is a row of a latencyGrid that shows one of the Counters, or a cost.
 type counterRow struct {
 	name   string
 	format func(float64) string
-	value  func(compare.Counters) *float64 // nil if it is not known
+	value  func(compare.Side) *float64 // nil if it is not known
+	cost   result.Measure              // empty for a counter, which has no verdict
 }
 
 func (row counterRow) cellOf(s compare.Side) cell {
-	if value := row.value(s.Counters); value != nil {
+	if value := row.value(s); value != nil {
 		return numberCell(*value, row.format)
 	}
 	return cell{Text: chart.NoData}
@@ -234,26 +235,34 @@ func counterRows(c *compare.Comparison, withDetails bool) (knownRows []counterRo
 	formatMBs := func(bytes float64) string { return fmt.Sprintf("%.0f MB/s", bytes/1e6) }
 	formatFaults := func(n float64) string { return chart.Count(int64(math.Round(n))) + "/s" }
 	candidates := []counterRow{
-		{"disk reads", formatMBs, func(v compare.Counters) *float64 { return v.DiskReads }},
+		{name: "disk reads", format: formatMBs, value: func(s compare.Side) *float64 { return s.Counters.DiskReads }},
 	}
-	writesMore := false
-	for side := range c.Sides {
-		writesMore = writesMore || c.ExtraWrites(side) > 0
-	}
-	if withDetails || writesMore {
-		candidates = append(candidates, counterRow{"disk writes", formatMBs, func(v compare.Counters) *float64 { return v.DiskWrites }})
+	for _, row := range []counterRow{
+		{name: "disk writes", format: formatMBs, cost: result.WrittenBytes},
+		{name: "syncs of the log", format: formatSyncs, cost: result.LogSyncs},
+		{name: "memory", format: formatBytes, cost: result.MemoryBytes},
+	} {
+		row.value = func(s compare.Side) *float64 {
+			if a := s.Costs[row.cost]; a != nil {
+				return &a.Value
+			}
+			return nil
+		}
+		if withDetails || slices.ContainsFunc(c.Sides, func(s compare.Side) bool { return s.IsBuild || s.ExtraCost(row.cost) > 0 }) {
+			candidates = append(candidates, row)
+		}
 	}
 	if withDetails {
-		faults := func(v compare.Counters) *float64 { return v.MajorFaults }
-		candidates = append(candidates, counterRow{"major page faults", formatFaults, faults})
+		faults := func(s compare.Side) *float64 { return s.Counters.MajorFaults }
+		candidates = append(candidates, counterRow{name: "major page faults", format: formatFaults, value: faults})
 	}
 	lostCPU := func(s compare.Side) bool { return s.Counters.StolenCPU != nil && *s.Counters.StolenCPU >= 0.01 }
 	if slices.ContainsFunc(c.Sides, lostCPU) {
-		stolen := func(v compare.Counters) *float64 { return v.StolenCPU }
-		candidates = append(candidates, counterRow{"CPU stolen by host", formatPercent, stolen})
+		stolen := func(s compare.Side) *float64 { return s.Counters.StolenCPU }
+		candidates = append(candidates, counterRow{name: "CPU stolen by host", format: formatPercent, value: stolen})
 	}
 	for _, row := range candidates {
-		isKnown := func(side compare.Side) bool { return row.value(side.Counters) != nil }
+		isKnown := func(side compare.Side) bool { return row.value(side) != nil }
 		if slices.ContainsFunc(c.Sides, isKnown) {
 			knownRows = append(knownRows, row)
 		}
@@ -271,6 +280,15 @@ func (g *grid) addCounters(c *compare.Comparison, withDetails bool) {
 	g.addHeading("counters")
 	for _, row := range rows {
 		g.addValuesRow(c, row.name, func(side int) cell { return row.cellOf(c.Sides[side]) })
+		for i, side := range c.Sides {
+			if a := side.Costs[row.cost]; i > 0 && a != nil && side.IsBuild {
+				verdict := rateScale.ratioCell(a.Ratio, a.Verdict, withDetails)
+				if row.cost == result.LogSyncs && side.SyncsFarLess() {
+					verdict = cell{Text: string(compare.LessWork), Class: string(compare.Worse)}
+				}
+				g.Rows[len(g.Rows)-1][2*i+1] = verdict
+			}
+		}
 	}
 }
 

@@ -24,7 +24,7 @@ func sweepConclusion(sweeps []sweep) (paragraphs []string) {
 		}
 		paragraphs = append(paragraphs, s.winnerConclusion()...)
 		for i, line := range s.linesToConclude() {
-			text := s.lineConclusion(line) + s.stalls(line, i == 0) + s.extraWrites(line)
+			text := s.lineConclusion(line) + s.stalls(line, i == 0) + s.extraCosts(line)
 			isDoubtful := func(p compare.Point) bool {
 				return p.Compared && p.Comparison == doubtful.Comparison && p.Side == doubtful.Side
 			}
@@ -178,20 +178,22 @@ func (s sweep) stalls(line compare.Line, isFirst bool) string {
 	return ""
 }
 
-// extraWrites returns a sentence if a line wrote much more to the disk than the baseline at any value.
-func (s sweep) extraWrites(line compare.Line) string {
-	var factors []float64
-	at := s.valuesWith(func(i int) bool {
-		return line.Points[i].Compared && line.Points[i].ExtraWrites(line.Points[i].Side) > 0
-	})
-	for _, i := range at {
-		factors = append(factors, line.Points[i].ExtraWrites(line.Points[i].Side))
+// extraCosts returns a sentence for each cost that is much higher in a line than in the baseline at any value.
+func (s sweep) extraCosts(line compare.Line) (text string) {
+	for _, m := range compare.LoadMeasures {
+		extra := func(i int) float64 { return line.Points[i].Sides[line.Points[i].Side].ExtraCost(m) }
+		at := s.valuesWith(func(i int) bool { return line.Points[i].Compared && extra(i) > 0 })
+		if len(at) == 0 {
+			continue
+		}
+		var factors []float64
+		for _, i := range at {
+			factors = append(factors, extra(i))
+		}
+		ends := slices.Compact([]string{formatFactor(slices.Min(factors)), formatFactor(slices.Max(factors))})
+		text += " It " + fmt.Sprintf(measureTexts[m].worse, strings.Join(ends, "–")) + s.whereOn(line, " ", at...) + "."
 	}
-	if len(at) == 0 {
-		return ""
-	}
-	ends := slices.Compact([]string{formatFactor(slices.Min(factors)), formatFactor(slices.Max(factors))})
-	return fmt.Sprintf(" It writes %s× as much to the disk%s.", strings.Join(ends, "–"), s.whereOn(line, " ", at...))
+	return text
 }
 
 // describeAlone gives the latencies of a client at the first and the last value that a line reached.

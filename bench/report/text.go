@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"commitlab/bench/compare"
 	"commitlab/bench/internal/human"
@@ -74,7 +75,11 @@ func (out Terminal) Text(w io.Writer, tables []*compare.Table) error {
 	a := &answer{Terminal: out}
 	profiles := profileAnswers(tables)
 	a.addProse(append(studyConclusion(tables), profileConclusion(profiles)...)...)
-	setup := a.addDisks(tables)
+	setup := []string{describeMachine(tables)}
+	if !tables[0].OnlyJobs() {
+		setup = a.addDisks(tables)
+	}
+	setup = append(setup, a.addJobs(tables[0].Jobs)...)
 	a.addProfiles(profiles...)
 	a.addProse(slices.Concat(shortfallLines(tables), prefixed("note: ", warnings(tables)))...)
 	a.addDefinitions(slices.Concat(describeConfigs(tables), a.legend))
@@ -172,9 +177,12 @@ func (out Terminal) Provisional(w io.Writer, tables []*compare.Table) error {
 	return writeSections(w, a.sections...)
 }
 
-// Passed writes that the regression check g has passed, followed by the caveats of that check.
+// Passed writes that the regression check g has passed, what it has covered, and its caveats.
 func (out Terminal) Passed(w io.Writer, g compare.Gate, f *compare.Findings) error {
 	summary := fmt.Sprintf("No regression of over %g %% was found in %s.", g.Percent, human.Count(f.Passed, "value"))
+	if len(f.Covered) > 0 {
+		summary += " The check covered " + strings.Join(f.Covered, ", ") + "."
+	}
 	return writeSections(w, out.wrapSentences(append([]string{summary}, f.Caveats...)...))
 }
 

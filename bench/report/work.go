@@ -33,7 +33,7 @@ func workConclusion(comparisons []*compare.Comparison, withRate bool) (sentences
 	const mostClauses = 3 // of the tags, whose table has them all
 	for _, c := range comparisons {
 		for _, side := range slices.Concat(c.Sides[1:], c.Sides[:1]) { // the baseline comes last
-			var clauses []string
+			clauses := fewerSyncs(c, side)
 			for _, d := range side.Deficits {
 				clauses = append(clauses, describeDeficit(c, d))
 			}

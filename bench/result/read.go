@@ -51,6 +51,11 @@ func Read(paths ...string) (*Result, error) {
 			run.deriveReading(study.WorkloadOf(run.Config))
 		}
 		r.Runs = append(r.Runs, runs...)
+		jobs, err := readJobs(path)
+		if err != nil {
+			return nil, err
+		}
+		r.Jobs = append(r.Jobs, jobs...)
 	}
 	slices.SortStableFunc(r.Runs, func(a, b *Run) int { return cmp.Compare(a.Block, b.Block) })
 	return r, nil

@@ -46,6 +46,8 @@ type Study struct {
 	HoldDuration time.Duration `json:"hold_ns,omitempty"`
 	// ExtraMetrics lists metrics whose p99 is compared in addition to the usual latencies.
 	ExtraMetrics []Metric `json:"latencies,omitempty"`
+	// OnlyJobs says that the study has no runs under load; see JobRun.
+	OnlyJobs bool `json:"only_jobs,omitempty"`
 
 	// NotInEffect lists what was known to be missing before the first run. It may name a
 	// configuration that was left out for that reason.
@@ -153,8 +155,9 @@ type Config struct {
 	Command []string          `json:"command,omitempty"`
 	Target  string            `json:"target,omitempty"`
 	Set     map[string]string `json:"set,omitempty"`
-	// Build is the commit of Command, if that is a build of loadgen.
-	Build host.Build `json:"build,omitzero"`
+	// IsBuild says that Command is a build of loadgen, and Build is its commit, if that is known.
+	IsBuild bool       `json:"is_build,omitempty"`
+	Build   host.Build `json:"build,omitzero"`
 	// WarmUp and ExtraMemoryBytes are what a Command asked for; see target.Program.
 	WarmUp           time.Duration `json:"warm_up_ns,omitempty"`
 	ExtraMemoryBytes int64         `json:"extra_memory_bytes,omitempty"`
@@ -214,6 +217,7 @@ type Result struct {
 	Dirs  []string // one, or one for each shard
 	Study Study
 	Runs  []*Run
+	Jobs  []JobRun
 }
 
 // PartialRuns returns the runs that are Partial.

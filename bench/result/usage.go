@@ -41,6 +41,11 @@ type Usage struct {
 	// messages since then. For the last step, it includes a final sync. StoreWrittenBytes, in contrast,
 	// leaves out the pages that were prefaulted before the step. It is 0 if it is not known.
 	WrittenPerMessage float64 `json:"written_per_message,omitempty"`
+	// StoreMemoryBytes is what the store's processes hold at the end; see host.OwnMemory. It is 0 if it is
+	// not known.
+	StoreMemoryBytes int64 `json:"store_memory_bytes,omitempty"`
+	// LogSyncs counts the system calls that synced a file of the commit log. It is nil if they were not counted.
+	LogSyncs *int64 `json:"log_syncs,omitempty"`
 
 	Reads        int64         `json:"reads"` // requests to the device under the store
 	Writes       int64         `json:"writes"`

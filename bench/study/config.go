@@ -227,6 +227,7 @@ func (c Config) resolve(w workload.Spec) (resolved result.Config, notes []string
 		Name:    c.Name,
 		Base:    c.baseName(),
 		Command: c.Command,
+		IsBuild: servesEngine(c.Command),
 		Build:   host.BuildOf(loadgenBuild(c.Command)),
 		Target:  c.Target,
 		Set:     c.Set,

@@ -35,6 +35,7 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 		Schedule:     result.RandomSchedule,
 		Shard:        o.Shard.String(),
 		ExtraMetrics: s.Latencies,
+		OnlyJobs:     !o.Jobs.selects(loadJob),
 		Pressure:     s.Pressure.String(),
 		Objective:    cmp.Or(s.Objective, result.DefaultObjective),
 	}
@@ -260,7 +261,7 @@ func planIdentity(p result.Study) string {
 	// Marshal cannot fail for a plan that was decoded or validated.
 	text, _ := json.Marshal([]any{
 		p.Name, p.Seed, p.Blocks, p.Configs, disks, p.Workload.Definition,
-		p.Pressure, p.Objective, p.HoldDuration, p.Schedule,
+		p.Pressure, p.Objective, p.HoldDuration, p.Schedule, p.OnlyJobs,
 	})
 	return string(text)
 }

@@ -53,7 +53,7 @@ func (r *runner) checkProfiling() error {
 
 // profiledSchedule returns the profiled runs, in order. Like the timed ones, they form blocks.
 func (r *runner) profiledSchedule() (runs []scheduledRun) {
-	if len(r.Profiling.Kinds) == 0 {
+	if len(r.Profiling.Kinds) == 0 || r.plan.OnlyJobs {
 		return nil
 	}
 	blocks := r.plan.Blocks

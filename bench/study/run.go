@@ -30,6 +30,7 @@ type Options struct {
 	// Hold, if not 0, replaces generator.LeastHold. It is only for tests.
 	Hold      time.Duration
 	Profiling Profiling
+	Jobs      Jobs
 	// StallThreshold raises the duration that a stall must exceed in a trace.
 	StallThreshold time.Duration
 

@@ -67,7 +67,7 @@ func newRunner(ctx context.Context, plan result.Study, o Options) (*runner, erro
 	if err := errors.Join(r.decodeStores(), shardErr, CheckBlocks(plan.Blocks)); err != nil {
 		return nil, InputError{fmt.Errorf("the plan of study %s: %w", plan.Name, err)}
 	}
-	if len(r.schedule()) == 0 {
+	if len(r.schedule()) == 0 && !plan.OnlyJobs {
 		return nil, InputError{fmt.Errorf("the plan of study %s has no runs", plan.Name)}
 	}
 	for _, s := range r.stores {
@@ -77,6 +77,9 @@ func newRunner(ctx context.Context, plan result.Study, o Options) (*runner, erro
 	}
 	if err := r.checkProfiling(); err != nil {
 		return nil, err
+	}
+	if err := r.checkJobs(); err != nil {
+		return nil, InputError{err}
 	}
 	if o.CheckPlan != nil {
 		if err := o.CheckPlan(plan); err != nil {
@@ -141,6 +144,7 @@ func (r *runner) prepareStores(ctx context.Context) error {
 			r.setActivity(c.Name, "building, which takes about a minute the first time")
 		}
 		program, err := Program(ctx, r.Executable, c)
+		program.CountSyncs = canProfile(c) && slices.ContainsFunc(r.plan.Configs, func(c result.Config) bool { return c.IsBuild })
 		r.stores[i].program = program
 		switch {
 		case ctx.Err() != nil:
@@ -180,7 +184,7 @@ func (r *runner) schedule() (runs []scheduledRun) {
 	diskOrder := balancedOrder(rng, len(r.plan.Disks), r.plan.Blocks)
 	for i := range r.plan.Blocks {
 		block := firstBlock + i
-		if !r.Shard.hasBlock(block) {
+		if !r.Shard.hasBlock(block) || r.plan.OnlyJobs {
 			continue
 		}
 		for _, disk := range diskOrder[i] {
@@ -211,7 +215,7 @@ func (r *runner) runBlocks(ctx context.Context, dir *result.Dir, finished []*res
 }
 
 // runMissing performs the runs that are missing from res, saves them in dir, and inserts them into
-// res.Runs in sorted order. It then records the profiles, if any are wanted.
+// res.Runs in sorted order. It then runs the jobs and records the profiles, if any are wanted.
 func (r *runner) runMissing(ctx context.Context, dir *result.Dir, res *result.Result) error {
 	r.progress.DoneRuns = len(res.Runs)
 	totalRuns := r.progress.TotalRuns + len(r.profiledSchedule())
@@ -242,6 +246,9 @@ func (r *runner) runMissing(ctx context.Context, dir *result.Dir, res *result.Re
 		if r.OnSaved != nil {
 			r.OnSaved(res, r.progress)
 		}
+	}
+	if err := r.runJobs(ctx, dir, res); err != nil {
+		return err
 	}
 	return r.recordProfiles(ctx, res)
 }

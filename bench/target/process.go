@@ -22,6 +22,9 @@ var ErrExited = errors.New("the store's process ended")
 type Limits struct {
 	Cgroup    string // the file cgroup.procs to join, or ""
 	OpenFiles int    // 0 keeps the limit of this process
+	// OnThread, if not nil, is called on the thread that then starts the process, and may change what
+	// the process inherits. Its result is called when the process has ended.
+	OnThread func() (ended func())
 }
 
 // A Process is a running store. It is not safe for concurrent use.
@@ -75,7 +78,7 @@ func Start(program Program, limits Limits, log io.Writer) (*Process, error) {
 	p.cmd.SysProcAttr = childAttributes()
 	p.cmd.WaitDelay = time.Second // in case a grandchild keeps standard error open
 	started := make(chan error)
-	go p.run(started)
+	go p.run(limits.OnThread, started)
 	if err := <-started; err != nil {
 		link.Close()
 		return nil, err
@@ -84,11 +87,15 @@ func Start(program Program, limits Limits, log io.Writer) (*Process, error) {
 }
 
 // run starts the process, sends the outcome to started, and waits for the process to exit.
-func (p *Process) run(started chan<- error) {
+func (p *Process) run(onThread func() func(), started chan<- error) {
 	// Linux sends the parent-death signal when the thread that started a process ends. Keep that
 	// thread from other goroutines, which could end it (golang/go#27505).
 	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
+	if onThread != nil { // the changed thread stays locked, so it ends with this goroutine
+		defer onThread()()
+	} else {
+		defer runtime.UnlockOSThread()
+	}
 	err := p.cmd.Start()
 	started <- err
 	if err == nil {

@@ -30,6 +30,8 @@ type Program struct {
 	// limit, so that a JVM has as much page cache as other stores. The process may use all of it
 	// until the log is filled. It then keeps as much as it has in use.
 	ExtraMemoryBytes int64
+	// CountSyncs asks for a count of the syncs of the log, which delays each sync a little.
+	CountSyncs bool
 	// WarmUp is added to the warm-up step, for a store whose code is compiled while it runs.
 	WarmUp time.Duration
 	// UnlockDelay is the time for which the store keeps a full log file locked in memory. The

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"time"
 
@@ -196,6 +197,25 @@ func (f profileFlag) profiling(plan planFlags) (study.Profiling, error) {
 		err = fmt.Errorf("--profile: %w", err)
 	}
 	return study.Profiling{Kinds: kinds, KeepDuration: plan.Duration != nil}, err
+}
+
+// jobFlags add the jobs at full speed to a study of several builds.
+type jobFlags struct {
+	Benchmarks []string          `placeholder:"FILE" help:"Also compare the jobs at full speed. Give a build of the Go benchmarks (go test -c ./bench) for each configuration."`
+	Jobs       string            `placeholder:"REGEXP" help:"With --benchmarks, run only the jobs whose names match, such as Replay or 'Write.*batches'. The study itself has the name load."`
+	JobTime    workload.Duration `default:"50s" placeholder:"TIME" help:"Repeat the jobs for at least this long. Default: 50s."`
+}
+
+func (f jobFlags) jobs() (study.Jobs, error) {
+	jobs := study.Jobs{Programs: f.Benchmarks, MinTime: time.Duration(f.JobTime)}
+	if f.Jobs == "" {
+		return jobs, nil
+	}
+	if _, err := regexp.Compile(f.Jobs); err != nil {
+		return jobs, fmt.Errorf("--jobs: %w", err)
+	}
+	jobs.Select = regexp.MustCompile("(?i)" + f.Jobs)
+	return jobs, nil
 }
 
 // outputFlags say where the commands study, run and explain write, and what they print.

@@ -202,9 +202,9 @@ func (m measurement) profileHints(r *result.Result, flameGraphs []string) (lines
 }
 
 // explainHint returns the line that says how to explain a result. It is empty for a running broker,
-// which can be traced only on its own machine, and for temporary builds.
+// which can be traced only on its own machine, for temporary builds and for jobs.
 func (m measurement) explainHint(r *result.Result) string {
-	if scriptCommand() != "" {
+	if scriptCommand() != "" || r.Study.OnlyJobs {
 		return ""
 	}
 	for _, run := range r.Runs {

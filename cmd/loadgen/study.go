@@ -24,6 +24,7 @@ type studyCommand struct {
 	Shard  string `placeholder:"I/N" help:"Run only part I of N: every Nth block, starting with block I. All parts need the same --out, and the report command combines them. With auto/N, I is the task of a Slurm job array."`
 	Resume bool   `help:"Continue the latest result in --out that has the same plan and machine, if there is one."`
 	profileFlag
+	jobFlags
 	commandline.GateFlags
 	outputFlags
 }
@@ -44,7 +45,8 @@ func (c *studyCommand) Run(ctx context.Context, con console, parsed *kong.Contex
 		}
 	}
 	profiling, profileErr := c.profiling(c.planFlags)
-	if err := errors.Join(c.overrideSpec(&spec), blocksErr, shardErr, profileErr); err != nil {
+	jobs, jobsErr := c.jobs()
+	if err := errors.Join(c.overrideSpec(&spec), blocksErr, shardErr, profileErr, jobsErr); err != nil {
 		return usageError(err)
 	}
 	m := measurement{console: con, outputFlags: c.outputFlags, args: parsed.Args, failIfWorse: c.FailIfWorse}
@@ -55,6 +57,7 @@ func (c *studyCommand) Run(ctx context.Context, con console, parsed *kong.Contex
 	}
 	return m.runAndReport(ctx, func(o study.Options) (*result.Result, error) {
 		o.Shard = shard
+		o.Jobs = jobs
 		o.Resume = c.Resume
 		return study.Run(ctx, spec, o)
 	})
