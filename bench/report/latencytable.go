@@ -192,7 +192,7 @@ func (g *grid) addLatencyRow(c *compare.Comparison, row compare.LatencyRow, with
 	cells := []cell{{Text: rowName(c, row.Statistic), Legend: splitLegend(c, row.Statistic)}}
 	for i, value := range row.Cells {
 		shown := latencyCell(row.Statistic, value)
-		dispatchedAtOnce := row.Metric == result.Dispatch && value.Count > 0 && value.Value == 0
+		dispatchedAtOnce := row.Metric == result.Dispatch && !row.Share && value.Count > 0 && value.Value == 0
 		if dispatchedAtOnce {
 			shown = cell{Text: atOnceText, Legend: []fact{{atOnceText, "readable before the append returned"}}}
 		}
