@@ -127,7 +127,7 @@ func jobChanges(jobs []compare.Job, side int, v compare.Verdict) (changes []jobC
 }
 
 // listChanges names the largest change of each benchmark, such as Write, and counts the others.
-func listChanges(changes []jobChange, others string) string {
+func listChanges(changes []jobChange) string {
 	var phrases, benchmarks []string
 	for _, change := range changes {
 		benchmark := strings.TrimRight(strings.Fields(change.text)[0], ",”")
@@ -137,7 +137,7 @@ func listChanges(changes []jobChange, others string) string {
 	}
 	text := strings.Join(phrases, "; ") + "."
 	if more := len(changes) - len(phrases); more > 0 {
-		text += fmt.Sprintf(" The table has %s.", human.Count(more, others))
+		text += fmt.Sprintf(" The table has %d more.", more)
 	}
 	return text
 }
@@ -148,10 +148,10 @@ func jobsConclusion(jobs []compare.Job) (paragraphs []string, largestLoss float6
 		var sentences []string
 		losses, gains := jobChanges(jobs, side, compare.Worse), jobChanges(jobs, side, compare.Better)
 		if len(losses) > 0 {
-			sentences, largestLoss = append(sentences, listChanges(losses, "further loss")), max(largestLoss, losses[0].factor)
+			sentences, largestLoss = append(sentences, listChanges(losses)), max(largestLoss, losses[0].factor)
 		}
 		if len(gains) > 0 {
-			sentences = append(sentences, listChanges(gains, "further gain"))
+			sentences = append(sentences, listChanges(gains))
 		}
 		sides := jobs[0].Sides
 		paragraphs = append(paragraphs, fmt.Sprintf("%s vs %s at full speed: %s",
