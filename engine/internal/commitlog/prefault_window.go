@@ -45,6 +45,7 @@ type window struct {
 
 	// These are log offsets.
 	populatedTo int64
+	requestedTo int64 // end of the pages that were cached in any way
 	failedTo    int64 // end of the last file in which populating has failed
 	flushed     int64 // Log.Flushed at the last Step
 }
@@ -66,7 +67,11 @@ func (w *window) Step(now time.Time) (int, error) {
 	// Forget the pages that a much larger window has left. The kernel may clean them before the writer
 	// arrives, and they would then fault again.
 	w.populatedTo = max(min(w.populatedTo, writer+2*w.sizeBytes), writer, w.failedTo)
-	if w.detectBulkLoad(now) || w.sizeBytes == 0 {
+	if w.detectBulkLoad(now) {
+		return 0, nil
+	}
+	if w.sizeBytes < 2*folioBytes {
+		w.requestCleanPages(tail, writerPos)
 		return 0, nil
 	}
 	w.undoWriteProtection(tail, writerPos)
@@ -88,11 +93,21 @@ func (w *window) resizeForWriter(writerOffset int64, now time.Time) {
 	}
 	expectedBytes := int64(w.writer.bytesPerSecond * windowTime.Seconds())
 	stepBytes := int64(StrideBytes)
-	for stepBytes > folioBytes && 2*stepBytes > expectedBytes && !w.log.opt.hugePages() {
+	for stepBytes > folioBytes && 2*stepBytes > min(expectedBytes, limitBytes) && !w.log.opt.hugePages() {
 		stepBytes /= 2
 	}
 	w.stepBytes.Store(stepBytes)
 	w.sizeBytes = min(expectedBytes+2*stepBytes, limitBytes) // the writer's step and the next are the minimum
+}
+
+// requestCleanPages caches some pages ahead of a writer whose window is closed. They are never written
+// back, and spare a trickle and the start of a burst a major fault for each page.
+func (w *window) requestCleanPages(tail *segment.File, writerPos int64) {
+	end := min(roundUpToFolio(writerPos)+folioBytes, tail.Size())
+	if w.log.folios != nil && tail.Base()+end > w.requestedTo {
+		tail.StartLoading(writerPos, end)
+		w.requestedTo = tail.Base() + end
+	}
 }
 
 // undoWriteProtection prefaults the rest of the writer's folio again after a flush, which may have
@@ -148,6 +163,7 @@ func (w *window) populateNextStep() (populatedBytes int64) {
 		return nil
 	})
 	w.populatedTo += populatedBytes
+	w.requestedTo = max(w.requestedTo, w.populatedTo)
 	return populatedBytes
 }
 

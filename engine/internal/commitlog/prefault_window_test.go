@@ -155,6 +155,28 @@ func TestWindow_FollowsTheWriteRate(t *testing.T) {
 	}
 }
 
+// A nearly full disk limits the window in the same way.
+func TestWindow_StaysAheadOfAFastWriterIfItMustBeSmall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, write := newSteadyWindow(t)
+		w.log.opt.PopulateWindowBytes = StrideBytes / 2
+		write(30<<20, time.Second)
+		if missed, _ := write(30<<20, time.Second); missed > 0 {
+			t.Errorf("%d bytes were not prefaulted", missed)
+		}
+	})
+}
+
+func TestWindow_OnlyRequestsCleanPagesForATrickle(t *testing.T) {
+	w, f, heap := newWindow(t, withFolios)
+	f.Publish(8 * folioBytes)
+	w.drain(t, start.Add(time.Hour))
+	dirtying := count(heap, mmaptest.OpPopulate) + count(heap, mmaptest.OpWrite)
+	if dirtying > 0 || w.requestedTo <= w.log.Appended() {
+		t.Errorf("%d calls dirtied pages, and pages are requested up to %d", dirtying, w.requestedTo)
+	}
+}
+
 // The kernel cleans the pages of a large window long before a slow writer has used them up.
 func TestWindow_ShrinksAfterABurst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
