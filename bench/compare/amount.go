@@ -87,11 +87,13 @@ func (c *Comparison) compareCosts() {
 	}
 }
 
+const farFewerSyncs = 0.5
+
 // SyncsFarLess reports whether s clearly synced its log less than half as often as the baseline. That
 // saves time, but puts more messages at risk.
 func (s Side) SyncsFarLess() bool {
 	syncs := s.Costs[result.LogSyncs]
-	return syncs != nil && syncs.Verdict == Better && syncs.Ratio.Value < 0.5
+	return syncs != nil && syncs.Verdict == Better && syncs.Ratio.Value < farFewerSyncs
 }
 
 // minExtraCost is the factor from which a cost is worth a mention. In a short run, one flush more or
@@ -118,8 +120,13 @@ var measureNames = map[result.Measure]string{
 // checkCosts checks the LoadMeasures of each side.
 func (f *Findings) checkCosts(c *Comparison) {
 	for _, side := range c.Sides[1:] {
-		if side.SyncsFarLess() {
+		switch syncs := side.Costs[result.LogSyncs]; {
+		case side.SyncsFarLess():
 			f.worse = append(f.worse, c.label(side)+": far fewer syncs of the log")
+		case syncs != nil && syncs.Ratio != nil && syncs.Ratio.Value < farFewerSyncs:
+			f.addUndecided(c.label(side), "far fewer syncs of the log, which may be chance; raise --duration")
+		case syncs == nil && side.IsBuild:
+			f.Caveats = result.AppendNew(f.Caveats, side.Name+": the syncs of the log could not be counted")
 		}
 		for _, m := range f.checkAmounts(c.label(side), side.Costs, LoadMeasures, LoadMeasures...) {
 			f.cover(measureNames[m])

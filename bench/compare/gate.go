@@ -51,14 +51,12 @@ func (g Gate) CheckStudy(tables []*Table) *Findings {
 		f.undecided = append(f.undecided, t.failedRuns()...)
 		for _, c := range t.WorkComparisons() {
 			f.checkWork(c)
-		}
-		if c := t.Comparison; c != nil {
 			f.checkLatencies(c)
 			f.checkCosts(c)
-			// If the study searched for the highest rates, checkRate finds a loss of capacity.
-			if !t.HasRateSearch() {
-				f.checkHigherLoads(c)
-			}
+		}
+		// If the study searched for the highest rates, checkRate finds a loss of capacity.
+		if t.Comparison != nil && !t.HasRateSearch() {
+			f.checkHigherLoads(t.Comparison)
 		}
 		f.checkJobs(t.Jobs)
 		for i, row := range t.Rows {

@@ -62,6 +62,26 @@ func TestGate_ChecksTheCosts(t *testing.T) {
 	}
 }
 
+func TestGate_DoesNotPassSyncsThatSeemFarFewer(t *testing.T) {
+	r := steadyRuns(func(block int, s *result.Step) { *s.Usage.LogSyncs = []int64{0, 0, 9}[block%3] })
+	if err := checkAt50(t, r).Err(); err == nil || !strings.Contains(err.Error(), "far fewer syncs") {
+		t.Errorf("got %v, want an error about the syncs", err)
+	}
+}
+
+func TestGate_ChecksEveryRateThatTheBaselineSustains(t *testing.T) {
+	r := steadyRuns(func(_ int, s *result.Step) { s.Usage.StoreCPU *= 3 })
+	higher := steadyRuns(func(int, *result.Step) {}).Runs[0].Steps[0]
+	higher.Offered, higher.Achieved = 200, 200
+	r.Study.Disks[0].Steps = []result.Load{r.Runs[0].Steps[0].Load, higher.Load}
+	for _, run := range r.Runs {
+		run.Steps = append(run.Steps, higher)
+	}
+	if err := checkAt50(t, r).Err(); !errors.Is(err, ErrWorse) {
+		t.Errorf("with a loss only at the lower rate, got %v", err)
+	}
+}
+
 func TestGate_IsNotDecidedByNoiseInTheTails(t *testing.T) {
 	withTails := func(factors ...float64) *result.Result {
 		return steadyRuns(func(block int, s *result.Step) {

@@ -27,6 +27,9 @@ import (
 //
 // If the result has no data for the format, Export writes nothing and returns an error.
 func Export(w io.Writer, format string, tables []*compare.Table) error {
+	if tables[0].OnlyJobs() && format != "json" {
+		return fmt.Errorf("export: the result has only jobs, which the format %s leaves out; use json", format)
+	}
 	switch format {
 	case "json":
 		return exportJSON(w, tables)

@@ -153,9 +153,12 @@ func jobsConclusion(jobs []compare.Job) (paragraphs []string, largestLoss float6
 		if len(gains) > 0 {
 			sentences = append(sentences, listChanges(gains))
 		}
-		sides := jobs[0].Sides
+		nothing, sides := "not compared.", jobs[0].Sides
+		if slices.ContainsFunc(jobs, func(j compare.Job) bool { return min(j.Sides[0].Runs, j.Sides[side].Runs) > 0 }) {
+			nothing = "no clear difference."
+		}
 		paragraphs = append(paragraphs, fmt.Sprintf("%s vs %s at full speed: %s",
-			oneLine(sides[side].Config), oneLine(sides[0].Config), cmp.Or(strings.Join(sentences, " "), "no clear difference.")))
+			oneLine(sides[side].Config), oneLine(sides[0].Config), cmp.Or(strings.Join(sentences, " "), nothing)))
 	}
 	return paragraphs, largestLoss
 }

@@ -160,6 +160,9 @@ func (a *answer) addRates(t *compare.Table) {
 // searches for them, and otherwise the latencies.
 func (out Terminal) Provisional(w io.Writer, tables []*compare.Table) error {
 	a := &answer{Terminal: out}
+	if tables[0].OnlyJobs() {
+		return out.Text(w, tables)
+	}
 	blocks := human.Count(tables[0].Study.Blocks, "block")
 	a.addProse(fmt.Sprintf("Provisional result after %d of %s:", completeBlocks(tables), blocks))
 	if tables[0].HasRateSearch() {

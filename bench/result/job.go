@@ -38,6 +38,12 @@ type JobRun struct {
 // SaveJobs replaces the runs of the jobs.
 func (d *Dir) SaveJobs(runs []JobRun) error { return writeJSON(filepath.Join(d.path, jobsFile), runs) }
 
+// HasJobs reports whether jobs have been saved.
+func (d *Dir) HasJobs() bool {
+	_, err := os.Stat(filepath.Join(d.path, jobsFile))
+	return err == nil
+}
+
 // readJobs returns the runs of the jobs in a result directory, which may have none.
 func readJobs(dir string) (runs []JobRun, err error) {
 	path := filepath.Join(dir, jobsFile)

@@ -78,14 +78,15 @@ func (j Jobs) selected() (jobs []job) {
 func (r *runner) checkJobs() error {
 	j := r.Jobs
 	switch {
-	case len(j.Programs) == 0 && j.Select == nil:
+	case len(j.selected()) == 0 && j.selects(loadJob):
 		return nil
 	case len(j.Programs) != len(r.plan.Configs):
-		return fmt.Errorf("--benchmarks: got %d programs, want one for each of the %d configurations",
+		return fmt.Errorf("--benchmarks: got %d programs, want one for each of the %d configurations; "+
+			"to leave out the jobs, add --jobs load",
 			len(j.Programs), len(r.plan.Configs))
-	case len(j.selected()) > 0 && r.plan.Shard != "":
+	case r.plan.Shard != "":
 		return errors.New("the jobs cannot be divided among shards; add --jobs load")
-	case len(j.selected()) == 0 && !j.selects(loadJob):
+	case len(j.selected()) == 0:
 		names := []string{loadJob}
 		for _, one := range allJobs {
 			names = append(names, one.name)
@@ -107,7 +108,11 @@ func (r *runner) runJobs(ctx context.Context, dir *result.Dir, res *result.Resul
 	if len(jobs) == 0 {
 		return nil
 	}
-	defer func() { err = errors.Join(err, dir.SaveJobs(res.Jobs)) }()
+	defer func() {
+		if err == nil || !dir.HasJobs() { // a resumed study keeps the complete ones
+			err = errors.Join(err, dir.SaveJobs(res.Jobs))
+		}
+	}()
 	began := time.Now()
 	for round := 1; len(jobs) > 0 && (round <= r.leastRounds() || time.Since(began) < r.Jobs.MinTime); round++ {
 		var continuing []job

@@ -1,11 +1,15 @@
 package main
 
 import (
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"commitlab/bench/compare"
+	"commitlab/bench/report"
 )
 
 // fakeBenchmarks writes a program that stands for a build of the Go benchmarks. It runs the commands if it
@@ -47,6 +51,15 @@ func TestJobs_DecideTheGateAndOpenTheAnswer(t *testing.T) {
 		if len(saved.Jobs) == 0 || len(saved.Runs) > 0 || !strings.Contains(string(page), "Replay 100 B") {
 			t.Errorf("%s: the result has %d jobs, %d runs and no page that lists the jobs; error %v",
 				c.replay, len(saved.Jobs), len(saved.Runs), err)
+		}
+		tables, err := compare.Analyze(saved, defaultBaseline)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, format := range []string{"json", "csv", "bench", "svg"} {
+			if err := report.Export(io.Discard, format, tables); (err == nil) != (format == "json") {
+				t.Errorf("the export %s returned %v, but only json has the jobs", format, err)
+			}
 		}
 	}
 }
