@@ -157,8 +157,8 @@ func (f *Findings) doubts() []string {
 	}
 	if noisy := len(e.runsNeeded); noisy > e.passed && len(f.worse) == 0 {
 		return append(slices.Clone(e.likely),
-			fmt.Sprintf("%d of %d values vary too much to rule out a regression of %g %%; use an idle machine, or %s",
-				noisy, noisy+e.passed, f.gate.Percent, MeasureAgain(int(math.Ceil(stat.Median(e.runsNeeded))))))
+			fmt.Sprintf("the runs vary too much to rule out a regression of %g %%; use an idle machine, or %s",
+				f.gate.Percent, MeasureAgain(int(math.Ceil(stat.Median(e.runsNeeded))))))
 	}
 	return e.likely
 }

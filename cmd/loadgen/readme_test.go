@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"go.yaml.in/yaml/v4"
+
 	"commitlab/bench/study"
 	"commitlab/bench/workload"
 	"commitlab/engine/fsutil/dirtest"
@@ -143,17 +145,20 @@ func shortened(t *testing.T, args []string, files map[string]string) []string {
 	return args
 }
 
-// Every YAML block must be a valid study file if it has configurations, and a workload otherwise.
+// Every YAML block must be a workflow of GitHub Actions, a valid study file or a valid workload.
 func TestReadme_YAMLFilesAreValid(t *testing.T) {
 	studies := 0
 	for _, block := range regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(readDocuments(t), -1) {
 		path := filepath.Join(t.TempDir(), "example.yaml")
 		must(t, os.WriteFile(path, []byte(block[1]), 0o666))
 		var err error
-		if strings.Contains(block[1], "configs:") {
+		switch {
+		case strings.HasPrefix(block[1], "on:"):
+			err = yaml.Unmarshal([]byte(block[1]), new(map[string]any))
+		case strings.Contains(block[1], "configs:"):
 			_, err = study.Load(path)
 			studies++
-		} else {
+		default:
 			_, err = workload.Load(path)
 		}
 		if err != nil {
