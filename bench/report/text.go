@@ -33,7 +33,13 @@ func (a *answer) addTitle(title string) {
 
 func (a *answer) addTable(g *grid) {
 	a.sections = append(a.sections, a.tableLines(g))
-	a.legend = result.AppendNew(a.legend, g.Legend()...)
+	for _, term := range g.Legend() {
+		// The jobs have other numbers of runs, but one piece of advice is enough.
+		isMark := func(f fact) bool { return f.Name == unconfirmedMark }
+		if !isMark(term) || !slices.ContainsFunc(a.legend, isMark) {
+			a.legend = result.AppendNew(a.legend, term)
+		}
+	}
 }
 
 func (a *answer) addDefinitions(terms []fact) {
