@@ -10,7 +10,7 @@ import (
 
 // An Amount is the value of a result.Measure on one side.
 type Amount struct {
-	Value float64 `json:"value"` // median of the runs
+	Value float64 `json:"value"` // median of the runs; for a job, see compareRounds
 	// Ratio divides the value by that of the baseline, and above 1 is Worse. Ratio and Verdict are nil
 	// and empty for the baseline, and if no runs can be compared.
 	Ratio   *Ratio  `json:"ratio,omitempty"`

@@ -3,6 +3,7 @@ package compare
 import (
 	"slices"
 
+	"commitlab/bench/compare/internal/stat"
 	"commitlab/bench/internal/human"
 	"commitlab/bench/result"
 )
@@ -44,7 +45,7 @@ func compareJobs(runs []result.JobRun, configs []string) (jobs []Job) {
 				}
 			}
 			for m, own := range samples {
-				side.Amounts[m] = compareAmounts(baseline[m], own)
+				side.Amounts[m] = compareRounds(baseline[m], own)
 			}
 			if baseline == nil {
 				baseline = samples
@@ -55,6 +56,21 @@ func compareJobs(runs []result.JobRun, configs []string) (jobs []Job) {
 		jobs = append(jobs, job)
 	}
 	return jobs
+}
+
+// compareRounds is compareAmounts for a job. The machine's speed differs far more between the rounds than
+// between the builds within one, so the quotient of two medians would be much less exact than the median
+// of the ratios. The value therefore follows from that ratio and the baseline's median.
+func compareRounds(baseline, own []sample) *Amount {
+	a := &Amount{Value: stat.Median(valuesOf(own)), Ratio: ratioByBlock(baseline, own)}
+	if a.Ratio == nil {
+		return a
+	}
+	a.Verdict = a.Ratio.verdict(Worse, Better)
+	if a.Ratio.Bound == Exact {
+		a.Value = stat.Median(valuesOf(baseline)) * a.Ratio.Value
+	}
+	return a
 }
 
 // weighJobs withdraws the gains of a build that did less work under load. It has probably left out the

@@ -140,6 +140,19 @@ func TestJobs_ShowTenPercentAndNoDifferenceBetweenEqualBuilds(t *testing.T) {
 	}
 }
 
+func TestJobs_HaveAFactorWithinItsIntervalHoweverTheMachineDrifts(t *testing.T) {
+	rng := rand.New(rand.NewPCG(3, 4))
+	for range 50 {
+		r := onlyJobs()
+		jobRuns(r, rng, "Write", 12, 1.1)
+		sides := analyze(t, r, "").Jobs[0].Sides
+		before, after := sides[0].Amounts[result.CPUTime], sides[1].Amounts[result.CPUTime]
+		if f := after.Ratio; f.Value < f.Low || f.Value > f.High || math.Abs(after.Value/before.Value-f.Value) > 1e-9 {
+			t.Errorf("%g against %g has the factor %g, from %g to %g", after.Value, before.Value, f.Value, f.Low, f.High)
+		}
+	}
+}
+
 func TestGate_ChecksTheJobs(t *testing.T) {
 	ran := map[result.Measure]float64{result.CPUTime: 1}
 	for name, c := range map[string]struct {
