@@ -248,7 +248,11 @@ func counterRows(c *compare.Comparison, withDetails bool) (knownRows []counterRo
 			}
 			return nil
 		}
-		if withDetails || slices.ContainsFunc(c.Sides, func(s compare.Side) bool { return s.IsBuild || s.ExtraCost(row.cost) > 0 }) {
+		// Most tuning costs some memory. The conclusion says so, and the short table stays narrow.
+		standsOut := func(s compare.Side) bool {
+			return s.IsBuild || row.cost == result.WrittenBytes && s.ExtraCost(row.cost) > 0
+		}
+		if withDetails || slices.ContainsFunc(c.Sides, standsOut) {
 			candidates = append(candidates, row)
 		}
 	}
