@@ -20,7 +20,7 @@ type Job struct {
 // A JobSide holds the results of one build in a Job.
 type JobSide struct {
 	Config string `json:"config"`
-	// Amounts has the measures that the build has reported. It is empty if the build lacks the job.
+	// Amounts has the measures that the build has reported. It is empty if the job is missing from the build.
 	Amounts map[result.Measure]*Amount `json:"amounts"`
 	Runs    int                        `json:"runs"`
 	Error   string                     `json:"error,omitempty"` // see result.JobRun

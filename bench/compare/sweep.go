@@ -182,7 +182,7 @@ func (s *Sweep) Comparisons() (all []*Comparison) {
 }
 
 // Statistics returns those of the rows that are wanted at any value, in the order of a comparison. The
-// humps of a latency are split anew at each value, so their parts are identified only by their names.
+// humps of a latency are split again at each value, so their parts are identified only by their names.
 func (s *Sweep) Statistics(wanted func(LatencyRow) bool) []Statistic {
 	var all, kept []Statistic
 	for _, c := range s.Comparisons() {
