@@ -98,10 +98,11 @@ func pairDiscount(row LatencyRow, r *Ratio) float64 {
 	return 1 - kept
 }
 
-// didAllWork reports whether a side had no failures, has every operation, and kept up with all other sides.
+// didAllWork reports whether a side had no failures, skipped no syncs, has every operation, and kept up with all
+// other sides.
 func (c *Comparison) didAllWork(side int) bool {
 	s := c.Sides[side]
-	if len(s.Deficits) > 0 {
+	if len(s.Deficits) > 0 || s.SyncsFarLess() {
 		return false
 	}
 	for i, other := range c.Sides {

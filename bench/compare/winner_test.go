@@ -193,6 +193,17 @@ func TestWinners_NeverIncludeAColumnThatKeptUpOnlyWithTheBaseline(t *testing.T) 
 	}
 }
 
+func TestWinners_NeverIncludeAColumnThatSyncsFarLess(t *testing.T) {
+	r := contest(4*ms, 2*ms, ms)
+	for _, run := range r.Runs {
+		syncs := map[string]int64{"a": 8, "b": 8, "c": 1}[run.Config]
+		run.Steps[0].Usage.Elapsed, run.Steps[0].Usage.LogSyncs = time.Second, &syncs
+	}
+	if got := bestForAppends(analyze(t, r, "").Comparison); got != "b" {
+		t.Errorf("got %q, want b", got)
+	}
+}
+
 func TestWinners_NeedTheSameWorkload(t *testing.T) {
 	r := contest(3*ms, 2*ms, ms)
 	r.Study.Configs[2].Workload = &result.Workload{}
