@@ -10,7 +10,7 @@ import (
 
 // An Amount is the value of a result.Measure on one side.
 type Amount struct {
-	Value float64 `json:"value"` // median of the runs; for a job, see compareRounds
+	Value float64 `json:"value"` // median of the runs; for a job, see compareAmounts
 	// Ratio divides the value by that of the baseline, and above 1 is Worse. Ratio and Verdict are nil
 	// and empty for the baseline, and if no runs can be compared.
 	Ratio   *Ratio  `json:"ratio,omitempty"`
@@ -18,13 +18,20 @@ type Amount struct {
 }
 
 // compareAmounts compares the samples of a side, which must have some, with those of the baseline.
-func compareAmounts(baseline, own []sample) *Amount {
+//
+// In a job, the machine's speed differs far more between the rounds than between the builds within one, so
+// the quotient of two medians would be much less exact than the median of the ratios. The value of a job
+// therefore follows from that ratio and the baseline's median.
+func compareAmounts(baseline, own []sample, ofJob bool) *Amount {
 	a := &Amount{Value: stat.Median(valuesOf(own)), Ratio: ratioByBlock(baseline, own)}
 	if a.Ratio == nil {
 		return a
 	}
 	a.Verdict = a.Ratio.verdict(Worse, Better)
-	if divisor := stat.Median(valuesOf(baseline)); divisor > 0 && a.Value > 0 && a.Ratio.Bound != Unknown {
+	switch divisor := stat.Median(valuesOf(baseline)); {
+	case ofJob && a.Ratio.Bound == Exact:
+		a.Value = divisor * a.Ratio.Value
+	case !ofJob && divisor > 0 && a.Value > 0 && a.Ratio.Bound != Unknown:
 		a.Verdict = a.Ratio.useQuotient(a.Value/divisor, a.Verdict)
 	}
 	return a
@@ -81,7 +88,7 @@ func (c *Comparison) compareCosts() {
 				baseline = c.Sides[0].amounts(c.Load, m)
 			}
 			if own := side.amounts(c.Load, m); len(own) > 0 {
-				side.Costs[m] = compareAmounts(baseline, own)
+				side.Costs[m] = compareAmounts(baseline, own, false)
 			}
 		}
 	}

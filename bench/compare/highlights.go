@@ -34,8 +34,12 @@ func (c Cell) Change() float64 { return max(c.Ratio.Value, 1/c.Ratio.Value) }
 // With estimates, a row needs no verdict, but a difference of over 10 %. It may then be chance, so only the
 // largest of each direction is quoted.
 func Highlights(rows []LatencyRow, side int, estimates bool) (gains, losses []LatencyRow) {
+	return limitQuoted(leaning(rows, side, estimates, Better), leaning(rows, side, estimates, Worse), estimates)
+}
+
+// limitQuoted keeps as many of the first gains and losses as a conclusion quotes.
+func limitQuoted[T any](gains, losses []T, estimates bool) (keptGains, keptLosses []T) {
 	const mostGains = 3
-	gains, losses = leaning(rows, side, estimates, Better), leaning(rows, side, estimates, Worse)
 	if estimates {
 		return gains[:min(len(gains), 1)], losses[:min(len(losses), 1)]
 	}

@@ -3,7 +3,6 @@ package compare
 import (
 	"slices"
 
-	"commitlab/bench/compare/internal/stat"
 	"commitlab/bench/internal/human"
 	"commitlab/bench/result"
 )
@@ -45,7 +44,7 @@ func compareJobs(runs []result.JobRun, configs []string) (jobs []Job) {
 				}
 			}
 			for m, own := range samples {
-				side.Amounts[m] = compareRounds(baseline[m], own)
+				side.Amounts[m] = compareAmounts(baseline[m], own, true)
 			}
 			if baseline == nil {
 				baseline = samples
@@ -58,21 +57,6 @@ func compareJobs(runs []result.JobRun, configs []string) (jobs []Job) {
 	return jobs
 }
 
-// compareRounds is compareAmounts for a job. The machine's speed differs far more between the rounds than
-// between the builds within one, so the quotient of two medians would be much less exact than the median
-// of the ratios. The value therefore follows from that ratio and the baseline's median.
-func compareRounds(baseline, own []sample) *Amount {
-	a := &Amount{Value: stat.Median(valuesOf(own)), Ratio: ratioByBlock(baseline, own)}
-	if a.Ratio == nil {
-		return a
-	}
-	a.Verdict = a.Ratio.verdict(Worse, Better)
-	if a.Ratio.Bound == Exact {
-		a.Value = stat.Median(valuesOf(baseline)) * a.Ratio.Value
-	}
-	return a
-}
-
 // weighJobs withdraws the gains of a build that did less work under load. It has probably left out the
 // same work at full speed.
 func (t *Table) weighJobs() {
@@ -81,7 +65,9 @@ func (t *Table) weighJobs() {
 	}
 	for _, job := range t.Jobs {
 		for _, side := range job.Sides {
-			didLess := slices.ContainsFunc(t.Comparison.Sides, func(s Side) bool { return s.Name == side.Config && s.DidLessWork() })
+			didLess := slices.ContainsFunc(t.Comparison.Sides, func(s Side) bool {
+				return s.Name == side.Config && s.DidLessWork()
+			})
 			for _, a := range side.Amounts {
 				if didLess && (Cell{Ratio: a.Ratio, Verdict: a.Verdict}).appears(Better) {
 					a.Verdict = LessWork

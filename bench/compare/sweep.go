@@ -259,12 +259,8 @@ func (l Lead) change() (largest float64) {
 // each with the widest first. It is to a line what [Highlights] is to a side. A statistic is left out if
 // another of the same operation leads at all of its values.
 func (l Line) Leads(statistics []Statistic, estimates bool) []Lead {
-	const mostGains = 3
-	losses, gains := l.leads(statistics, estimates, Worse), l.leads(statistics, estimates, Better)
-	if estimates {
-		return append(losses[:min(len(losses), 1)], gains[:min(len(gains), 1)]...)
-	}
-	return append(losses, gains[:min(len(gains), mostGains)]...)
+	gains, losses := limitQuoted(l.leads(statistics, estimates, Better), l.leads(statistics, estimates, Worse), estimates)
+	return append(losses, gains...)
 }
 
 func (l Line) leads(statistics []Statistic, estimates bool, direction Verdict) (kept []Lead) {

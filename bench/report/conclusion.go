@@ -202,7 +202,6 @@ func sideConclusion(c *compare.Comparison, side int) string {
 	anyCell := func(rows []compare.LatencyRow, wanted func(compare.Cell) bool) bool {
 		return slices.ContainsFunc(rows, func(row compare.LatencyRow) bool { return wanted(row.Cells[side]) })
 	}
-	hasVerdict := func(v compare.Cell) bool { return v.Verdict.Decided() }
 	hasLoss := func(v compare.Cell) bool { return v.Verdict == compare.Worse }
 	isUnconfirmed := func(v compare.Cell) bool { return v.Verdict == compare.Unconfirmed }
 	hasRatio := func(v compare.Cell) bool { return showsRatio(v.Ratio, v.Verdict) }
@@ -224,8 +223,8 @@ func sideConclusion(c *compare.Comparison, side int) string {
 		}
 		return "not compared, because their runs have no latency in common."
 	}
-	estimates := !anyCell(c.Rows, hasVerdict)
-	text, nothing, counts := "", noClearDifference, hasVerdict
+	estimates := !anyCell(c.Rows, isDecided)
+	text, nothing, counts := "", noClearDifference, isDecided
 	if estimates {
 		text, nothing, counts = "as an estimate only, ", "little difference", hasRatio
 	}

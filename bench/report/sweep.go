@@ -66,15 +66,6 @@ func (s sweep) isRare(statistic compare.Statistic) bool {
 	return 2*present < measured && differing == 0
 }
 
-// sweepOf returns the sweep that has a table. ok is false if there is none.
-func sweepOf(sweeps []sweep, t *compare.Table) (s sweep, ok bool) {
-	i := slices.IndexFunc(sweeps, func(s sweep) bool { return slices.Contains(s.Tables, t) })
-	if i < 0 {
-		return sweep{}, false
-	}
-	return sweeps[i], true
-}
-
 var axisNames = map[string]string{
 	"size":    "message size",
 	"log":     "size of the log",

@@ -181,17 +181,16 @@ func (s sweep) stalls(line compare.Line, isFirst bool) string {
 // extraCosts returns a sentence for each cost that is much higher in a line than in the baseline at any value.
 func (s sweep) extraCosts(line compare.Line) (text string) {
 	for _, m := range compare.LoadMeasures {
-		extra := func(i int) float64 { return line.Points[i].Sides[line.Points[i].Side].ExtraCost(m) }
-		at := s.valuesWith(func(i int) bool { return line.Points[i].Compared && extra(i) > 0 })
-		if len(at) == 0 {
-			continue
-		}
+		var at []int
 		var factors []float64
-		for _, i := range at {
-			factors = append(factors, extra(i))
+		for i, p := range line.Points {
+			if p.Compared && p.Sides[p.Side].ExtraCost(m) > 0 {
+				at, factors = append(at, i), append(factors, p.Sides[p.Side].ExtraCost(m))
+			}
 		}
-		ends := slices.Compact([]string{formatFactor(slices.Min(factors)), formatFactor(slices.Max(factors))})
-		text += " It " + fmt.Sprintf(measureTexts[m].worse, strings.Join(ends, "–")) + s.whereOn(line, " ", at...) + "."
+		if len(at) > 0 {
+			text += " It " + fmt.Sprintf(measureTexts[m].worse, factorRange(factors)) + s.whereOn(line, " ", at...) + "."
+		}
 	}
 	return text
 }

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"commitlab/bench/compare"
-	"commitlab/bench/result"
 )
 
 // A reign holds the values at which the same sides are the best in the same latencies.
@@ -48,12 +47,8 @@ func (s sweep) reigns() (reigns []reign, undecided []int) {
 			undecided = append(undecided, i)
 		}
 		for _, w := range winners {
-			var operations []string
-			for _, win := range w.Wins {
-				operations = result.AppendNew(operations, plural(win.Metric))
-			}
 			w.Sides = slices.Sorted(slices.Values(w.Sides)) // the order by speed changes along the values
-			subject := notCounting(c) + winnerName(c, w) + " is best for " + enumerate(operations, "and")
+			subject := notCounting(c) + describeWinner(c, w)
 			n := slices.IndexFunc(reigns, func(r reign) bool { return r.subject == subject })
 			if n < 0 {
 				n, reigns = len(reigns), append(reigns, reign{subject: subject, winner: compare.Winner{Sides: w.Sides}})

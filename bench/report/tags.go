@@ -29,6 +29,9 @@ func detailed(s *compare.Sources) []*compare.Comparison {
 // tagsConclusion keeps the paragraphs of the worst tags, and counts the other tags. paragraphs has one for
 // each side of each comparison, except for the baseline.
 func tagsConclusion(s *compare.Sources, paragraphs []string) []string {
+	if len(s.Names) == 1 {
+		return nil
+	}
 	shown := 0
 	counts := map[string]int{}
 	for _, t := range s.Tags {
@@ -43,9 +46,6 @@ func tagsConclusion(s *compare.Sources, paragraphs []string) []string {
 		if counts[summary] > 0 {
 			parts = append(parts, fmt.Sprint(counts[summary], " ", summary))
 		}
-	}
-	if len(s.Names) == 1 {
-		return nil
 	}
 	subject := "The other tags: "
 	if shown == 0 {
@@ -63,7 +63,7 @@ func summarizeTag(t *compare.Tag) string {
 		return tagSummaries[0]
 	case has(func(c compare.Cell) bool { return c.Verdict == compare.Better }):
 		return tagSummaries[1]
-	case has(func(c compare.Cell) bool { return c.Verdict.Decided() }):
+	case has(isDecided):
 		return tagSummaries[2]
 	}
 	return tagSummaries[3]

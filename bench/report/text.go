@@ -113,8 +113,9 @@ func (a *answer) addDisks(tables []*compare.Table) (setup []string) {
 		}
 	}
 	for _, t := range tables {
-		switch s, inSweep := sweepOf(sweeps, t); {
-		case inSweep && t == s.Tables[0]:
+		switch i := slices.IndexFunc(sweeps, func(s sweep) bool { return slices.Contains(s.Tables, t) }); {
+		case i >= 0 && t == sweeps[i].Tables[0]:
+			s := sweeps[i]
 			a.addProse(diskTitle(t))
 			a.addSweep(s)
 			a.addProse(s.notes()...)
@@ -123,7 +124,7 @@ func (a *answer) addDisks(tables []*compare.Table) (setup []string) {
 					a.addLatencies(c)
 				}
 			}
-		case inSweep:
+		case i >= 0: // the table of its sweep has it
 		case t.AcrossDisks == nil:
 			a.addRates(t)
 			addComparison(t.Comparison)

@@ -17,11 +17,7 @@ func winnerParagraphs(c *compare.Comparison, qualified func(string) string) (par
 	winners, open := c.Winners()
 	var priced []int
 	for i, w := range winners {
-		var operations []string
-		for _, win := range w.Wins {
-			operations = append(operations, plural(win.Metric))
-		}
-		text := qualified(winnerName(c, w)+" is best for "+enumerate(operations, "and")) + describeLead(w) + "."
+		text := qualified(describeWinner(c, w)) + describeLead(w) + "."
 		if i == 0 {
 			text = notCounting(c) + text
 		}
@@ -39,9 +35,13 @@ func winnerParagraphs(c *compare.Comparison, qualified func(string) string) (par
 	return paragraphs
 }
 
-// winnerName returns the name of the best side, or words such as "a or b".
-func winnerName(c *compare.Comparison, w compare.Winner) string {
-	return enumerate(sideNames(c, w.Sides), "or")
+// describeWinner returns words such as "a or b is best for appends and lookups".
+func describeWinner(c *compare.Comparison, w compare.Winner) string {
+	var operations []string
+	for _, win := range w.Wins {
+		operations = result.AppendNew(operations, plural(win.Metric))
+	}
+	return enumerate(sideNames(c, w.Sides), "or") + " is best for " + enumerate(operations, "and")
 }
 
 // notCounting returns the start of a sentence if some sides cannot win. Their own sentences and notes say why.
@@ -70,14 +70,17 @@ func describeLead(w compare.Winner) string {
 	if len(factors) == 0 {
 		return ""
 	}
-	least, most := formatFactor(slices.Min(factors)), formatFactor(slices.Max(factors))
-	switch {
-	case len(w.Sides) > 1:
-		most = "up to " + most
-	case least != most:
-		most = least + "–" + most
+	text := factorRange(factors)
+	if len(w.Sides) > 1 {
+		text = "up to " + formatFactor(slices.Max(factors))
 	}
-	return ", " + most + "× faster than the next"
+	return ", " + text + "× faster than the next"
+}
+
+// factorRange returns a text such as "2.1–3.0", or one factor if both ends look the same.
+func factorRange(factors []float64) string {
+	ends := []string{formatFactor(slices.Min(factors)), formatFactor(slices.Max(factors))}
+	return strings.Join(slices.Compact(ends), "–")
 }
 
 // describePrices returns sentences on the rows in which some sides of a winner are worse than others. Only the
