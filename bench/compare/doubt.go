@@ -165,7 +165,8 @@ func (c *Comparison) checkBetweenRows(side int) {
 	hasGain := false
 	for _, percentile := range []float64{75, 90, 95} {
 		baseline, other := c.percentileOfRuns(0, percentile), c.percentileOfRuns(side, percentile)
-		if len(baseline) == 0 || len(other) == 0 || c.hasSplitBetween(side, tagMetric, stat.Median(baseline), stat.Median(other)) {
+		if len(baseline) == 0 || len(other) == 0 ||
+			c.hasSplitBetween(side, tagMetric, stat.Median(baseline), stat.Median(other)) {
 			continue
 		}
 		add := func(from, to float64) {

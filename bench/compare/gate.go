@@ -215,7 +215,7 @@ func (f *Findings) checkLatencies(c *Comparison) {
 				name += fmt.Sprintf(" (from %.3g to %.3g %%)", 100*baseline.Share(), 100*cell.Share())
 				f.checkCell(value{name: name}, baseline, cell)
 			case row.IsPart() && (cell.Ratio == nil || cell.Verdict == TooFewRuns):
-				// Some runs lack this hump, which the share shows.
+				// This hump is missing from some runs, which the share shows.
 			default:
 				f.checkCell(value{name, row.isSteady()}, baseline, cell)
 			}

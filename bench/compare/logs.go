@@ -95,7 +95,7 @@ func (s *Sources) compareTags(sources []Source, logsBySource [][]log) error {
 // matchUnserved deals with the tags that have no latencies on a side because it did not serve them. They are
 // left out, since the deficit says more. If no tag would remain, that side gets empty groups instead.
 func (s *Sources) matchUnserved(groups []map[string]group) {
-	lacking := func(name string) (sides []int) {
+	sidesWithout := func(name string) (sides []int) {
 		for i := range groups {
 			if _, ok := groups[i][name]; !ok {
 				sides = append(sides, i)
@@ -103,13 +103,13 @@ func (s *Sources) matchUnserved(groups []map[string]group) {
 		}
 		return sides
 	}
-	anyCommon := slices.ContainsFunc(sortedKeys(groups[0]), func(name string) bool { return lacking(name) == nil })
+	anyCommon := slices.ContainsFunc(sortedKeys(groups[0]), func(name string) bool { return sidesWithout(name) == nil })
 	var isEmpty []bool
 	for _, tags := range groups {
 		isEmpty = append(isEmpty, len(tags) == 0)
 	}
 	for _, t := range s.Tags {
-		sides := lacking(t.Name)
+		sides := sidesWithout(t.Name)
 		if len(sides) == len(groups) {
 			continue
 		}
@@ -117,7 +117,7 @@ func (s *Sources) matchUnserved(groups []map[string]group) {
 			switch {
 			case !anyCommon && (isEmpty[side] || t.Outcomes[side].Failed > 0):
 				groups[side][t.Name] = group{}
-			case anyCommon && t.isLacking(side):
+			case anyCommon && t.hasDeficit(side):
 				for _, tags := range groups {
 					delete(tags, t.Name)
 				}

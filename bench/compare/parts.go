@@ -88,7 +88,8 @@ func (c *Comparison) compareParts() {
 
 // replaceMedian compares the main humps in place of the p50, if there are several.
 func (p *partition) replaceMedian() {
-	i := slices.IndexFunc(p.Rows, func(row LatencyRow) bool { return row.Statistic == Statistic{Metric: p.metric, Percentile: 50} })
+	p50 := Statistic{Metric: p.metric, Percentile: 50}
+	i := slices.IndexFunc(p.Rows, func(row LatencyRow) bool { return row.Statistic == p50 })
 	if i < 0 {
 		return
 	}

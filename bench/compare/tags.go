@@ -70,7 +70,7 @@ func (s *Sources) countWork(sources []Source, logsBySource [][]log, groups []map
 func (s *Sources) excuseRenamedTags() {
 	for side := 1; side < len(s.Names); side++ {
 		isNew := func(t *Tag) bool { return t.Outcomes[0].all() == 0 && t.Outcomes[side].Served > 0 }
-		if !slices.ContainsFunc(s.Tags, isNew) || slices.ContainsFunc(s.totals, func(t *Tag) bool { return t.isLacking(side) }) {
+		if !slices.ContainsFunc(s.Tags, isNew) || slices.ContainsFunc(s.totals, func(t *Tag) bool { return t.hasDeficit(side) }) {
 			continue
 		}
 		for _, t := range s.Tags {
@@ -219,15 +219,16 @@ func (t *Tag) weigh() {
 		}
 		for side := min(1, len(t.Sides)-1); side < len(t.Sides); side++ {
 			if share := t.Outcomes[side].Share(kind); share >= least {
-				t.deficits[side] = append(t.deficits[side],
-					Deficit{Kind: kind, Operation: t.operation, Value: share, OtherValue: t.Outcomes[0].Share(kind), Shared: true})
+				t.deficits[side] = append(t.deficits[side], Deficit{
+					Kind: kind, Operation: t.operation, Value: share, OtherValue: t.Outcomes[0].Share(kind), Shared: true,
+				})
 			}
 		}
 	}
 }
 
-// isLacking reports whether a side has a deficit in the tag.
-func (t *Tag) isLacking(side int) bool { return t.lostShare(side) > 0 }
+// hasDeficit reports whether a side has a deficit in the tag.
+func (t *Tag) hasDeficit(side int) bool { return t.lostShare(side) > 0 }
 
 func (t *Tag) lostShare(side int) (largest float64) {
 	for _, d := range t.deficits[side] {
@@ -266,5 +267,6 @@ func mainDeficits(tags []*Tag, side int) []Deficit {
 	})
 	slices.SortStableFunc(ofTags, func(a, b Deficit) int { return cmp.Compare(b.lostShare(), a.lostShare()) })
 	all := result.AppendNew(ofTotals, ofTags...)
-	return append(filter(all, func(d Deficit) bool { return !d.Shared }), filter(all, func(d Deficit) bool { return d.Shared })...)
+	shared := filter(all, func(d Deficit) bool { return d.Shared })
+	return append(filter(all, func(d Deficit) bool { return !d.Shared }), shared...)
 }

@@ -53,7 +53,7 @@ func (s *Sources) withholdVerdicts(t *Tag) {
 				ofBaseline = append(ofBaseline, d)
 			}
 		}
-		isRare := min(len(t.Sides[0].work), len(t.Sides[side].work)) >= MinRuns && !t.isLacking(side) &&
+		isRare := min(len(t.Sides[0].work), len(t.Sides[side].work)) >= MinRuns && !t.hasDeficit(side) &&
 			t.Outcomes[0].Served < Statistic{Percentile: 99}.MinValues() && t.counted
 		withheld := false // then estimates of the higher percentiles would contradict that
 		for _, row := range c.Rows {
@@ -63,7 +63,7 @@ func (s *Sources) withholdVerdicts(t *Tag) {
 				cell.Verdict = LessWork
 			case (isLoss(row, *cell) || withheld && cell.appears(Worse)) && slices.ContainsFunc(ofBaseline, distorts):
 				cell.Verdict, withheld = MoreWork, true
-			case cell.Verdict == TooFewRuns && isRare: // there are enough runs, but some happen to lack the tag
+			case cell.Verdict == TooFewRuns && isRare: // there are enough runs, but the tag is missing from some
 				cell.Verdict = TooFewValues
 			}
 		}

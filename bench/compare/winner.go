@@ -59,8 +59,8 @@ func (t *Table) failedUnder(config string, load result.Load) bool {
 		step := stepIndex(r.Run, load)
 		return step < 0 || r.Run.Status != result.OK && step == len(r.Run.Steps)-1
 	}
-	return slices.ContainsFunc(t.Failures, isLost) ||
-		slices.ContainsFunc(t.Rows, func(row Row) bool { return row.Config == config && slices.ContainsFunc(row.Runs, endedEarly) })
+	hasShortRun := func(row Row) bool { return row.Config == config && slices.ContainsFunc(row.Runs, endedEarly) }
+	return slices.ContainsFunc(t.Failures, isLost) || slices.ContainsFunc(t.Rows, hasShortRun)
 }
 
 // rank compares all pairs of the sides that can win. The verdicts are provisional until confirm has seen them.
@@ -106,12 +106,12 @@ func (c *Comparison) didAllWork(side int) bool {
 		return false
 	}
 	for i, other := range c.Sides {
-		lacks := func(m result.Metric) bool { return other.RunCount > 0 && other.Supports(m) && !s.Supports(m) }
+		isMissing := func(m result.Metric) bool { return other.RunCount > 0 && other.Supports(m) && !s.Supports(m) }
 		fellBehind := func(operation string) bool {
 			_, lower := c.compareWorkRates(side, i, operation)
 			return lower
 		}
-		if slices.ContainsFunc(result.OptionalOperations, lacks) || slices.ContainsFunc(s.operations(), fellBehind) {
+		if slices.ContainsFunc(result.OptionalOperations, isMissing) || slices.ContainsFunc(s.operations(), fellBehind) {
 			return false
 		}
 	}

@@ -108,8 +108,9 @@ func latencyParagraphs(comparisons []*compare.Comparison, withRate bool) (paragr
 			if doubtful.Comparison == c && doubtful.Side == side && len(winners) == 0 {
 				text += " " + unconfirmed(doubtful)
 			}
+			isAlike := text == noClearDifference+"." || text == noConfirmedDifference+"."
 			switch {
-			case undecided && len(c.Sides) > maxSideBySide && (text == noClearDifference+"." || text == noConfirmedDifference+"."):
+			case undecided && len(c.Sides) > maxSideBySide && isAlike:
 				alike++
 			case text != "":
 				paragraphs = append(paragraphs, paragraph{qualified(versus(c, side)) + ": " + text, c, side})
@@ -211,7 +212,8 @@ func sideConclusion(c *compare.Comparison, side int) string {
 	if anyCell(c.Rows, func(v compare.Cell) bool { return v.Verdict == compare.LessWork }) && !anyCell(c.Rows, mayBeLoss) {
 		return "no latency counts as faster, because it did less work."
 	}
-	if c.ByTag() && anyCell(c.Rows, func(v compare.Cell) bool { return v.Verdict == compare.MoreWork }) && !anyCell(c.Rows, hasLoss) {
+	didMoreWork := func(v compare.Cell) bool { return v.Verdict == compare.MoreWork }
+	if c.ByTag() && anyCell(c.Rows, didMoreWork) && !anyCell(c.Rows, hasLoss) {
 		return "no verdict on the latencies, because more requests failed in " + sideName(c.Sides[0]) + "."
 	}
 	if !anyCell(c.Rows, hasRatio) {
@@ -272,7 +274,8 @@ func sideConclusion(c *compare.Comparison, side int) string {
 	_, baselineStalls, stalls := c.UnequalStalls(side)
 	mayLose := anyCell(c.Rows, func(v compare.Cell) bool { return isUnconfirmed(v) && v.Ratio.Value > 1 })
 	switch {
-	case estimates || len(winners) > 0 || anyCell(c.Rows, hasLoss) || c.Sides[side].DidLessWork() || stalls.Count > baselineStalls.Count:
+	case estimates || len(winners) > 0 || anyCell(c.Rows, hasLoss) || c.Sides[side].DidLessWork() ||
+		stalls.Count > baselineStalls.Count:
 		return text
 	case mayLose:
 		return text + " No loss is confirmed."

@@ -38,5 +38,6 @@ func fewerSyncs(c *compare.Comparison, s compare.Side) (clauses []string) {
 		return nil
 	}
 	own, baseline := s.Costs[result.LogSyncs], c.Sides[0].Costs[result.LogSyncs]
-	return []string{fmt.Sprintf("it synced its log %.1f times a second (%.1f in %s)", own.Value, baseline.Value, sideName(c.Sides[0]))}
+	return []string{fmt.Sprintf("it synced its log %.1f times a second (%.1f in %s)",
+		own.Value, baseline.Value, sideName(c.Sides[0]))}
 }

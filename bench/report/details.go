@@ -30,7 +30,8 @@ func details(t *compare.Table) []detail {
 			Title: "Resources",
 			Explanation: "CPU time and bytes are per message, and requests per 1,000 messages. " +
 				"A stall is the share of the time in which a task waited for the resource. " +
-				"The store's CPU time is the median of the runs. The other columns cover the whole machine, in all runs together.",
+				"The store's CPU time is the median of the runs. " +
+				"The other columns cover the whole machine, in all runs together.",
 			Grid: resourcesGrid(t),
 		},
 		{

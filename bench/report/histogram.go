@@ -95,7 +95,7 @@ func (out Terminal) Histograms(w io.Writer, comparisons []*compare.Comparison, n
 		return errors.New("the result has no histograms")
 	}
 	a.addProse("All runs. Each line has its own scale. " + string(rareMark) + " is under 0.1 %. The left edge holds 0.")
-	if slices.ContainsFunc(slices.Concat(a.sections...), func(line string) bool { return strings.ContainsRune(line, splitMark) }) {
+	if strings.ContainsRune(strings.Join(slices.Concat(a.sections...), ""), splitMark) {
 		a.addProse(string(splitMark) + " divides the parts that the table compares separately.")
 	}
 	a.addProse(notes...)

@@ -48,10 +48,10 @@ func jobsGrid(jobs []compare.Job, withIntervals bool) *grid {
 	for _, m := range compare.JobMeasures {
 		var rows [][]cell
 		for _, job := range jobs {
-			stands := slices.ContainsFunc(job.Sides, func(s compare.JobSide) bool {
+			isShown := slices.ContainsFunc(job.Sides, func(s compare.JobSide) bool {
 				return s.Amounts[m] != nil && (withIntervals || s.Amounts[m].Verdict.Clear())
 			})
-			if stands || m == result.CPUTime {
+			if isShown || m == result.CPUTime {
 				rows = append(rows, jobRow(job, m, withIntervals))
 			}
 		}
@@ -86,7 +86,8 @@ func describeJobs(jobs []compare.Job) string {
 	for _, job := range jobs {
 		rounds = max(rounds, job.Sides[0].Runs)
 	}
-	return fmt.Sprintf("The jobs have the store's defaults, and the builds took turns in each of %s.", human.Count(rounds, "round"))
+	return fmt.Sprintf("The jobs have the store's defaults, and the builds took turns in each of %s.",
+		human.Count(rounds, "round"))
 }
 
 // A jobChange is a clear difference of a build in one job.

@@ -47,7 +47,8 @@ func newProfileAnswer(base, other Profiled) profileAnswer {
 	a.Title += ", at " + base.rates()
 	for _, changed := range d.Activities {
 		activity := changedActivity{Heading: activityHeading(changed, other.Name)}
-		if changed.Unit != profile.PerAppend && math.Abs(changed.TimePerAppend) >= 1 { // the unit of the order, and of the flame graphs
+		// The order and the flame graphs use the time per append.
+		if changed.Unit != profile.PerAppend && math.Abs(changed.TimePerAppend) >= 1 {
 			activity.Heading += ", or " + sampledTime(changed.TimePerAppend) + " per append"
 		}
 		for _, c := range changed.Changes[:min(len(changed.Changes), shownChanges)] {

@@ -62,8 +62,8 @@ var remedies = map[explain.Cause]string{
 func remedyFor(cause explain.Cause, traced ...Traced) string {
 	sentences := slices.DeleteFunc(strings.SplitAfter(remedies[cause], ". "), func(sentence string) bool {
 		setting := settingPattern.FindStringSubmatch(sentence)
-		lacksIt := func(t Traced) bool { return t.Run == nil || t.Run.Store.Settings[setting[1]] != setting[2] }
-		return setting != nil && len(traced) > 0 && !slices.ContainsFunc(traced, lacksIt)
+		isMissing := func(t Traced) bool { return t.Run == nil || t.Run.Store.Settings[setting[1]] != setting[2] }
+		return setting != nil && len(traced) > 0 && !slices.ContainsFunc(traced, isMissing)
 	})
 	return strings.ReplaceAll(strings.TrimSpace(strings.Join(sentences, "")), "`", "")
 }

@@ -168,10 +168,10 @@ func describeWorkloads(tables []*compare.Table, omitted ...string) (lines []stri
 	if tables[0].Disk.Varied != nil {
 		first := strings.Split(tables[0].Study.Workload.Summary, ", ")
 		changing := slices.DeleteFunc(first, func(item string) bool {
-			lacksItem := func(t *compare.Table) bool {
+			isMissing := func(t *compare.Table) bool {
 				return !slices.Contains(strings.Split(t.Study.Workload.Summary, ", "), item)
 			}
-			return !slices.ContainsFunc(tables, lacksItem)
+			return !slices.ContainsFunc(tables, isMissing)
 		})
 		return []string{describeWorkload(tables[0], changing...)}
 	}

@@ -308,7 +308,7 @@ func TestReadme_ReferenceHasEveryCauseWithItsRemedy(t *testing.T) {
 	wantFile(t, "../REFERENCE.md", reference)
 }
 
-func TestConclusion_AdvisesOnlySettingsThatARunLacks(t *testing.T) {
+func TestConclusion_AdvisesOnlySettingsThatAreMissingFromARun(t *testing.T) {
 	for coldRead, wantAdvice := range map[string]bool{"fault": true, "direct": false} {
 		traced := tracedRuns()[0]
 		traced.Run.Store.Settings = map[string]string{"coldRead": coldRead}

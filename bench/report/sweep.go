@@ -22,7 +22,9 @@ type sweep struct {
 func sweepsOf(tables []*compare.Table) (sweeps []sweep) {
 	for _, found := range compare.Sweeps(tables) {
 		s := sweep{Sweep: found, field: found.Values[0].Field}
-		catchUpVaries := slices.ContainsFunc(s.Loads, func(l result.Load) bool { return l.CatchUpOffered != s.Loads[0].CatchUpOffered })
+		catchUpVaries := slices.ContainsFunc(s.Loads, func(l result.Load) bool {
+			return l.CatchUpOffered != s.Loads[0].CatchUpOffered
+		})
 		for i, v := range s.Values {
 			switch {
 			case s.Kind == compare.OfSteps && catchUpVaries:

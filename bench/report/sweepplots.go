@@ -48,8 +48,8 @@ func sweepSections(tables []*compare.Table, bare bool) (sections []sweepSection)
 	for _, group := range compare.ByDisk(tables) {
 		if len(group) > 1 && group[0].HasRateSearch() {
 			title := ratesTitle(group[0]) + group[0].Disk.Unvaried().LabelSuffix()
-			panels := draw([]chart.Plot{highestRatePlot(group)}, title+". "+setup)
-			sections = append(sections, sweepSection{Title: bindUnitsToNumbers(title), Curves: []figure{{"", sweepCaption, panels}}})
+			curves := []figure{{"", sweepCaption, draw([]chart.Plot{highestRatePlot(group)}, title+". "+setup)}}
+			sections = append(sections, sweepSection{Title: bindUnitsToNumbers(title), Curves: curves})
 		}
 	}
 	return sections

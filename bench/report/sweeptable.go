@@ -51,7 +51,8 @@ func (s sweep) differs(line compare.Line, statistic compare.Statistic) bool {
 	return slices.ContainsFunc(leads, func(l compare.Lead) bool { return l.Statistic == statistic }) ||
 		slices.ContainsFunc(line.Points, func(p compare.Point) bool {
 			v := p.Cell(statistic)
-			return v.Verdict.Clear() || v.Verdict == compare.Unconfirmed || v.Verdict == compare.NoVerdict || v.Count > 0 && !p.Compared
+			return v.Verdict.Clear() || v.Verdict == compare.Unconfirmed || v.Verdict == compare.NoVerdict ||
+				v.Count > 0 && !p.Compared
 		})
 }
 

@@ -71,9 +71,11 @@ func describeDeficit(c *compare.Comparison, d compare.Deficit) string {
 		}
 		return text + " (" + formatUndoneShare(d.OtherValue) + inOther + ")"
 	case d.Kind == compare.Fewer:
-		return fmt.Sprintf("it completed %s %s per run (%s%s)", formatServed(d.Value), d.Operation, formatServed(d.OtherValue), inOther)
+		return fmt.Sprintf("it completed %s %s per run (%s%s)",
+			formatServed(d.Value), d.Operation, formatServed(d.OtherValue), inOther)
 	case d.Kind == compare.ShortRun:
-		return fmt.Sprintf("one run has only %s %s (at least %s%s)", formatServed(d.Value), d.Operation, formatServed(d.OtherValue), inOther)
+		return fmt.Sprintf("one run has only %s %s (at least %s%s)",
+			formatServed(d.Value), d.Operation, formatServed(d.OtherValue), inOther)
 	case d.Operation != compare.CatchingUp && c.ByTag():
 		return fmt.Sprintf("it reached %s %s per second (%s%s)",
 			chart.PerSecond(math.Round(1e6*d.Value)/1e6), d.Operation, chart.PerSecond(d.OtherValue), inOther)
@@ -105,7 +107,9 @@ func undoneName(kind compare.DeficitKind) string { return strings.TrimPrefix(str
 func (g *grid) addOutcomes(c *compare.Comparison) {
 	for _, kind := range undoneKinds {
 		if slices.ContainsFunc(c.Sides, func(s compare.Side) bool { return s.Outcomes.Share(kind) > 0 }) {
-			g.addValuesRow(c, undoneName(kind), func(side int) cell { return numberCell(c.Sides[side].Outcomes.Share(kind), formatShare) })
+			g.addValuesRow(c, undoneName(kind), func(side int) cell {
+				return numberCell(c.Sides[side].Outcomes.Share(kind), formatShare)
+			})
 		}
 	}
 }

@@ -161,8 +161,9 @@ func (r *runner) runRound(ctx context.Context, j job, round int) (runs []result.
 	defer func() { err = errors.Join(err, dir.remove()) }()
 	name := "Benchmark" + j.benchmark + "/config=tuned/" + j.load
 	args := []string{
-		"-test.run=^$", "-test.bench=^" + strings.ReplaceAll(name, "/", "$/^") + "$", "-test.benchtime=" + strconv.Itoa(j.repeats) + "x",
-		"-messages=32", "-job-mib=" + strconv.Itoa(j.logMiB), "-dir=" + dir.filesPath(),
+		"-test.run=^$", "-test.bench=^" + strings.ReplaceAll(name, "/", "$/^") + "$",
+		"-test.benchtime=" + strconv.Itoa(j.repeats) + "x", "-messages=32",
+		"-job-mib=" + strconv.Itoa(j.logMiB), "-dir=" + dir.filesPath(),
 	}
 	players := make([]*player, len(r.Jobs.Programs))
 	for i, program := range r.Jobs.Programs {

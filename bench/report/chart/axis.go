@@ -52,12 +52,13 @@ func valuesLayout(values []Value) (toPixel func(float64) float64, labels []label
 	const inset, leastGap = 40, 6 * letterWidth
 	const leftX, width = plotLeftX + inset, plotRightX - plotLeftX - 2*inset
 	last := len(values) - 1
+	logRange := math.Log(values[last].Number / values[0].Number)
 	var even, logarithmic []float64
 	fits := true
 	for i, v := range values {
 		labels = append(labels, label{float64(i), v.Text})
 		even = append(even, leftX+width*float64(i)/float64(last))
-		logarithmic = append(logarithmic, leftX+width*math.Log(v.Number/values[0].Number)/math.Log(values[last].Number/values[0].Number))
+		logarithmic = append(logarithmic, leftX+width*math.Log(v.Number/values[0].Number)/logRange)
 		fits = fits && v.Number > 0 && (i == 0 || v.Number > values[i-1].Number && logarithmic[i]-logarithmic[i-1] >= leastGap)
 	}
 	positions := even
