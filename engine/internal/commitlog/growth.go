@@ -22,24 +22,28 @@ func (l *Log) sampleGrowth() (from, to int64) {
 //
 // The services take turns, a third of a stride apart. Each can hold a CPU for a millisecond, so
 // together they would leave none for the appends on a small machine. The flush comes last, when the
-// PageCache's writeback has left it little to do.
+// PageCache's writeback has left it little to do. That writeback waits for a sixth of the stride,
+// because a file can end where a stride starts. A deletion that this makes due would otherwise sync
+// its directory after the writeback, and take twice as long on a slow disk.
 func (l *Log) announceGrowth(from, to int64) {
-	// passed reports whether the log has passed a point that lies so many thirds into each period.
-	passed := func(period, thirds int64) bool {
-		shift := period - period*thirds/3
+	// passed reports whether the log has passed a point that lies so many sixths into each period.
+	passed := func(period, sixths int64) bool {
+		shift := period - period*sixths/6
 		return (from+shift)/period != (to+shift)/period
 	}
 	stride := min(StrideBytes, l.opt.Files.FileBytes)
 	if passed(stride, 0) {
+		l.services.Prealloc.Waker.Wake()
+	}
+	if passed(stride, 1) {
 		for _, waker := range l.opt.GrowthWakers {
 			waker.Wake()
 		}
-		l.services.Prealloc.Waker.Wake()
 	}
-	if l.window != nil && passed(min(stride, l.window.stepBytes.Load()), 1) {
+	if l.window != nil && passed(min(stride, l.window.stepBytes.Load()), 3) {
 		l.services.Window.Waker.Wake()
 	}
-	if passed(stride, 2) || l.policy.due(l.flushState()) {
+	if passed(stride, 5) || l.policy.due(l.flushState()) {
 		l.services.Flush.Waker.Wake()
 	}
 }

@@ -24,7 +24,7 @@ func TestAppend_WakesEachServiceOncePerStride(t *testing.T) {
 	})
 	wakers := map[string]*service.Waker{"growth": growth, "prealloc": l.services.Prealloc.Waker, "flush": l.services.Flush.Waker}
 	got := map[string]int{}
-	for l.Appended() < 3*StrideBytes+StrideBytes/4 {
+	for l.Appended() < 3*StrideBytes+StrideBytes/8 {
 		mustAppend(t, l, 3000)
 		for name, w := range wakers {
 			if takeWakeUp(w) {
@@ -35,6 +35,19 @@ func TestAppend_WakesEachServiceOncePerStride(t *testing.T) {
 	for name := range wakers {
 		if got[name] != 3 {
 			t.Errorf("%s was woken %d times in 3 strides", name, got[name])
+		}
+	}
+}
+
+func TestAppend_StartsNoWritebackAtTheStartOfAFile(t *testing.T) {
+	growth := service.NewWaker()
+	l, _ := newLog(t, func(o *Options) {
+		o.Files.FileBytes, o.GrowthWakers = StrideBytes, []*service.Waker{growth}
+	})
+	for l.Appended() < StrideBytes+StrideBytes/8 {
+		mustAppend(t, l, 3000)
+		if takeWakeUp(growth) && l.Appended() >= StrideBytes {
+			t.Fatalf("writeback was woken %d bytes into the second file", l.Appended()-StrideBytes)
 		}
 	}
 }

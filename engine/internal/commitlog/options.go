@@ -48,7 +48,7 @@ type Options struct {
 	// DispatchWaker is woken when Flushed advances. Without SyncFlush, it is woken when Committed
 	// does.
 	DispatchWaker *service.Waker
-	// GrowthWakers lists the services that are woken whenever the writer enters a stride.
+	// GrowthWakers lists the services that are woken once in each stride, soon after its start.
 	GrowthWakers []*service.Waker
 	// Checkpoint, if not nil, is updated with the durable offset after each sync.
 	Checkpoint Checkpoint
