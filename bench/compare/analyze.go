@@ -44,9 +44,9 @@ func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
 		runsOnDisk := filter(runs, func(run *result.Run) bool { return r.Study.DiskIndex(run) == i })
 		t := &Table{Dirs: r.Dirs, Plan: r.Study, Study: r.Study.On(d), Disk: d, WithoutLogs: withoutLogs}
 		t.evaluate(filter(configNames, func(name string) bool { return t.Study.ConfigIndex(name) >= 0 }), runsOnDisk)
-		// The highest rates on each further disk are compared with those on the first.
-		if i > 0 && t.HasRateSearch() {
-			t.compareDiskRates(tables[0])
+		// The highest rates on each further disk are compared with those on the first, at the same value of a sweep.
+		if first := slices.IndexFunc(tables, t.hasSameValue); first >= 0 && t.HasRateSearch() {
+			t.compareDiskRates(tables[first])
 		}
 		tables = append(tables, t)
 	}
@@ -60,6 +60,11 @@ func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
 	tables[0].weighJobs()
 	confirmStudy(tables)
 	return tables, nil
+}
+
+// hasSameValue reports whether two tables of a study agree in the varied field, if there is one.
+func (t *Table) hasSameValue(other *Table) bool {
+	return t.Disk.Varied == nil || t.Disk.Varied.Value == other.Disk.Varied.Value
 }
 
 // compareAcrossDisks sets AcrossDisks if the only configuration has valid runs on several disks.

@@ -34,7 +34,7 @@ func highestRatesGrid(t *compare.Table, withIntervals bool) *grid {
 		names = append(names, "of limit")
 	}
 	if comparesDisks {
-		names = append(names, leftAligned+"vs disk "+t.Study.Disks[0].Label())
+		names = append(names, leftAligned+"vs disk "+t.Study.Disks[0].Unvaried().Label())
 	}
 	g := newGrid(append(names, leftAligned+"limited by")...)
 	for i, row := range t.Rows {

@@ -84,10 +84,21 @@ func TestSweep_SaysWhereAConfigurationLeadsAndTrails(t *testing.T) {
 	wantMatch(t, top, regexp.QuoteMeta(first), `aria-label="Lookup p99, for a client, by memory"`)
 }
 
+func TestSweep_NamesTheFasterOfTwoWinnersFirst(t *testing.T) {
+	r := overMemory("file", "locked", "tuned")
+	for _, run := range r.Runs {
+		if run.Config == "locked" && run.MemoryLimitBytes == 1<<30 {
+			p := 950*time.Microsecond - time.Duration(run.Block)*time.Microsecond
+			run.Steps[0].Latency[result.Append] = result.Summary{Count: 1e5, P50: p / 2, P99: p, P999: p, Max: p}
+		}
+	}
+	wantMatch(t, render(t, wide.Text, analyze(t, r)), `\nlocked or file is best for appends with 1 GiB of memory`)
+}
+
 func TestSweep_NamesAWinnerOnlyWhereItIsBest(t *testing.T) {
 	wantMatch(t, render(t, wide.Text, analyze(t, overMemory("file", "locked", "tuned"))),
 		`^tuned is best for lookups with 64 MiB and 128 MiB of memory, [\d.–]+× faster than the next\.\n`,
-		`\nfile or locked is best for appends with 1 GiB of memory`,
+		`\n(file or locked|locked or file) is best for appends with 1 GiB of memory`,
 		`\nNo configuration is clearly best for clients with 256 MiB of memory\.\n`)
 }
 
@@ -169,6 +180,9 @@ func TestSweep_OfASearchDrawsTheHighestRates(t *testing.T) {
 			r.Runs = append(r.Runs, &repeated)
 		}
 	}
-	top, _, _ := strings.Cut(html(t, analyze(t, r)), "<table")
+	top, tables, _ := strings.Cut(html(t, analyze(t, r)), "<table")
+	if strings.Contains(tables, "vs disk") {
+		t.Error("two values were compared as if they were disks")
+	}
 	wantMatch(t, top, `aria-label="Highest rate, in appends per second, by producers"`, `<title>locked with producers at 4: [\d,]+/s`)
 }

@@ -9,7 +9,8 @@ import (
 
 // A reign holds the values at which the same sides are the best in the same latencies.
 type reign struct {
-	subject string // such as "tuned is best for lookups"
+	subject string // such as "tuned is best for lookups"; starts with the fastest side at the first value
+	key     string // the subject with its sides sorted, because their order by speed changes along the values
 	at      []int
 	winner  compare.Winner // with the Wins at all of those values
 	price   []string       // at the first of them that has a clear one
@@ -47,11 +48,11 @@ func (s sweep) reigns() (reigns []reign, undecided []int) {
 			undecided = append(undecided, i)
 		}
 		for _, w := range winners {
-			w.Sides = slices.Sorted(slices.Values(w.Sides)) // the order by speed changes along the values
-			subject := notCounting(c) + describeWinner(c, w)
-			n := slices.IndexFunc(reigns, func(r reign) bool { return r.subject == subject })
+			key := notCounting(c) + describeWinner(c, compare.Winner{Sides: slices.Sorted(slices.Values(w.Sides)), Wins: w.Wins})
+			n := slices.IndexFunc(reigns, func(r reign) bool { return r.key == key })
 			if n < 0 {
-				n, reigns = len(reigns), append(reigns, reign{subject: subject, winner: compare.Winner{Sides: w.Sides}})
+				subject := notCounting(c) + describeWinner(c, w)
+				n, reigns = len(reigns), append(reigns, reign{subject: subject, key: key, winner: compare.Winner{Sides: w.Sides}})
 			}
 			r := &reigns[n]
 			r.at, r.winner.Wins = append(r.at, i), append(r.winner.Wins, w.Wins...)
