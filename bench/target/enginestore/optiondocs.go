@@ -18,7 +18,7 @@ var optionDocs = map[string]string{
 	"appendCRC":          "Adds a checksum of the whole record. Off writes RocketMQ's default records, with one of the body only.",
 	"appendStallTimeout": "How long one append may hold the append lock before other puts are rejected.",
 
-	"flushInterval":         "Time between background flushes of the commit log. It is also flushed after every 32 MiB.",
+	"flushInterval":         "Time between background flushes of the commit log. It is also flushed after every 2 to 32 MiB.",
 	"flushLeastPages":       "Minimum number of dirty 4 KiB pages for a background flush to run.",
 	"flushThoroughInterval": "Time between background flushes that ignore flushLeastPages.",
 	"putTimeout":            "How long a put waits for its flush, or for the store to catch up.",

@@ -46,7 +46,7 @@ func (r Reader) Audit(h Header, unfinished bool, fault func(what string)) error 
 		faultf("the index header gives the last log offset as %d, but the last item has %d",
 			h.EndPhysical, expected.physical)
 	}
-	// RocketMQ before 4.8 stores the number of items in UsedSlots, so both values are valid.
+	// RocketMQ before 4.7.1 stores the number of items in UsedSlots, so both values are valid.
 	if h.UsedSlots != usedSlots && int(h.UsedSlots) != h.items() {
 		faultf("the index header gives %d used slots, but %d are in use", h.UsedSlots, usedSlots)
 	}

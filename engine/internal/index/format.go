@@ -97,7 +97,7 @@ type Header struct {
 	EndMs         int64 `json:"endMs"`         // store time of the last item
 	BeginPhysical int64 `json:"beginPhysical"` // log offset in the first item
 	EndPhysical   int64 `json:"endPhysical"`   // log offset in the last item
-	UsedSlots     int32 `json:"usedSlots"`     // RocketMQ before 4.8 counts items instead
+	UsedSlots     int32 `json:"usedSlots"`     // RocketMQ before 4.7.1 counts items instead
 	Count         int32 `json:"count"`         // number of the next item; 0 or 1 if empty
 }
 

@@ -65,7 +65,7 @@ func (f *File) checkSlots() (fault, err error) {
 
 // checkSlots returns a fault if the file has lost slots. It counts the used slots in the given
 // ranges of the file, and reads the items only if the header h gives another number. That alone is no
-// fault, because RocketMQ before 4.8 counts items instead. Nobody may be writing the file.
+// fault, because RocketMQ before 4.7.1 counts items instead. Nobody may be writing the file.
 func (r Reader) checkSlots(h Header, extents []segment.Extent) (fault, err error) {
 	var usedSlots int32
 	for _, e := range extents {

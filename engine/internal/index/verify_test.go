@@ -141,7 +141,7 @@ func TestSearch_FindsAnItemWhoseTimeIsOutOfOrder(t *testing.T) {
 	}
 }
 
-// RocketMQ before 4.8 counts items instead of used slots. A later writer continues from that number.
+// RocketMQ before 4.7.1 counts items instead of used slots. A later writer continues from that number.
 func TestSearch_AcceptsAnyNumberOfUsedSlotsInTheHeader(t *testing.T) {
 	const items = 30
 	for _, room := range []int{0, 10} {
