@@ -70,7 +70,7 @@ func (p Program) Parser() (*kong.Kong, error) {
 
 // Release is the latest version in CHANGELOG.md. It is a constant
 // because a build from a source archive or an untagged clone has no module version.
-const Release = "0.8.0"
+const Release = "0.9.0"
 
 type version bool
 
