@@ -18,11 +18,14 @@
 set -euo pipefail
 
 all_parts="quick equal stores-ext4 stores-xfs stores-gp3 ablation-ext4 ablation-xfs techniques techniques-large"
-all_parts+=" production discard own-disk writer queues stale-cache benchmarks peers tails profiles soak"
+all_parts+=" production discard own-disk writer queues stale-cache benchmarks tails profiles soak"
+all_parts+=" peers-2gib peers-128mib peers-small-folios"
 all_parts+=" rocketmq-ext4 rocketmq-gp3 rocketmq-disks rocketmq-4mib broker-read-ahead broker-threads"
 all_parts+=" sparse-ext4 sparse-gp3 sparse-disks sparse-4mib"
 ext4=real,fs=ext4
 ext4_4mib=real,fs=ext4,readahead=4MiB
+# With 2 GiB, single messages of 100 B would take hours.
+large_jobs='(Write|Replay|Find|Restart)//=1024$/=1$|(Write|Replay)//=100$/=100$'
 declare -A disks=([ext4]=$ext4 [xfs]=real,fs=xfs,readahead=4MiB [gp3]=gp3)
 
 # prepare makes the checkout and builds the commands in it. All parts run in that directory, so that
@@ -50,12 +53,14 @@ latest() {
 
 # on_ext4 OPTIONS COMMAND… runs a command while a new ext4 with these mount options is at $mounted.
 # It makes the file system as "--disk real,fs=ext4" does, for the parts that cannot use that flag.
+# $features adds features of ext4.
 on_ext4() (
   local image=$PWD/results/ext4.image device
   mounted=$(mktemp -d -p /var/tmp) # where every user can reach it
   trap 'umount -q "$mounted" || true; rmdir "$mounted"; rm -f "$image"' EXIT
   fallocate -l 32G "$image"
-  mkfs.ext4 -q -b 4096 -I 256 -N 131072 -m 0 -E nodiscard,lazy_itable_init=1,lazy_journal_init=1 "$image"
+  mkfs.ext4 -q -b 4096 -I 256 -N 131072 -m 0 ${features:+-O "$features"} \
+    -E nodiscard,lazy_itable_init=1,lazy_journal_init=1 "$image"
   mount -o "loop,noinit_itable,$1" "$image" "$mounted"
   device=$(findmnt -no SOURCE "$mounted")
   losetup --direct-io=on "$device"
@@ -88,7 +93,11 @@ measure() {
     broker-*) measure_broker "${1#broker-}" "${out[@]}" ;;
     equal) loadgen --config plain,plain,plain,plain,plain,plain,plain,plain --blocks 6 "${out[@]}" ;;
     quick) on_ext4 defaults as_nobody quick ;;
-    benchmarks | peers | tails | profiles | soak) on_ext4 defaults "measure_$1" ;;
+    peers-2gib) on_ext4 defaults measure_peers 2048 "$large_jobs" ;;
+    peers-128mib) on_ext4 defaults measure_peers 128 'Write|Replay|Find|Restart' ;;
+    # The feature encrypt turns off large folios, as folios=small does. Nothing is encrypted.
+    peers-small-folios) features=encrypt on_ext4 defaults measure_peers 128 Write ;;
+    benchmarks | tails | profiles | soak) on_ext4 defaults "measure_$1" ;;
   esac | tee "results/$1.txt"
 }
 
@@ -132,10 +141,10 @@ measure_benchmarks() {
   go -C bench/others test -vet=off "${flags[@]}" -bench 'Append|Get|Lookup'
 }
 
+# measure_peers MIB PATTERN runs jobs at full speed on all stores.
 measure_peers() {
   bench/target/rocketmq/run.sh peers build > /dev/null # or else the benchmarks would run without Java
-  go -C bench/others test -vet=off -run '^$' -bench 'Write|Replay|Pipeline|Find|Restart' \
-    -job-mib 128 -rounds 6 -timeout 0 -dir "$mounted"
+  go -C bench/others test -vet=off -run '^$' -bench "$2" -job-mib "$1" -rounds 6 -timeout 0 -dir "$mounted"
 }
 
 # measure_tails repeats three benchmarks with enough operations for a p99.9.
@@ -165,11 +174,12 @@ save() {
   rm -rf "$new"
   mkdir "$new"
   case $1 in
-    quick | benchmarks | peers | tails | profiles | soak) "save_$1" "$new" ;;
+    quick | benchmarks | tails | profiles | soak) "save_$1" "$new" ;;
+    peers-*) save_peers "$new" "$1" ;;
     *) save_summaries "$1" "$new" ;;
   esac
   case $1 in
-    benchmarks | peers | tails | soak) to=$root/results/reference-benchmarks ;;
+    benchmarks | peers-* | tails | soak) to=$root/results/reference-benchmarks ;;
     profiles) to=$root/profiles ;;
     *) rm -rf "$to" ;; # the part has this directory to itself
   esac
@@ -203,8 +213,8 @@ save_benchmarks() {
 }
 
 save_peers() {
-  { echo "commit: $commit"; cat results/peers.txt; } > "$1/peers.txt"
-  (cd "$1"; go tool benchstat -col /config peers.txt > peers-benchstat.txt)
+  { echo "commit: $commit"; cat "results/$2.txt"; } > "$1/$2.txt"
+  (cd "$1"; go tool benchstat -col /config -filter '.unit:/sec/' "$2.txt" > "$2-benchstat.txt")
 }
 
 save_tails() { { echo "commit: $commit"; cat results/tails.txt; } > "$1/tails.txt"; }

@@ -177,7 +177,7 @@ step_benchmarks() {
   go -C bench/others mod tidy -diff
   # vet would also analyse the other libraries.
   go -C bench/others test -vet=off -run '^$' -short -benchtime 1x -dir "$out" \
-    -bench 'Append|Get|Lookup|Write//=100$/=100$|Replay//=100$/=100$|Pipeline//=100$|Find|Restart//=100$' | tee "$out/others.txt"
+    -bench 'Append|Get|Lookup|Write//=100$/=100$|Replay//=100$/=100$|Find|Restart//=100$' | tee "$out/others.txt"
   go tool benchstat -col /config -table filesystem "$out/bench.txt" "$out/others.txt" > "$out/benchstat.txt"
   has 'plain.*locked.*tuned.*file.*pebble.*raft-wal' "$out/benchstat.txt"
   has 'tuned.*rocketmq.*kafka' "$out/benchstat.txt"

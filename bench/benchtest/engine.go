@@ -1,6 +1,7 @@
 package benchtest
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -109,6 +110,9 @@ func (l *engineLog) put(to engine.Consumer, first int) (err error) {
 	for i := range l.batch {
 		m := &l.batch[i]
 		m.Topic, m.QueueID = to.Topic, to.QueueID
+		if l.load.NoKeys {
+			continue
+		}
 		// Encoding the property in place keeps the producer from allocating.
 		m.Properties = append(m.Properties[:0], message.PropertyKeys+"\x01k"...)
 		m.Properties = append(strconv.AppendInt(m.Properties, int64(first+i), 10), '\x02')
@@ -145,10 +149,10 @@ func (l *engineLog) replay(ctx context.Context) error {
 
 // consume reads a whole queue, and calls atEnd before its consumer stops.
 func (l *engineLog) consume(ctx context.Context, c engine.Consumer, atEnd func()) error {
-	next, last := int64(0), l.lastOffset()
+	next, last, body := int64(0), l.lastOffset(), l.batch[0].Body
 	err := l.Consume(ctx, c, func(m *engine.StoredMessage) error {
-		if m.QueueOffset != next || len(m.Body) != l.load.BodyBytes {
-			return fmt.Errorf("got %d bytes, want message %d with %d", len(m.Body), next, l.load.BodyBytes)
+		if m.QueueOffset != next || !bytes.Equal(m.Body, body) {
+			return fmt.Errorf("got message %d with %d bytes, want message %d as it was written", m.QueueOffset, len(m.Body), next)
 		}
 		if next == last {
 			atEnd()

@@ -12,7 +12,9 @@ import (
 
 // RunWrite measures sustained writes, until all messages are readable and on disk.
 func RunWrite(b *testing.B, stores ...Store) {
-	for _, load := range append(commonLoads(), newLoad(64<<10, 1, UsualQueues), newLoad(100, 1, 2048)) {
+	withoutKeys := newLoad(100, 100, UsualQueues)
+	withoutKeys.NoKeys = true
+	for _, load := range append(commonLoads(), withoutKeys, newLoad(64<<10, 1, UsualQueues), newLoad(100, 1, 2048)) {
 		eachStore(b, stores, Write, load, "", func(j *job) { j.measureOnEmptyLogs(Write) })
 	}
 }
@@ -34,8 +36,9 @@ func RunReplay(b *testing.B, stores ...Store) {
 
 // RunFind measures lookups by key in the page cache.
 func RunFind(b *testing.B, stores ...Store) {
-	load := newLoad(100, 1, UsualQueues)
-	eachStore(b, stores, Find, load, "", func(j *job) { j.measureOnFullLog(Find, Finds) })
+	for _, load := range singleLoads() {
+		eachStore(b, stores, Find, load, "", func(j *job) { j.measureOnFullLog(Find, Finds) })
+	}
 }
 
 // RunRestart kills a process that has just written all messages, and measures the time until the

@@ -13,6 +13,7 @@ type Load struct {
 	Batch     int // messages per call
 	Queues    int
 	Messages  int // a multiple of Batch*Queues, so all queues have the same length
+	NoKeys    bool
 }
 
 // UsualQueues is the number of queues in all loads but one.
@@ -39,5 +40,9 @@ func (l Load) QueueOf(n int) int { return n / l.Batch % l.Queues }
 
 // String returns the load's part of a benchmark's name.
 func (l Load) String() string {
-	return fmt.Sprintf("body=%d/batch=%d/queues=%d", l.BodyBytes, l.Batch, l.Queues)
+	keys := ""
+	if l.NoKeys {
+		keys = "/keys=none" // not at the end, where a pattern for the load with keys would match it too
+	}
+	return fmt.Sprintf("body=%d/batch=%d%s/queues=%d", l.BodyBytes, l.Batch, keys, l.Queues)
 }

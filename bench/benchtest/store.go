@@ -36,7 +36,7 @@ type Log interface {
 	Close() error
 }
 
-// A Step is a piece of a job. A step that reads fails if a message is missing or has the wrong size.
+// A Step is a piece of a job. A step that reads fails if a message is missing.
 type Step string
 
 const (
@@ -46,7 +46,7 @@ const (
 	WriteLongAgo Step = "write long ago"
 	// Rewind moves a consumer of each queue to its start. It is never measured.
 	Rewind Step = "rewind"
-	// Replay reads all messages, one queue after the other.
+	// Replay reads all messages, one queue after the other, and compares each body with the written one.
 	Replay Step = "replay"
 	// Pipeline is Write, while a consumer for each queue waits for the messages and reads them.
 	Pipeline Step = "pipeline"

@@ -24,6 +24,24 @@ type log interface {
 // loadBatch is the size of the batches in which load writes. A sync for each message would take too long.
 const loadBatch = 1000
 
+// A batchLog is a log that can write several messages in one call.
+type batchLog interface {
+	// appendBatch stores n copies of a body, starting at the next position.
+	appendBatch(position, n int, body []byte) error
+	// sync waits until all messages are on disk.
+	sync() error
+}
+
+// writeAll stores n copies of a body in an empty log, and syncs it.
+func writeAll(l batchLog, n, batch int, body []byte) error {
+	for position := 0; position < n; position += batch {
+		if err := l.appendBatch(position, min(batch, n-position), body); err != nil {
+			return err
+		}
+	}
+	return l.sync()
+}
+
 // An opener creates a log in an empty directory. With sync, every append waits for the disk.
 type opener func(dir string, sync bool) (log, error)
 

@@ -5,18 +5,19 @@
 // # At full speed
 //
 // In the root of the repository, this command compares this store (tuned) with RocketMQ's store,
-// Kafka's log, Pebble, raft-wal, the limit of the disk and the least work that a replay needs (floor):
+// Kafka's log, Pebble, the limit of the disk and the least work that a replay needs (floor):
 //
-//	go -C bench/others test -run '^$' -bench 'Write|Replay|Pipeline|Find|Restart' -job-mib 128 -rounds 6 -timeout 0 |
+//	go -C bench/others test -run '^$' -bench 'Write|Replay|Find|Restart' -job-mib 128 -rounds 6 -timeout 0 |
 //		go tool benchstat -col /config -
 //
-// The stores take turns. The lines above the tables say what work each one leaves out. To select
-// stores, use a pattern such as 'Replay/config=(tuned|kafka)'.
+// The stores take turns. The lines above the tables say what work each one leaves out, and
+// results/README.md explains their settings. To select stores, use a pattern such as
+// 'Replay/config=(tuned|kafka)'.
 //
 // RocketMQ and Kafka need Linux, JDK 17 and Maven. Without those, the other stores still run, and a
 // line above the tables says what is missing. Each of the two runs in a JVM of its own, which first
 // warms up on other messages. The CPU time is that of the whole JVM. Restart leaves out the start of
-// the JVM. Their consumers are one thread for each queue. JAVA_OPTIONS adds flags for the JVM.
+// the JVM. JAVA_OPTIONS adds flags for the JVM.
 //
 // # One operation at a time
 //
@@ -30,7 +31,7 @@
 //
 //   - This store appends a record with a topic, a key and a checksum, and builds a queue and a key
 //     index in the background. An Append survives a crash of the process. Get and Lookup verify the
-//     checksums of cached messages, and return the bodies without copying them.
+//     checksums of cached messages, and return copies.
 //   - bare-file is a file with a write buffer of 64 KiB in the process. Most Appends only copy to
 //     that buffer, and a crash of the process loses them. It has no keys, so no Lookup. Get relies on
 //     all records having one size, and copies and verifies them. With 64 writers it uses group

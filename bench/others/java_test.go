@@ -63,28 +63,42 @@ func (j *jvm) Start(b *testing.B) {
 	if testing.Short() {
 		return
 	}
-	// The JVM compiles a method fully after some ten thousand calls.
 	single := benchtest.Load{BodyBytes: 100, Batch: 1, Queues: 64, Messages: 256_000}
-	batches := benchtest.Load{BodyBytes: 100, Batch: 100, Queues: 64, Messages: 1_280_000}
-	j.warmUp(b, single, benchtest.Pipeline, benchtest.Replay)
-	j.warmUp(b, single, benchtest.Write, benchtest.Replay, benchtest.Replay, benchtest.Find)
-	j.warmUp(b, batches, benchtest.Write, benchtest.Replay, benchtest.Replay)
+	killed := benchtest.Dir(b)
+	benchtest.Check(b, j.WriteAndKill(killed, single))
+	for range 8 {
+		dir := benchtest.Dir(b)
+		benchtest.Check(b, exec.Command("cp", "-r", "--sparse=always", killed+"/.", dir).Run())
+		j.warmUpIn(b, dir, single, benchtest.Resume)
+	}
+	// The JVM compiles a method fully after some ten thousand calls, and again if a new load takes other branches.
+	for range 2 {
+		j.warmUp(b, benchtest.Load{BodyBytes: 64 << 10, Batch: 1, Queues: 64, Messages: 1280}, benchtest.Write)
+		j.warmUp(b, benchtest.Load{BodyBytes: 100, Batch: 100, Queues: 64, Messages: 320_000, NoKeys: true}, benchtest.Write)
+		j.warmUp(b, benchtest.Load{BodyBytes: 100, Batch: 100, Queues: 64, Messages: 640_000}, benchtest.Write, benchtest.Replay)
+		j.warmUp(b, benchtest.Load{BodyBytes: 1024, Batch: 1, Queues: 64, Messages: 128_000}, benchtest.Write, benchtest.Replay)
+		j.warmUp(b, single, benchtest.Write, benchtest.Replay, benchtest.Find)
+	}
 }
 
 func (j *jvm) warmUp(b *testing.B, load benchtest.Load, steps ...benchtest.Step) {
-	_, err := j.open(benchtest.Dir(b), load)
+	j.warmUpIn(b, benchtest.Dir(b), load, steps...)
+}
+
+func (j *jvm) warmUpIn(b *testing.B, dir string, load benchtest.Load, steps ...benchtest.Step) {
+	_, err := j.open(dir, load)
 	benchtest.Check(b, err)
 	for _, step := range steps {
 		if j.supports(step, load) {
 			benchtest.Check(b, j.Do(step))
 		}
 	}
-	benchtest.Check(b, j.Close())
+	benchtest.Check(b, errors.Join(j.Close(), os.RemoveAll(dir)))
 }
 
 func (j *jvm) launch() error {
-	// As in the start scripts of both brokers, the heap has a fixed size and the collector is G1.
-	options := "-Xms2g -Xmx2g -XX:+UseG1GC -XX:+AlwaysPreTouch"
+	// The heap has a fixed size, as in the start scripts of both brokers. Their collector, G1, has a lower throughput.
+	options := "-Xms2g -Xmx2g -XX:+UseParallelGC -XX:+UseTransparentHugePages -XX:+AlwaysPreTouch"
 	if testing.Short() {
 		options = "-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1" // starts sooner
 	}
@@ -118,7 +132,7 @@ func (j *jvm) send(words ...any) error {
 }
 
 func (j *jvm) open(dir string, load benchtest.Load) (benchtest.Log, error) {
-	return j, j.send("open", load.BodyBytes, load.Batch, load.Queues, load.Messages, dir)
+	return j, j.send("open", load.BodyBytes, load.Batch, load.Queues, load.Messages, !load.NoKeys, dir)
 }
 
 func (j *jvm) Do(step benchtest.Step) error {

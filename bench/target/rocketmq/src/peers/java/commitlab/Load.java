@@ -3,7 +3,7 @@ package commitlab;
 import java.util.Random;
 
 /** The messages of a job. Load in bench/benchtest defines their order, keys and topics. */
-record Load(int bodyBytes, int batch, int queues, int messages) {
+record Load(int bodyBytes, int batch, int queues, int messages, boolean hasKeys) {
     static final int QUEUES_PER_TOPIC = 4;
 
     static String topic(int queue) {
@@ -26,11 +26,5 @@ record Load(int bodyBytes, int batch, int queues, int messages) {
         byte[] body = new byte[bodyBytes];
         new Random(1).nextBytes(body);
         return body;
-    }
-
-    void checkBody(int bytes) {
-        if (bytes != bodyBytes) {
-            throw new IllegalStateException("got a body of " + bytes + " bytes, want " + bodyBytes);
-        }
     }
 }

@@ -1,15 +1,21 @@
 package commitlab;
 
-/** The calls that the jobs need from a store. A log reports new messages to its {@link Arrivals}. */
+import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+
+/** The calls that the jobs need from a store. */
 interface PeerLog {
-    /** Writes the batch that starts with the message number first. */
+    /** Writes the batch that starts with the message number first. It may wait in memory for more. */
     void append(int queue, int first) throws Exception;
 
-    /** Waits until all messages are readable and on disk. */
+    /** Writes the messages that wait in memory. */
+    default void drain() throws Exception {}
+
+    /** Waits until all written messages are readable and on disk. */
     void flush() throws Exception;
 
-    /** Reads some messages from an offset, and returns the next offset. Any thread may call it. */
-    long read(int queue, long offset) throws Exception;
+    /** Passes the bodies of some messages from an offset to a handler, and returns the next offset. */
+    long read(int queue, long offset, Consumer<ByteBuffer> handler) throws Exception;
 
     /** Reports whether a lookup finds the key of a message. */
     default boolean contains(int message) {

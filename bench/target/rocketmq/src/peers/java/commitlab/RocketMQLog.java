@@ -2,10 +2,10 @@ package commitlab;
 
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
-import org.apache.rocketmq.common.message.Message;
+import java.util.HashMap;
+import java.util.function.Consumer;
+import org.apache.rocketmq.common.message.MessageAccessor;
 import org.apache.rocketmq.common.message.MessageDecoder;
 import org.apache.rocketmq.common.message.MessageExtBatch;
 import org.apache.rocketmq.common.message.MessageExtBrokerInner;
@@ -17,20 +17,20 @@ import org.apache.rocketmq.store.QueryMessageResult;
 import org.apache.rocketmq.store.config.MessageStoreConfig;
 
 /**
- * RocketMQ's store with its defaults, but without timers and compaction. As in a broker, a read
- * neither verifies nor decodes a message. Encoding a batch, a task of the client, is included.
+ * RocketMQ's store without timers and compaction. It includes two tasks of RocketMQ's clients:
+ * encoding a batch, and decoding each message that is read. They verify no checksum.
  */
 final class RocketMQLog implements PeerLog {
     private static final InetSocketAddress HOST = new InetSocketAddress("127.0.0.1", 1); // only stored
-    private static final int PULL_MESSAGES = 32; // the default of a consumer
-    private static final int BODY_SIZE_POSITION = 84; // in a record with IPv4 addresses
+    private static final int PULL_MESSAGES = 1024; // the most that a consumer can ask for
 
     private final DefaultMessageStore store;
     private final Load load;
     private final byte[] body;
     private final String[] topics; // by queue
+    private byte[] encodedBatch = {}; // reused while the keys have the same length
 
-    RocketMQLog(String dir, Load load, Arrivals arrivals) throws Exception {
+    RocketMQLog(String dir, Load load) throws Exception {
         this.load = load;
         body = load.newBody();
         topics = new String[load.queues()];
@@ -41,8 +41,14 @@ final class RocketMQLog implements PeerLog {
         config.setHaListenPort(0); // any free port
         config.setTimerWheelEnable(false);
         config.setEnableCompaction(false);
-        store = Generation.open(config, (topic, queueId, offset, tags, time, filter, properties) ->
-                arrivals.announce(Integer.parseInt(topic, 1, topic.length(), 10) * Load.QUEUES_PER_TOPIC + queueId));
+        config.setPutConsumeQueueDataByFileChannel(false); // saves a system call for each message
+        config.setWriteWithoutMmap(load.bodyBytes() >= 64 << 10); // slower for small messages
+        config.setFlushIntervalCommitLog(50); // keeps the disk busy
+        config.setFlushIntervalConsumeQueue(60_000); // recovery rebuilds the queues
+        config.setMaxTransferCountOnMessageInMemory(PULL_MESSAGES);
+        config.setMaxTransferBytesOnMessageInMemory(4 << 20);
+        config.setDiskFallRecorded(false);
+        store = Generation.open(config, (topic, queueId, offset, tags, time, filter, properties) -> { });
         if (!store.load()) {
             throw new IllegalStateException(dir + ": the store failed to load");
         }
@@ -61,23 +67,40 @@ final class RocketMQLog implements PeerLog {
         MessageExtBrokerInner message = new MessageExtBrokerInner();
         address(message, queue);
         message.setBody(body);
-        message.setKeys(Load.key(number));
-        message.setPropertiesString(MessageDecoder.messageProperties2String(message.getProperties()));
+        MessageAccessor.setProperties(message, new HashMap<>()); // must exist, but only the string is stored
+        message.setPropertiesString(properties(number));
         return store.asyncPutMessage(message).get();
     }
 
     private PutMessageResult putBatch(int queue, int first) throws Exception {
-        List<Message> messages = new ArrayList<>(load.batch());
-        for (int i = 0; i < load.batch(); i++) {
-            Message message = new Message();
-            message.setBody(body);
-            message.setKeys(Load.key(first + i));
-            messages.add(message);
-        }
         MessageExtBatch batch = new MessageExtBatch();
         address(batch, queue);
-        batch.setBody(MessageDecoder.encodeMessages(messages));
+        batch.setBody(encodeBatch(first));
         return store.asyncPutMessages(batch).get();
+    }
+
+    /** Returns what MessageDecoder.encodeMessages would, but copies each body only once. */
+    private byte[] encodeBatch(int first) {
+        byte[][] properties = new byte[load.batch()][];
+        Arrays.setAll(properties, i -> properties(first + i).getBytes());
+        int fixedBytes = 5 * Integer.BYTES + body.length + Short.BYTES, bytes = 0;
+        for (byte[] p : properties) {
+            bytes += fixedBytes + p.length;
+        }
+        if (encodedBatch.length != bytes) {
+            encodedBatch = new byte[bytes];
+        }
+        ByteBuffer out = ByteBuffer.wrap(encodedBatch);
+        for (byte[] p : properties) {
+            int magic = 0, checksum = 0, flag = 0;
+            out.putInt(fixedBytes + p.length).putInt(magic).putInt(checksum).putInt(flag);
+            out.putInt(body.length).put(body).putShort((short) p.length).put(p);
+        }
+        return encodedBatch;
+    }
+
+    private String properties(int number) {
+        return load.hasKeys() ? "KEYS\u0001k" + number + "\u0002" : "";
     }
 
     private void address(MessageExtBrokerInner message, int queue) {
@@ -89,18 +112,18 @@ final class RocketMQLog implements PeerLog {
 
     @Override
     public void flush() throws InterruptedException {
-        Stores.awaitDispatch(store);
         while (store.flush() < store.getMaxPhyOffset()) {
             // Each call flushes at most one file.
         }
+        Stores.awaitDispatch(store);
     }
 
     @Override
-    public long read(int queue, long offset) {
+    public long read(int queue, long offset, Consumer<ByteBuffer> handler) {
         GetMessageResult result =
                 store.getMessage("bench", topics[queue], queue % Load.QUEUES_PER_TOPIC, offset, PULL_MESSAGES, null);
         for (ByteBuffer record : result.getMessageBufferList()) {
-            load.checkBody(record.getInt(record.position() + BODY_SIZE_POSITION));
+            handler.accept(ByteBuffer.wrap(MessageDecoder.clientDecode(record, true).getBody()));
         }
         result.release();
         return offset + result.getMessageCount();

@@ -1,15 +1,15 @@
 package commitlab;
 
-import java.util.ArrayList;
-import java.util.List;
+import java.nio.ByteBuffer;
 import java.util.concurrent.ThreadLocalRandom;
 
 /** The steps of the jobs on an open log. Step in bench/benchtest says what each one does. */
-record Steps(PeerLog log, Load load, Arrivals arrivals) {
+record Steps(PeerLog log, Load load, ByteBuffer body) {
     void write() throws Exception {
         for (int first = 0; first < load.messages(); first += load.batch()) {
             log.append(load.queueOf(first), first);
         }
+        log.drain();
         log.flush();
     }
 
@@ -18,34 +18,6 @@ record Steps(PeerLog log, Load load, Arrivals arrivals) {
             for (long offset = 0; offset < load.queueLength(); ) {
                 offset = readExisting(queue, offset);
             }
-        }
-    }
-
-    void pipeline() throws Exception {
-        List<Thread> consumers = new ArrayList<>();
-        for (int q = 0; q < load.queues(); q++) {
-            int queue = q;
-            Thread consumer = new Thread(() -> consume(queue));
-            consumer.start();
-            consumers.add(consumer);
-        }
-        write();
-        for (Thread consumer : consumers) {
-            consumer.join();
-        }
-    }
-
-    private void consume(int queue) {
-        try {
-            for (long offset = 0; offset < load.queueLength(); ) {
-                long next = log.read(queue, offset);
-                if (next == offset) {
-                    arrivals.await(queue);
-                }
-                offset = next;
-            }
-        } catch (Exception e) {
-            throw new IllegalStateException("consumer of queue " + queue, e);
         }
     }
 
@@ -61,6 +33,7 @@ record Steps(PeerLog log, Load load, Arrivals arrivals) {
     void resume() throws Exception {
         readExisting(load.queues() - 1, load.queueLength() - 1);
         log.append(load.queues() - 1, load.messages());
+        log.drain();
     }
 
     void close() throws Exception {
@@ -69,10 +42,16 @@ record Steps(PeerLog log, Load load, Arrivals arrivals) {
     }
 
     private long readExisting(int queue, long offset) throws Exception {
-        long next = log.read(queue, offset);
+        long next = log.read(queue, offset, this::checkBody);
         if (next <= offset) {
             throw new IllegalStateException("message " + offset + " of queue " + queue + " is missing");
         }
         return next;
+    }
+
+    private void checkBody(ByteBuffer got) {
+        if (!got.equals(body)) {
+            throw new IllegalStateException("got a body of " + got.remaining() + " bytes that was not written");
+        }
     }
 }
