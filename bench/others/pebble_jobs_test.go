@@ -34,7 +34,8 @@ func (p *pebbleJobs) Do(step benchtest.Step) error {
 	case benchtest.Write:
 		return writeAll(p, n, batch, p.body)
 	case benchtest.Rewind:
-		return p.compact(n) // or else compactions would run during the reads
+		// Otherwise compactions would run during the reads, and lookups in a large log would miss the cache.
+		return errors.Join(p.compact(n), p.replay(0, n))
 	case benchtest.Replay:
 		return p.replay(0, n)
 	case benchtest.Find:
