@@ -10,6 +10,12 @@ import (
 // troubledTerm explains the mark of a point that is compare.Point.Troubled.
 var troubledTerm = fact{"!", "missed its rate or the objective, or had failures"}
 
+// These explain the cells of a latency that has several humps.
+var (
+	byPartsTerm = fact{"a time", "no factor, since the baseline's value is in another hump; see the share"}
+	tailTerm    = fact{"tail", "the slowest hump of the histogram; --intervals says where it starts"}
+)
+
 // grid returns a table with a column for each value. A row has a line with the values of the baseline, and
 // one with the factors of each other configuration. Unless all lines are wanted, it omits those inside the
 // store that show no difference, and reports whether there are any.
@@ -71,6 +77,12 @@ func (g *grid) addLine(name string, line compare.Line, statistic compare.Statist
 			if narrow {
 				cells[i].Legend = append(cells[i].Legend, fact{"↓ ↑", "faster or less, and slower or more"})
 			}
+		}
+		if v.Verdict == compare.ByParts {
+			cells[i].Legend = append(cells[i].Legend, byPartsTerm)
+		}
+		if statistic.Tail && statistic.Share {
+			cells[i].Legend = append(cells[i].Legend, tailTerm)
 		}
 		if cells[i].hasTooFewValues() {
 			cells[i].Legend = append(cells[i].Legend, tooFewTerm)
