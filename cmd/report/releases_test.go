@@ -25,10 +25,11 @@ func TestShow_OpensTheResultsOfEveryRelease(t *testing.T) {
 		"0.5": {{"appends/s on real,fs=ext4", "plain +tuned", "812 µs +675 µs"}},
 		"0.6": {{"5,000 appends/s", "plain +tuned", "454 µs +282 µs"}},
 		"0.8": {{"5,000 appends/s", "plain +tuned", "908 µs +592 µs"}},
+		"0.9": {{"by message size", "1 KiB +4 KiB", "plain +19.2 ms +63.4 ms"}},
 	} {
 		dir := filepath.Join("testdata/releases", release)
 		text := output(t, dir, "--html", filepath.Join(t.TempDir(), "report.html"))
-		shown := strings.Split(text, "\nLatency at ")[1:]
+		shown := strings.Split(text, "\nLatency ")[1:]
 		if len(shown) != len(tables) {
 			t.Errorf("%s has %d tables, want %d:\n%s", release, len(shown), len(tables), text)
 			continue
