@@ -3,7 +3,9 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -68,7 +70,7 @@ func (o *benchOutput) sample(benchCase, config, unit string) *benchmath.Sample {
 	if len(runs) == 0 {
 		return nil
 	}
-	return benchmath.NewSample(runs, &benchmath.DefaultThresholds)
+	return benchmath.NewSample(slices.Clone(runs), &benchmath.DefaultThresholds)
 }
 
 func medianOfRuns(s *benchmath.Sample) float64 {
@@ -92,6 +94,22 @@ func (o *benchOutput) tunedRatio(benchCase, other, unit string) float64 {
 	return ratio
 }
 
+// jobRatio is like tunedRatio, but counts a difference if all rounds agree on it. The stores take turns,
+// so a slow minute of the machine hides nothing. Six rounds agree by chance once in 32 times.
+func (o *benchOutput) jobRatio(benchCase, peer, unit string) float64 {
+	ours, theirs := o.runs[benchKey{benchCase, "tuned", unit}], o.runs[benchKey{benchCase, peer, unit}]
+	ratio := medianOfRuns(o.sample(benchCase, "tuned", unit)) / medianOfRuns(o.sample(benchCase, peer, unit))
+	for round := range ours {
+		if ours[round] > theirs[round] != (ratio > 1) {
+			return 1
+		}
+	}
+	if max(ratio, 1/ratio) <= minBenchFactor {
+		return 1
+	}
+	return ratio
+}
+
 // jobUnits returns the units of a job's elapsed time and CPU time.
 func jobUnits(benchCase string) (elapsed, cpu string) {
 	if strings.HasPrefix(benchCase, "Restart") {
@@ -103,6 +121,12 @@ func jobUnits(benchCase string) (elapsed, cpu string) {
 // notRun is the cell of a store that cannot do a job.
 const notRun = "–"
 
+// twoDigits rounds to two significant digits. The runs of a job agree on no more.
+func twoDigits(v float64) float64 {
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(v, 'e', 1, 64), 64)
+	return rounded
+}
+
 // jobSpeed gives the median rate of a job, or the time of a restart.
 func (o *benchOutput) jobSpeed(benchCase, config string) string {
 	unit, _ := jobUnits(benchCase)
@@ -110,9 +134,9 @@ func (o *benchOutput) jobSpeed(benchCase, config string) string {
 	case elapsed == nil:
 		return notRun
 	case unit == "ns/message":
-		return chart.ShortNumber(1e9/medianOfRuns(elapsed)) + "/s"
+		return chart.ShortNumber(twoDigits(1e9/medianOfRuns(elapsed))) + "/s"
 	default:
-		return chart.Duration(medianOfRuns(elapsed))
+		return chart.RoundDuration(twoDigits(medianOfRuns(elapsed)))
 	}
 }
 
@@ -123,13 +147,13 @@ func (o *benchOutput) jobCell(benchCase, config string) string {
 		return notRun
 	}
 	_, cpuUnit := jobUnits(benchCase)
-	return fmt.Sprintf("%s (%s)", speed, chart.Duration(medianOfRuns(o.sample(benchCase, config, cpuUnit))))
+	return fmt.Sprintf("%s (%s)", speed, chart.RoundDuration(twoDigits(medianOfRuns(o.sample(benchCase, config, cpuUnit)))))
 }
 
 // jobVerdict compares tuned with a peer. It names a loss of CPU time that the speed does not show.
 func (o *benchOutput) jobVerdict(benchCase, peer string) string {
 	elapsedUnit, cpuUnit := jobUnits(benchCase)
-	elapsed, cpu := o.tunedRatio(benchCase, peer, elapsedUnit), o.tunedRatio(benchCase, peer, cpuUnit)
+	elapsed, cpu := o.jobRatio(benchCase, peer, elapsedUnit), o.jobRatio(benchCase, peer, cpuUnit)
 	verdict := "no clear difference"
 	switch {
 	case elapsed > 1:
@@ -143,25 +167,26 @@ func (o *benchOutput) jobVerdict(benchCase, peer string) string {
 	return verdict
 }
 
-// A mainJob is a row of the table on the README's first screen.
+// A mainJob is a row of the README's table.
 type mainJob struct{ label, benchCase string }
 
-// mainJobTable compares some jobs with RocketMQ's store and Kafka's log.
+// mainJobTable has the speed of each store in some jobs, and compares tuned with the fastest peer.
 func (o *benchOutput) mainJobTable(t *testing.T, jobs []mainJob) string {
-	table := tableHead("", "Go store", "against RocketMQ's store", "against Kafka's log")
+	table := tableHead("", "Go store", "RocketMQ", "Kafka", "Pebble", "Go store against the fastest peer")
 	for _, job := range jobs {
 		if !slices.Contains(o.cases, job.benchCase) {
 			t.Fatalf("there are no runs of %s", job.benchCase)
 		}
 		cells := []string{job.label, o.jobSpeed(job.benchCase, "tuned")}
-		for _, peer := range []string{"rocketmq", "kafka"} {
-			text := notRun
-			if o.jobSpeed(job.benchCase, peer) != notRun {
-				text = o.jobVerdict(job.benchCase, peer)
+		unit, _ := jobUnits(job.benchCase)
+		fastest, least := "", math.Inf(1)
+		for _, peer := range []string{"rocketmq", "kafka", "pebble"} {
+			cells = append(cells, o.jobSpeed(job.benchCase, peer))
+			if runs := o.sample(job.benchCase, peer, unit); runs != nil && medianOfRuns(runs) < least {
+				fastest, least = peer, medianOfRuns(runs)
 			}
-			cells = append(cells, text)
 		}
-		table += tableLine(cells...)
+		table += tableLine(append(cells, o.jobVerdict(job.benchCase, fastest))...)
 	}
 	return table
 }
@@ -189,16 +214,13 @@ var benchTimes = []struct{ unit, label string }{
 	{"ns/message", "time"}, {"cpu-ns/message", "CPU time"}, {"ns/restart", "time"}, {"cpu-ns/restart", "CPU time"},
 }
 
-// benchLossTable has a row for each case in which tuned is clearly slower than one of the rivals. It
-// compares only runs of the same output.
-func benchLossTable(rivals []string, outputs ...*benchOutput) string {
+// lossTable has a row for each case in which tuned is clearly slower than one of the rivals.
+func (o *benchOutput) lossTable(rivals []string) string {
 	table := tableHead("than", "benchmark", "what is slower in `tuned`")
 	for _, rival := range rivals {
-		for _, o := range outputs {
-			for _, benchCase := range o.cases {
-				if slower := o.lossesTo(rival, benchCase); slower != "" {
-					table += tableLine("`"+rival+"`", caseLabel(benchCase), slower)
-				}
+		for _, benchCase := range o.cases {
+			if slower := o.lossesTo(rival, benchCase); slower != "" {
+				table += tableLine("`"+rival+"`", caseLabel(benchCase), slower)
 			}
 		}
 	}
@@ -219,7 +241,7 @@ func (o *benchOutput) lossesTo(rival, benchCase string) string {
 var caseWords = map[string]string{
 	"body=100": "100 B", "body=1024": "1 KiB", "body=65536": "64 KiB",
 	"batch=100": "batches of 100", "queues=2048": "2,048 queues",
-	"files=evicted": "not cached",
+	"keys=none": "no keys", "files=evicted": "not cached",
 }
 
 // caseLabel describes a case, and leaves out the usual values.
@@ -254,6 +276,6 @@ func TestBenchTables_GoldenNamesOnlyClearDifferences(t *testing.T) {
 	}
 	o := parseBenchOutput(t, text.String())
 	got := o.mainJobTable(t, []mainJob{{"write", "Write/body=100/batch=1"}, {"find", "Find/body=100/batch=1"}}) +
-		"\n" + o.jobTable() + "\n" + benchLossTable([]string{"rocketmq", "kafka"}, o)
+		"\n" + o.jobTable() + "\n" + o.lossTable([]string{"rocketmq", "kafka"})
 	wantFile(t, "testdata/benchtables.md", got)
 }

@@ -102,19 +102,20 @@ var losses = slices.Concat(
 	charts["rocketmq"].pairs,
 )
 
-// mainJobs are the rows of the README's first table. Batches of small messages suit Kafka best.
+// mainJobs are the rows of the README's table.
 var mainJobs = []mainJob{
 	{"write 1 KiB singly", "Write/body=1024/batch=1/queues=64"},
 	{"write 100 B in batches", "Write/body=100/batch=100/queues=64"},
+	{"the same without keys", "Write/body=100/batch=100/keys=none/queues=64"},
 	{"read 1 KiB, cached", "Replay/body=1024/batch=1/queues=64"},
 	{"read 100 B in batches, cached", "Replay/body=100/batch=100/queues=64"},
-	{"look up a key", "Find/body=100/batch=1/queues=64"},
+	{"look up a key, cached", "Find/body=1024/batch=1/queues=64"},
 	{"restart after a kill, cached", "Restart/body=1024/batch=1/queues=64/files=cached"},
+	{"the same, not cached", "Restart/body=1024/batch=1/queues=64/files=evicted"},
 }
 
-// rivals lists the stores whose every win in a Go benchmark is on the results page. The columns disk
-// and floor are limits, and no stores.
-var rivals = []string{"plain", "rocketmq", "kafka", "pebble", "raft-wal", "bare-file"}
+// rivals lists the logs whose every win in a benchmark of single operations is on the results page.
+var rivals = []string{"plain", "pebble", "raft-wal", "bare-file"}
 
 // To write these files, run go test ./bench/report -run Readme -update.
 func TestReadme_ShowsTheReferences(t *testing.T) {
@@ -124,12 +125,12 @@ func TestReadme_ShowsTheReferences(t *testing.T) {
 	firstAnswer := render(t, Terminal{Columns: lineWidth}.Text, analyzeReference(t, "quick", ""))
 	wantPart(t, "../README.md", "quick", "```\n"+firstAnswer+"```\n")
 	wantPart(t, "../../results/README.md", "losses", lossTable(t, losses))
-	peers := parseBenchOutput(t, readFile(t, references+"benchmarks/peers.txt"))
+	peers := parseBenchOutput(t, readFile(t, references+"benchmarks/peers-2gib.txt"))
 	benchmarks := parseBenchOutput(t, readFile(t, references+"benchmarks/benchmarks.txt"))
-	wantPart(t, "../../README.md", "main-jobs", peers.mainJobTable(t, mainJobs)+pressureRow(t))
+	wantPart(t, "../../README.md", "main-jobs", peers.mainJobTable(t, mainJobs))
 	wantFile(t, "../../results/charts/clients.svg", clientCurves(t))
 	wantPart(t, "../../results/README.md", "jobs", peers.jobTable())
-	wantPart(t, "../../results/README.md", "benchmark-losses", benchLossTable(rivals, benchmarks, peers))
+	wantPart(t, "../../results/README.md", "benchmark-losses", benchmarks.lossTable(rivals))
 	for name, c := range charts {
 		wantFile(t, "../../results/charts/"+name+".svg", c.svg(t))
 	}
@@ -167,22 +168,6 @@ func analyzeReference(t *testing.T, name, baseline string) []*compare.Table {
 	tables, err := compare.Analyze(referenceCache[name], baseline)
 	must(t, err)
 	return tables
-}
-
-// pressureRow continues the README's first table with a latency from a study. Kafka's log is in no study.
-func pressureRow(t *testing.T) string {
-	c := analyzeReference(t, "stores-ext4", "rocketmq")[0].Comparison
-	statistic := compare.Statistic{Metric: result.Append, Percentile: 99}
-	row := c.Rows[slices.IndexFunc(c.Rows, func(r compare.LatencyRow) bool { return r.Statistic == statistic })]
-	ours := row.Cells[slices.IndexFunc(c.Sides, func(s compare.Side) bool { return s.Name == "tuned" })]
-	verdict := "no clear difference"
-	if ours.Verdict.Clear() {
-		verdict = factorOf("", latencyScale, ours).Text
-	}
-	if ours.Verdict == compare.Worse {
-		verdict = "**" + verdict + "**"
-	}
-	return tableLine("[append p99, short of memory](results/README.md#the-studies)", formatLatency(statistic, ours), verdict, notRun)
 }
 
 // clientCurves returns the README's picture, which has two plots of a study's report.
