@@ -17,7 +17,7 @@
 # READMEs.
 set -euo pipefail
 
-all_parts="quick equal stores-ext4 stores-xfs stores-gp3 ablation-ext4 ablation-xfs techniques techniques-large"
+all_parts="quick equal memory rate stores-ext4 stores-xfs stores-gp3 ablation-ext4 ablation-xfs techniques techniques-large"
 all_parts+=" production discard own-disk writer queues stale-cache benchmarks tails profiles soak"
 all_parts+=" peers-2gib peers-128mib peers-small-folios"
 all_parts+=" rocketmq-ext4 rocketmq-gp3 rocketmq-disks rocketmq-4mib broker-read-ahead broker-threads"
@@ -74,8 +74,11 @@ measure() {
   local fits=(--workload scripts/fits.yaml --pressure stale-cache)
   local sparse=(--workload scripts/sparse-queues.yaml --blocks 6)
   local production=(loadgen study production "${out[@]}") ablation=(loadgen study scripts/ablation.yaml "${out[@]}")
+  local stores=("${production[@]}" "${half[@]}" --config "plain,file,rocketmq,tuned")
   case $1 in
-    stores-*) "${production[@]}" "${half[@]}" --config plain,file,rocketmq,tuned --disk "${disks[${1#*-}]}" ;;
+    memory) "${stores[@]}" --vary memory=512MiB,1GiB,2GiB,4GiB --blocks 6 --disk $ext4 ;;
+    rate) "${stores[@]}" --rate 200,1k,5k,20k --duration 10s --blocks 6 --disk $ext4 ;;
+    stores-*) "${stores[@]}" --disk "${disks[${1#*-}]}" ;;
     ablation-ext4) "${ablation[@]}" --disk $ext4 ;;
     ablation-xfs) "${ablation[@]}" --config tuned,no-prefaulting,no-direct-io --disk "${disks[xfs]}" ;;
     techniques) on_ext4 defaults as_nobody techniques study techniques ;;
