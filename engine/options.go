@@ -65,8 +65,8 @@ type Options struct {
 	// The store remembers the retention time that this option last set, and a new store remembers
 	// 72h. The default is the longer of that time and 72h.
 	//
-	// A store that a release before 0.8 has created, or that RocketMQ has used since, remembers no
-	// retention time. Its owner may keep messages for longer than the default, so nothing expires
+	// A store that RocketMQ has used remembers no retention time, and nor do the old stores that the
+	// changelog names. Its owner may keep messages for longer than the default, so nothing expires
 	// until this option is set once. Until then Open logs a warning, and [Store.Options] returns 0.
 	//
 	// Maximum: 300,000h, about 34 years. RocketMQ: fileReservedTime.
