@@ -18,7 +18,7 @@
 set -euo pipefail
 
 all_parts="quick equal memory rate stores-ext4 stores-xfs stores-gp3 ablation-ext4 ablation-xfs techniques techniques-large"
-all_parts+=" production discard own-disk writer queues stale-cache benchmarks tails profiles soak"
+all_parts+=" production discard own-disk writer queues benchmarks tails profiles soak"
 all_parts+=" peers-2gib peers-128mib peers-small-folios"
 all_parts+=" rocketmq-ext4 rocketmq-gp3 rocketmq-disks rocketmq-4mib broker-read-ahead broker-threads"
 all_parts+=" sparse-ext4 sparse-gp3 sparse-disks sparse-4mib"
@@ -71,7 +71,6 @@ on_ext4() (
 # measure PART runs the part, and keeps its standard output in results/PART.txt.
 measure() {
   local out=(--out "results/$1") half=(--workload scripts/half.yaml)
-  local fits=(--workload scripts/fits.yaml --pressure stale-cache)
   local sparse=(--workload scripts/sparse-queues.yaml --blocks 6)
   local production=(loadgen study production "${out[@]}") ablation=(loadgen study scripts/ablation.yaml "${out[@]}")
   local stores=("${production[@]}" "${half[@]}" --config "plain,file,rocketmq,tuned")
@@ -88,7 +87,6 @@ measure() {
     own-disk) "${production[@]}" --config plain,tuned --blocks 6 ;; # ours has discard and no journal
     writer) "${production[@]}" "${half[@]}" --config plain,tuned --pressure page-writer=100MB/s --blocks 6 --disk $ext4 ;;
     queues) "${production[@]}" --workload scripts/2000-queues.yaml --config plain,tuned --disk $ext4 ;;
-    stale-cache) "${production[@]}" "${fits[@]}" --config plain,file,tuned --disk $ext4 ;;
     rocketmq-*) measure_rocketmq "${1#rocketmq-}" "${out[@]}" ;;
     sparse-ext4) measure_rocketmq ext4 "${sparse[@]}" --config rocketmq,pool,warm-up,no-read-ahead,flush-100ms "${out[@]}" ;;
     sparse-gp3) measure_rocketmq gp3 "${sparse[@]}" --config rocketmq,no-mmap,flush-100ms "${out[@]}" ;;
@@ -194,7 +192,7 @@ save() {
 # Histograms would make every clone much larger, so only two studies keep them.
 save_summaries() {
   local raw histograms=false
-  case $1 in stores-ext4 | writer) histograms=true ;; esac
+  case $1 in stores-ext4 | stores-gp3) histograms=true ;; esac
   raw=$(latest "$1")
   cp "$raw/study.json" "$2"
   go run ./scripts/summarize -histograms=$histograms "$raw" > "$2/runs.jsonl"

@@ -12,6 +12,13 @@ import (
 
 // The rates of false and of missed winners come from shuffles of stored runs; see confirm_test.go.
 
+const equalColumns = "../../results/reference-equal"
+
+var noisyStudies = []string{
+	equalColumns, calmStudy,
+	"../../results/reference-techniques", "../../results/reference-quick", "../../results/reference-ablation-ext4",
+}
+
 var clientMetrics = []result.Metric{result.Append, result.Lookup, result.EndToEnd}
 
 // shuffled returns the comparison of columns that draw their runs from n. The last rows of a stored study are those
@@ -38,10 +45,10 @@ func hasWinner(c *Comparison) bool {
 
 func TestWinners_AreRarelyFalse(t *testing.T) {
 	t.Parallel()
-	for _, study := range []string{"equal", "techniques", "quick", "ablation-ext4"} {
-		n := storedNoise(t, "../../results/reference-"+study, study == "equal")
+	for _, study := range noisyStudies {
+		n := storedNoise(t, study, study == equalColumns)
 		for _, size := range []struct{ columns, conditions int }{{3, 1}, {4, 1}, {8, 1}, {4, 3}} {
-			if size.columns > len(n[0]) || *shuffles == 0 && study != "equal" && size.columns != 4 {
+			if size.columns > len(n[0]) || *shuffles == 0 && study != equalColumns && size.columns != 4 {
 				continue
 			}
 			answers, random := max(*shuffles, 100), rand.New(rand.NewPCG(1, 2))
@@ -72,10 +79,10 @@ func TestWinners_AreRarelyFalse(t *testing.T) {
 
 func TestWinners_NameAColumnThatIsTwiceAsFast(t *testing.T) {
 	t.Parallel()
-	for _, study := range []string{"equal", "techniques", "quick", "ablation-ext4"} {
-		n := storedNoise(t, "../../results/reference-"+study, study == "equal")
+	for _, study := range noisyStudies {
+		n := storedNoise(t, study, study == equalColumns)
 		for _, columns := range []int{3, 4, 8} {
-			if columns > len(n[0]) || *shuffles == 0 && study != "equal" {
+			if columns > len(n[0]) || *shuffles == 0 && study != equalColumns {
 				continue
 			}
 			answers, random := max(*shuffles, 96), rand.New(rand.NewPCG(1, 2))
@@ -95,7 +102,7 @@ func TestWinners_NameAColumnThatIsTwiceAsFast(t *testing.T) {
 				}
 				t.Logf("%s, %d columns, faster in %d latencies: %d of %d answers name it first, and %d alone",
 					study, columns, count, named, answers, alone)
-				if study == "equal" && 5*named < 4*answers {
+				if study == equalColumns && 5*named < 4*answers {
 					t.Errorf("%d columns, faster in %d latencies: want it named four times in five", columns, count)
 				}
 			}

@@ -77,11 +77,12 @@ func TestAnswer_OpensWithStallsInSomeRuns(t *testing.T) {
 		r, err := result.Read(references + "quick")
 		must(t, err)
 		for _, run := range r.Runs {
+			summary := run.Steps[0].Latency[result.Append]
+			summary.P99 = time.Millisecond // a winner would come first
 			if run.Config == stalled && run.Block <= 4 {
-				summary := run.Steps[0].Latency[result.Append]
 				summary.Max = 90 * time.Millisecond
-				run.Steps[0].Latency[result.Append] = summary
 			}
+			run.Steps[0].Latency[result.Append] = summary
 		}
 		if text := render(t, wide.Text, analyze(t, r)); !strings.HasPrefix(text, want) || strings.Count(text, "stalled") != 1 {
 			t.Errorf("want one sentence %q, got:\n%s", want, text)

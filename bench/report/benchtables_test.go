@@ -271,11 +271,13 @@ func TestBenchTables_GoldenNamesOnlyClearDifferences(t *testing.T) {
 		run("Write", "tuned", 1000, 3000)
 		run("Write", "rocketmq", 4000, 2000)
 		run("Write", "kafka", 500, 2900)
+		run("Replay", "tuned", 1000, 3000)
+		run("Replay", "rocketmq", 2000, 2000)
 		run("Find", "tuned", 1000, 1000)
 		run("Find", "rocketmq", 100+i%2*1000, 1000) // lower at the median, but the runs overlap
 	}
 	o := parseBenchOutput(t, text.String())
-	got := o.mainJobTable(t, []mainJob{{"write", "Write/body=100/batch=1"}, {"find", "Find/body=100/batch=1"}}) +
-		"\n" + o.jobTable() + "\n" + o.lossTable([]string{"rocketmq", "kafka"})
+	jobs := []mainJob{{"write", "Write/body=100/batch=1"}, {"read", "Replay/body=100/batch=1"}, {"find", "Find/body=100/batch=1"}}
+	got := o.mainJobTable(t, jobs) + "\n" + o.jobTable() + "\n" + o.lossTable([]string{"rocketmq", "kafka"})
 	wantFile(t, "testdata/benchtables.md", got)
 }

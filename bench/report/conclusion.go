@@ -138,7 +138,7 @@ func likeBaseline(c *compare.Comparison, count int) string {
 // defaults get that in full. For the others, it has what the overview does not show, and can be empty.
 func sideParagraph(c *compare.Comparison, side int, isFirst bool, winners []compare.Winner) string {
 	stalls := unequalStalls(c, side, isFirst)
-	if len(winners) > 0 && len(c.Sides) > maxSideBySide && !c.Sides[side].HasDefaults() {
+	if len(winners) > 0 && c.CanWin(side) && len(c.Sides) > maxSideBySide && !c.Sides[side].HasDefaults() {
 		if isWinner(winners, side) {
 			return strings.TrimSpace(stalls + costsSentence(c.Sides[side]))
 		}
@@ -231,7 +231,7 @@ func sideConclusion(c *compare.Comparison, side int) string {
 		text, nothing, counts = "as an estimate only, ", "little difference", hasRatio
 	}
 	winners, open := c.Winners()
-	isTold := func(row compare.LatencyRow) bool { return toldByWinners(winners, row, side) }
+	isTold := func(row compare.LatencyRow) bool { return c.CanWin(side) && toldByWinners(winners, row, side) }
 	store, client := storeAndClientRows(c)
 	store, client = slices.DeleteFunc(store, isTold), slices.DeleteFunc(client, isTold)
 	inStore, storeChange := gainAndLoss(store, side, estimates, storePhrase)

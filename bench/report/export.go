@@ -183,8 +183,10 @@ func exportJSON(w io.Writer, tables []*compare.Table) error {
 			s.Winners = append(s.Winners, jsonWinners(c)...)
 		}
 	}
-	for i, l := range s.Latencies {
-		s.Latencies[i].Varied = cmp.Or(l.Varied, variedSetting(s.Study, l.Config))
+	addVariedSettings(s.Study, s.Latencies)
+	for _, w := range s.Winners {
+		addVariedSettings(s.Study, w.Leads)
+		addVariedSettings(s.Study, w.Price)
 	}
 	for _, t := range tables {
 		for _, c := range t.ByStep {
@@ -193,6 +195,12 @@ func exportJSON(w io.Writer, tables []*compare.Table) error {
 	}
 	s.Notes = append(s.Notes, warnings(tables)...)
 	return writeJSON(w, s)
+}
+
+func addVariedSettings(s result.Study, latencies []jsonLatency) {
+	for i, l := range latencies {
+		latencies[i].Varied = cmp.Or(l.Varied, variedSetting(s, l.Config))
+	}
 }
 
 // variedSetting returns the value of a configuration on the curve of a setting, or nil.

@@ -21,7 +21,7 @@ const references = "../../results/reference-"
 // A pair compares one configuration of results/reference-NAME with a baseline.
 type pair struct {
 	label            string // names the pair in a chart or a table
-	reference        string // the NAME
+	reference        string // the NAME; for a sweep, followed by a value, as in memory@4GiB
 	baseline, config string
 }
 
@@ -34,22 +34,30 @@ func tunedAgainst(baseline string) []pair {
 	}
 }
 
-func logFits(baseline string) pair { return pair{"ext4, log fits", "stale-cache", baseline, "tuned"} }
+// tunedByMemory compares tuned with a baseline at the sizes of memory that stores-ext4 does not have.
+func tunedByMemory(baseline string) []pair {
+	return []pair{
+		{"ext4, 512 MiB", "memory@512MiB", baseline, "tuned"},
+		{"ext4, 1 GiB", "memory@1GiB", baseline, "tuned"},
+		{"ext4, 4 GiB", "memory@4GiB", baseline, "tuned"},
+	}
+}
 
-// The panels of a chart are in rows of two.
+// The panels of a chart are in rows of two. None has the median lookup, because a reference without
+// histograms cannot tell whether two medians lie in the same hump.
 var (
 	allPanels = []string{
 		"append p99.9", "client append p99",
 		"dispatch p99", "client end-to-end p99",
 		"lookup p99", "client lookup p99",
-		"lookup p50", "destroy p50",
+		"append p50", "destroy p50",
 	}
 	// These panels show the median append instead of dispatch. The store "file" has no dispatch.
 	panelsWithoutDispatch = []string{
 		"append p99.9", "client append p99",
 		"lookup p99", "client lookup p99",
 		"destroy p50", "client end-to-end p99",
-		"append p50", "lookup p50",
+		"append p50", "CPU per message",
 	}
 	deletionPanels = []string{
 		"destroy p50", "client append p99 in a destroy",
@@ -60,8 +68,8 @@ var (
 
 // charts lists the files in results/charts.
 var charts = map[string]findingChart{
-	"gain":     {"tuned compared with plain", allPanels, append(tunedAgainst("plain"), logFits("plain"))},
-	"file":     {"tuned compared with file", panelsWithoutDispatch, append(tunedAgainst("file"), logFits("file"))},
+	"gain":     {"tuned compared with plain", allPanels, tunedAgainst("plain")},
+	"file":     {"tuned compared with file", panelsWithoutDispatch, tunedAgainst("file")},
 	"rocketmq": {"tuned compared with RocketMQ's store", allPanels, tunedAgainst("rocketmq")},
 	"techniques": {"The effect of each technique of tuned", allPanels, []pair{
 		{"prefaulting", "ablation-ext4", "no-prefaulting", "tuned"},
@@ -90,6 +98,7 @@ var charts = map[string]findingChart{
 // losses lists the pairs whose every loss is on the results page.
 var losses = slices.Concat(
 	charts["gain"].pairs,
+	tunedByMemory("plain"),
 	[]pair{
 		{"ext4, other writer", "writer", "plain", "tuned"},
 		{"ext4, 2,000 queues", "queues", "plain", "tuned"},
@@ -98,8 +107,10 @@ var losses = slices.Concat(
 		{"discard, no journal, 1 GiB files", "own-disk", "plain", "tuned"},
 	},
 	charts["file"].pairs,
+	tunedByMemory("file"),
 	[]pair{{"ext4, 1 GiB files", "production", "file", "tuned"}},
 	charts["rocketmq"].pairs,
+	tunedByMemory("rocketmq"),
 )
 
 // mainJobs are the rows of the README's table.
@@ -128,7 +139,10 @@ func TestReadme_ShowsTheReferences(t *testing.T) {
 	peers := parseBenchOutput(t, readFile(t, references+"benchmarks/peers-2gib.txt"))
 	benchmarks := parseBenchOutput(t, readFile(t, references+"benchmarks/benchmarks.txt"))
 	wantPart(t, "../../README.md", "main-jobs", peers.mainJobTable(t, mainJobs))
-	wantFile(t, "../../results/charts/clients.svg", clientCurves(t))
+	wantFile(t, "../../results/charts/memory.svg", sweepChart(t, "memory", "Read per message, inside the store",
+		"Append p99, for a client"))
+	wantFile(t, "../../results/charts/memory-more.svg", sweepChart(t, "memory", "Append p99.9, inside the store",
+		"End-to-end p99, for a client", "Lookup p99, inside the store", "Lookup p99, for a client"))
 	wantPart(t, "../../results/README.md", "jobs", peers.jobTable())
 	wantPart(t, "../../results/README.md", "benchmark-losses", benchmarks.lossTable(rivals))
 	for name, c := range charts {
@@ -170,13 +184,32 @@ func analyzeReference(t *testing.T, name, baseline string) []*compare.Table {
 	return tables
 }
 
-// clientCurves returns the README's picture, which has two plots of a study's report.
-func clientCurves(t *testing.T) string {
-	tables := analyzeReference(t, "stores-ext4", "")
-	figures := latencyFigures(tables[0].Comparison, sideColors(tables), "")
-	clients := figures[len(figures)-1]
-	clients.Title = ""
-	return chart.Sheet("Latency as a client sees it, while the log does not fit in memory", "", clients)
+// sweepChart returns some of the curves in the report of a sweep.
+func sweepChart(t *testing.T, reference string, titles ...string) string {
+	s := sweepsOf(analyzeReference(t, reference, ""))[0]
+	all := s.plots(slices.Concat(s.client, s.store))
+	var plots []chart.Plot
+	for _, title := range titles {
+		i := slices.IndexFunc(all, func(p chart.Plot) bool { return p.Title == title })
+		if i < 0 {
+			t.Fatalf("reference-%s has no curve %q", reference, title)
+		}
+		plots = append(plots, all[i])
+	}
+	return chart.Sheet("", "Lower is faster. A dot is the median of six runs, and its bar spans all of them.",
+		chart.Figure{Panels: drawAll(plots, "")})
+}
+
+// comparison returns the comparison that holds the pair.
+func (p pair) comparison(t *testing.T) *compare.Comparison {
+	name, value, isSweep := strings.Cut(p.reference, "@")
+	for _, table := range analyzeReference(t, name, p.baseline) {
+		if !isSweep || table.Disk.Varied.String() == name+"="+value {
+			return table.Comparison
+		}
+	}
+	t.Fatalf("reference-%s has no value %s", name, value)
+	return nil
 }
 
 // A difference is a statistic of a pair's configuration, with its ratio to the baseline.
@@ -187,7 +220,7 @@ type difference struct {
 
 // differences returns the compared statistics of the pair.
 func (p pair) differences(t *testing.T) (list []difference) {
-	c := analyzeReference(t, p.reference, p.baseline)[0].Comparison
+	c := p.comparison(t)
 	side := slices.IndexFunc(c.Sides, func(s compare.Side) bool { return s.Name == p.config })
 	for _, row := range slices.Concat(storeAndClientRows(c)) {
 		name, _, _ := strings.Cut(rowName(c, row.Statistic), " (") // the size of a file differs between pairs

@@ -102,6 +102,15 @@ func TestSweep_NamesAWinnerOnlyWhereItIsBest(t *testing.T) {
 		`\nNo configuration is clearly best for clients with 256 MiB of memory\.\n`)
 }
 
+func TestSweep_ExplainsATimeInPlaceOfAFactor(t *testing.T) {
+	tables := analyze(t, overMemory("plain", "tuned"))
+	if text := render(t, wide.Text, tables); strings.Contains(text, byPartsTerm.Value) {
+		t.Errorf("the legend explains a cell that is not there:\n%s", text)
+	}
+	tables[0].Comparison.Row(result.Lookup).Cells[1].Verdict = compare.ByParts
+	wantMatch(t, render(t, wide.Text, tables), `\n +tuned +[\d.]+ ms +[\d.]+× faster`, byPartsTerm.Value)
+}
+
 func TestSweep_DrawsTheValuesOfItsTable(t *testing.T) {
 	tables := analyze(t, overMemory("plain", "tuned"))
 	s := sweepsOf(tables)[0]

@@ -55,7 +55,7 @@ func notCounting(c *compare.Comparison) string {
 	if len(excluded) == 0 {
 		return ""
 	}
-	return "Not counting " + enumerate(sideNames(c, excluded), "and") + ", "
+	return "Not counting " + enumerate(sideNames(c, excluded), "and") + ": "
 }
 
 // describeLead returns words such as ", 2.1–3.0× faster than the next". Percentiles in different humps have

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -87,9 +88,14 @@ func TestConclusion_SaysWhichConfigurationCannotWin(t *testing.T) {
 		}
 	}
 	got := withoutFactors(studyConclusion(analyze(t, r)))
-	if !strings.Contains(got, "\nNot counting b, d is best for appends") || !strings.Contains(got, "\nc is best for lookups") {
+	if !strings.Contains(got, "\nNot counting b: d is best for appends") || !strings.Contains(got, "\nc is best for lookups") {
 		t.Errorf("got:\n%s", got)
 	}
+}
+
+func TestConclusion_GivesTheGainOfAConfigurationThatCannotWin(t *testing.T) {
+	wantMatch(t, withoutFactors(studyConclusion(analyzeReference(t, "stores-gp3", ""))),
+		`^Not counting file: tuned is best`, `(?m)^file vs plain on gp3: .*[Cc]lients see .*N× faster`)
 }
 
 func exportedWinners(t *testing.T, r *result.Result) []jsonWinner {
@@ -110,6 +116,20 @@ func TestExport_HasTheWinnersInJSON(t *testing.T) {
 	}
 	if price.Metric != result.Dispatch || price.Config != "d" || price.Verdict != compare.Worse || price.Low < 5 {
 		t.Errorf("got the price %+v", price)
+	}
+}
+
+func TestExport_GivesTheSettingOfAWinner(t *testing.T) {
+	r := tradeOff(t)
+	for i := 1; i < len(r.Study.Configs); i++ {
+		value := result.Value{Field: "window", Text: strconv.Itoa(i), Number: float64(i)}
+		r.Study.Configs[i].Variant = &result.Variant{Curve: "tuned", Value: value}
+	}
+	winner := exportedWinners(t, r)[0]
+	for _, l := range slices.Concat(winner.Leads[:1], winner.Price[:1]) {
+		if l.Varied == nil || l.Varied.Number != 3 {
+			t.Errorf("got %+v, want the window of d", l)
+		}
 	}
 }
 
