@@ -43,8 +43,7 @@ func tunedByMemory(baseline string) []pair {
 	}
 }
 
-// The panels of a chart are in rows of two. None has the median lookup, because a reference without
-// histograms cannot tell whether two medians lie in the same hump.
+// The panels of a chart are in rows of two.
 var (
 	allPanels = []string{
 		"append p99.9", "client append p99",
@@ -224,6 +223,9 @@ func (p pair) differences(t *testing.T) (list []difference) {
 	side := slices.IndexFunc(c.Sides, func(s compare.Side) bool { return s.Name == p.config })
 	for _, row := range slices.Concat(storeAndClientRows(c)) {
 		name, _, _ := strings.Cut(rowName(c, row.Statistic), " (") // the size of a file differs between pairs
+		if name == "lookup p50" { // without histograms, two medians may lie in different humps unnoticed
+			continue
+		}
 		if row.IsResponseTime() {
 			name = "client " + name
 		}
