@@ -189,10 +189,10 @@ save() {
 }
 
 # save_summaries PART DIRECTORY keeps what the tables need: the plan, and a line for each run.
-# Histograms would make every clone much larger, so only two studies keep them.
+# Histograms would make every clone much larger, so only one study keeps them.
 save_summaries() {
   local raw histograms=false
-  case $1 in stores-ext4 | stores-gp3) histograms=true ;; esac
+  [ "$1" != stores-ext4 ] || histograms=true
   raw=$(latest "$1")
   cp "$raw/study.json" "$2"
   go run ./scripts/summarize -histograms=$histograms "$raw" > "$2/runs.jsonl"
@@ -204,7 +204,7 @@ save_summaries() {
 save_quick() {
   local raw
   raw=$(latest quick)
-  cp -r "$raw"/{study.json,report.html,runs} "$1"
+  cp -r "$raw"/{study.json,runs} "$1"
   rm -f "$1"/runs/*/*/store.log
 }
 

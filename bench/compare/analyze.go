@@ -119,7 +119,7 @@ func checkAnyValid(runs []*result.Run) error {
 func withoutIntervals(runs []*result.Run) (copies []*result.Run) {
 	for _, run := range runs {
 		summary := *run
-		summary.Intervals = nil
+		summary.Intervals, summary.LogMissing = nil, true
 		copies = append(copies, &summary)
 	}
 	return copies

@@ -92,6 +92,8 @@ func (c *Comparison) evaluate(sides []Side, statistics []Statistic) {
 // does not have, or that a result of an earlier version did not record.
 func (c *Comparison) applies(statistic Statistic) bool {
 	switch {
+	case statistic == lookupMedian && slices.ContainsFunc(c.Sides, Side.lacksLog):
+		return false
 	case statistic == lookupTail || statistic == readTail:
 		counts := c.countsPerRun(statistic.Metric)
 		return len(counts) > 0 && slices.Min(counts) >= statistic.MinValues() && c.allRecorded(statistic)
@@ -139,6 +141,8 @@ func (c *Comparison) countsPerRun(m result.Metric) (counts []int64) {
 }
 
 func logMissing(run *result.Run) bool { return run.LogMissing }
+
+func (s Side) lacksLog() bool { return slices.ContainsFunc(s.runs, logMissing) }
 
 // newRow returns a cell for each side. All but the first, the baseline, get a ratio and a verdict.
 func (c *Comparison) newRow(statistic Statistic) LatencyRow {

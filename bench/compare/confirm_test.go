@@ -29,6 +29,9 @@ func storedNoise(t *testing.T, dir string, equal bool) noise {
 	if err != nil {
 		t.Fatal(err)
 	}
+	for _, run := range r.Runs {
+		run.LogMissing = false // keeps the row of the median lookup, as in the study that was measured
+	}
 	c := analyze(t, r, "").Comparison
 	blocks := c.Sides[0].RunCount
 	n := make(noise, blocks)

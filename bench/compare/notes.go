@@ -21,8 +21,8 @@ func (t *Table) addNotes() {
 		t.noteUnknownBacklogs()
 	}
 	if t.WithoutLogs {
-		t.addNote("The plots have only a few percentiles, and no latency is compared by its parts, " +
-			"because latency.hlog is missing in some runs.")
+		t.addNote("Some runs have no latency.hlog. The plots therefore have only a few percentiles, " +
+			"no latency is compared by its parts, and the median lookup is left out.")
 	}
 	t.noteLateEmulator()
 	t.noteReadAhead()

@@ -169,7 +169,8 @@ func TestCompare_SeesNoHumpsInRoundedValuesOrInOneSlowRun(t *testing.T) {
 	}
 }
 
-func TestAnalyze_ComparesLookupsByTheirParts(t *testing.T) {
+// mixedLookups returns a result in which the median lookup of a is a cache hit, and that of b a miss.
+func mixedLookups() *result.Result {
 	random := rand.New(rand.NewPCG(1, 2))
 	r := repeated(MinRuns, []result.Step{step(100, 1, ms)}, []result.Step{step(100, 1, ms)})
 	for i, run := range r.Runs {
@@ -179,8 +180,20 @@ func TestAnalyze_ComparesLookupsByTheirParts(t *testing.T) {
 		run.Steps[0].Latency[result.Lookup] = run.Steps[0].Latency[result.LookupService]
 		r.Runs[i] = run
 	}
+	return r
+}
+
+func TestAnalyze_ComparesLookupsByTheirParts(t *testing.T) {
 	want := []string{"p50: by parts", "slow share: worse", "fast: ~", "slow: better", "p99: better"}
-	if diff := cmp.Diff(want, verdictsOf(analyze(t, r, "").Comparison, result.LookupService)); diff != "" {
+	if diff := cmp.Diff(want, verdictsOf(analyze(t, mixedLookups(), "").Comparison, result.LookupService)); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestAnalyze_LeavesOutTheMedianLookupWithoutHistograms(t *testing.T) {
+	r := mixedLookups()
+	r.Runs[0].DropLog()
+	if diff := cmp.Diff([]string{"p99: better"}, verdictsOf(analyze(t, r, "").Comparison, result.LookupService)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }

@@ -35,7 +35,7 @@ var Statistics = []Statistic{
 	{Metric: result.AppendService, Percentile: 50},
 	{Metric: result.AppendService, Percentile: 99.9},
 	{Metric: result.Dispatch, Percentile: 99},
-	{Metric: result.LookupService, Percentile: 50},
+	lookupMedian,
 	{Metric: result.LookupService, Percentile: 99},
 	lookupTail,
 	{Metric: ReadTime},
@@ -49,6 +49,10 @@ var Statistics = []Statistic{
 
 // costs lists the rows that follow the latencies.
 var costs = []Statistic{{Metric: CatchUp}, {Metric: CPU}}
+
+// lookupMedian has a row only if the runs have their histograms. Without them, the median of one side may be a
+// cache hit and that of the other a miss, and nothing shows that their ratio is meaningless.
+var lookupMedian = Statistic{Metric: result.LookupService, Percentile: 50}
 
 // These have a row only if each run has enough values for them.
 var (

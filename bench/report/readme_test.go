@@ -223,9 +223,6 @@ func (p pair) differences(t *testing.T) (list []difference) {
 	side := slices.IndexFunc(c.Sides, func(s compare.Side) bool { return s.Name == p.config })
 	for _, row := range slices.Concat(storeAndClientRows(c)) {
 		name, _, _ := strings.Cut(rowName(c, row.Statistic), " (") // the size of a file differs between pairs
-		if name == "lookup p50" {                                  // without histograms, two medians may lie in different humps unnoticed
-			continue
-		}
 		if row.IsResponseTime() {
 			name = "client " + name
 		}
