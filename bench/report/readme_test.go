@@ -21,7 +21,7 @@ const references = "../../results/reference-"
 // A pair compares one configuration of results/reference-NAME with a baseline.
 type pair struct {
 	label            string // names the pair in a chart or a table
-	reference        string // the NAME; for a sweep, followed by a value, as in memory@4GiB
+	reference        string // the NAME; for a sweep, followed by a value, as in memory@4 GiB
 	baseline, config string
 }
 
@@ -34,12 +34,15 @@ func tunedAgainst(baseline string) []pair {
 	}
 }
 
-// tunedByMemory compares tuned with a baseline at the sizes of memory that stores-ext4 does not have.
-func tunedByMemory(baseline string) []pair {
+// tunedInSweeps compares tuned with a baseline at the sizes of memory and the rates that stores-ext4 does not have.
+func tunedInSweeps(baseline string) []pair {
 	return []pair{
-		{"ext4, 512 MiB", "memory@512MiB", baseline, "tuned"},
-		{"ext4, 1 GiB", "memory@1GiB", baseline, "tuned"},
-		{"ext4, 4 GiB", "memory@4GiB", baseline, "tuned"},
+		{"ext4, 512 MiB", "memory@512 MiB", baseline, "tuned"},
+		{"ext4, 1 GiB", "memory@1 GiB", baseline, "tuned"},
+		{"ext4, 4 GiB", "memory@4 GiB", baseline, "tuned"},
+		{"ext4, 200/s", "rate@200", baseline, "tuned"},
+		{"ext4, 1,000/s", "rate@1,000", baseline, "tuned"},
+		{"ext4, 20,000/s", "rate@20,000", baseline, "tuned"},
 	}
 }
 
@@ -97,7 +100,7 @@ var charts = map[string]findingChart{
 // losses lists the pairs whose every loss is on the results page.
 var losses = slices.Concat(
 	charts["gain"].pairs,
-	tunedByMemory("plain"),
+	tunedInSweeps("plain"),
 	[]pair{
 		{"ext4, other writer", "writer", "plain", "tuned"},
 		{"ext4, 2,000 queues", "queues", "plain", "tuned"},
@@ -106,10 +109,10 @@ var losses = slices.Concat(
 		{"discard, no journal, 1 GiB files", "own-disk", "plain", "tuned"},
 	},
 	charts["file"].pairs,
-	tunedByMemory("file"),
+	tunedInSweeps("file"),
 	[]pair{{"ext4, 1 GiB files", "production", "file", "tuned"}},
 	charts["rocketmq"].pairs,
-	tunedByMemory("rocketmq"),
+	tunedInSweeps("rocketmq"),
 )
 
 // mainJobs are the rows of the README's table.
@@ -142,7 +145,12 @@ func TestReadme_ShowsTheReferences(t *testing.T) {
 		"Append p99, for a client"))
 	wantFile(t, "../../results/charts/memory-more.svg", sweepChart(t, "memory", "Append p99.9, inside the store",
 		"End-to-end p99, for a client", "Lookup p99, inside the store", "Lookup p99, for a client"))
-	wantPart(t, "../../results/README.md", "jobs", peers.jobTable())
+	wantFile(t, "../../results/charts/rate.svg", sweepChart(t, "rate", "Read per message, inside the store",
+		"Append p99, for a client", "Append p99.9, inside the store", "Lookup p99, for a client"))
+	for _, name := range []string{"peers-2gib", "peers-128mib", "peers-small-folios"} {
+		jobs := parseBenchOutput(t, readFile(t, references+"benchmarks/"+name+".txt"))
+		wantPart(t, "../../results/README.md", name, jobs.jobTable())
+	}
 	wantPart(t, "../../results/README.md", "benchmark-losses", benchmarks.lossTable(rivals))
 	for name, c := range charts {
 		wantFile(t, "../../results/charts/"+name+".svg", c.svg(t))
@@ -202,13 +210,16 @@ func sweepChart(t *testing.T, reference string, titles ...string) string {
 // comparison returns the comparison that holds the pair.
 func (p pair) comparison(t *testing.T) *compare.Comparison {
 	name, value, isSweep := strings.Cut(p.reference, "@")
-	for _, table := range analyzeReference(t, name, p.baseline) {
-		if !isSweep || table.Disk.Varied.String() == name+"="+value {
-			return table.Comparison
-		}
+	tables := analyzeReference(t, name, p.baseline)
+	if !isSweep {
+		return tables[0].Comparison
 	}
-	t.Fatalf("reference-%s has no value %s", name, value)
-	return nil
+	s := sweepsOf(tables)[0]
+	i := slices.Index(s.texts, value)
+	if i < 0 {
+		t.Fatalf("reference-%s has the values %q, want %q", name, s.texts, value)
+	}
+	return s.At(i)
 }
 
 // A difference is a statistic of a pair's configuration, with its ratio to the baseline.
