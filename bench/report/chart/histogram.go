@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"commitlab/bench/result/hist"
 )
@@ -155,7 +156,8 @@ func drawSplits(c *canvas, row Distribution, toX func(ns float64) float64, nameY
 		shares = append(shares, split.Share+" over "+RoundDuration(split.Value))
 	}
 	text := strings.Join(shares, ", ")
-	if text != "" && 1.2*smallTextWidth(row.Name)+smallTextWidth(text) < histogramRightX {
+	nameWidth := letterWidth * float64(utf8.RuneCountInString(row.Name))
+	if text != "" && nameWidth+smallTextWidth(text) < histogramRightX {
 		c.text("strong small", histogramRightX, nameY, anchorEnd, text)
 	}
 }
