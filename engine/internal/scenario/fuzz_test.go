@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	. "commitlab/engine"
+	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/message"
 )
 
@@ -19,6 +20,7 @@ import (
 //   - Open returns a store, or returns an error and changes nothing.
 //   - Reads return only records that are in the log and match the request, each one once.
 //   - Reads report corruption only if it is of a kind that Open does not look for.
+//   - If a queue entry is lost together with its record, the Open after a failed read repairs it.
 //   - No unmodified durable record is lost, unless CorruptionTruncate drops it after corruption.
 //   - The store accepts messages, closes, and reopens with the same properties.
 //   - Package audit predicts what Open does; see checkAgreement.
@@ -107,7 +109,10 @@ func (u *fuzzRun) run(t *testing.T) {
 	}
 	defer s.Close()
 	u.checkRecords(t, s)
-	u.checkQueues(t, s)
+	if lost := u.checkQueues(t, s); lost != nil {
+		s = u.repairLostEntry(t, s, lost)
+		defer s.Close()
+	}
 	u.checkKeys(t, s)
 	derived := u.derivedIntact()
 	if derived && len(logOf(s).SkippedRanges()) == 0 {
@@ -136,6 +141,25 @@ func (u *fuzzRun) run(t *testing.T) {
 			t.Fatalf("put %+v, read %+v after another start", r, got)
 		}
 	}
+}
+
+// repairLostEntry reopens s, as the error lost advises, and checks that no queue entry is lost then.
+// Open may have missed the loss only if it could not compare the entry with a skipped record.
+func (u *fuzzRun) repairLostEntry(t *testing.T, s *Store, lost error) *Store {
+	if !u.touched("consumequeue") || len(logOf(s).SkippedRanges()) == 0 {
+		t.Fatal(lost)
+	}
+	if err := s.Close(); !errors.Is(err, ErrDispatchStopped) {
+		t.Fatalf("close: got %v, want the report of the lost entry", err)
+	}
+	s, err := Open(u.dir, u.opt)
+	if err != nil {
+		t.Fatalf("open after a lost entry: %v", err)
+	}
+	if err := u.checkQueues(t, s); err != nil {
+		t.Errorf("after another start: %v", err)
+	}
+	return s
 }
 
 // derivedIntact reports whether the queues and the index must agree with the log after Open.
@@ -276,12 +300,16 @@ func (u *fuzzRun) checkRecords(t *testing.T, s *Store) {
 	}
 }
 
-// checkQueues reads every queue from its start to its end.
-func (u *fuzzRun) checkQueues(t *testing.T, s *Store) {
+// checkQueues reads every queue from its start to its end. It stops at a lost entry, and returns the
+// error of that read.
+func (u *fuzzRun) checkQueues(t *testing.T, s *Store) (lost error) {
 	for _, q := range partsOf(s).Queues.All() {
 		steps, next := 0, q.Min()
 		for at := q.Min(); at < q.Max(); {
 			r, err := getPastGaps(s, q.Topic, q.ID, at, 7)
+			if errors.Is(err, consumequeue.ErrLost) {
+				return err
+			}
 			if !u.tolerates(err) {
 				t.Fatalf("get %s/%d at %d: %v", q.Topic, q.ID, at, err)
 			}
@@ -301,6 +329,7 @@ func (u *fuzzRun) checkQueues(t *testing.T, s *Store) {
 			at = r.Next
 		}
 	}
+	return nil
 }
 
 // checkKeys queries the keys of all records.
