@@ -24,12 +24,21 @@ git -C "$build/source" fetch --quiet --depth 1 "$root" "$commit"
 git -C "$build/source" checkout --quiet --detach "$commit"
 echo "building $revision and the working tree" >&2
 # With -trimpath, Go's cache has the packages that both trees share, and those of the last call.
-build_tree() {
-  go build -C "$1" -trimpath -buildvcs=auto -o "$build/$2" ./cmd/loadgen
-  go test -C "$1" -trimpath -vet=off -c -o "$build/$2.test" ./bench
+build_loadgen() { go build -C "$1" -trimpath -buildvcs=auto -o "$build/$2" ./cmd/loadgen; }
+build_jobs() { go test -C "$1" -trimpath -vet=off -c -o "$build/$2.test" ./bench; }
+
+# Both stores must do the same work, so the old one gets the benchmarks of the working tree. That is
+# impossible if they use an API that it lacks.
+build_old_jobs() {
+  mkdir "$build/mixed"
+  ln -s "$root"/{go.mod,go.sum,bench} "$build/source/engine" "$build/mixed"
+  build_jobs "$build/mixed" old && return
+  echo "note: the jobs do not compile with $revision, so it runs its own, which may do other work" >&2
+  build_jobs "$build/source" old
 }
-build_tree "$build/source" old
-build_tree "$root" new
+
+build_loadgen "$build/source" old
+build_loadgen "$root" new
 
 # The answer ends with this command, and not with the temporary paths.
 COMMITLAB_COMMAND="scripts/compare-revision.sh ${commit:0:10}"
@@ -44,5 +53,9 @@ if [[ " $* " != *" --fail-if-worse"* ]]; then
   [[ " $* " == *" --workload"* ]] || flags+=(--rate 15k --lookups 1k)
 fi
 # Older revisions have no jobs.
-[[ ! -f $build/source/bench/jobs_test.go ]] || flags+=(--benchmarks "$build/old.test,$build/new.test")
+if [[ -f $build/source/bench/jobs_test.go ]]; then
+  build_jobs "$root" new
+  build_old_jobs
+  flags+=(--benchmarks "$build/old.test,$build/new.test")
+fi
 "$build/new" study --name revision --config "$build/old,$build/new" "${flags[@]}" "$@"
