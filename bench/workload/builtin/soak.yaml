@@ -1,4 +1,4 @@
-# The workload of "go run ./bench/check soak". It stays well below the limits of the machine. Its
+# The workload of "go run ./bench/check soak". It can keep two slow CPUs almost fully busy. Its
 # lagging group reads four times catchUp from the disk. production.yaml explains the fields.
 name: soak
 
