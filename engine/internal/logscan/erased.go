@@ -52,7 +52,7 @@ func PastEnd(files []*segment.File, end int64, wholeTail bool) (runs []Run, tail
 // without one, so that a partly written last record does not make it read the rest of the file.
 func (s *scanner) readRunsFrom(pos int64) (runs []Run) {
 	for {
-		next, found, _ := s.findRecordSkippingHoles(pos, min(pos+searchPartBytes, s.file.Size()))
+		next, found := s.findRecordInData(pos, min(pos+searchPartBytes, s.file.Size()))
 		if !found {
 			return runs
 		}
@@ -65,6 +65,18 @@ func (s *scanner) readRunsFrom(pos int64) (runs []Run) {
 		}
 		pos = run.To - s.file.Base() + 1
 	}
+}
+
+// findRecordInData returns the position of the first valid record that starts in [from, limit). It reads
+// only the parts that already have data, because on tmpfs, reading a hole through a mapping allocates it.
+func (s *scanner) findRecordInData(from, limit int64) (pos int64, found bool) {
+	extents, _ := s.file.DataExtents(from, limit)
+	for _, extent := range extents {
+		if pos, found, _ := s.findRecordSkippingHoles(extent.From, extent.To); found {
+			return pos, true
+		}
+	}
+	return 0, false
 }
 
 // isInterruptedWrite reports whether the invalid record at pos and the run after it are one write that

@@ -26,7 +26,11 @@ const largeFiles = "its files are too large to be read in full"
 func TestSmallStore_TakesLittleDiskWithoutFallocate(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
-	dir := t.TempDir()
+	t.Run("on a disk", func(t *testing.T) { checkSmallWithoutFallocate(t, t.TempDir()) })
+	t.Run("in memory", func(t *testing.T) { checkSmallWithoutFallocate(t, scratch(t)) }) // where even reads allocate
+}
+
+func checkSmallWithoutFallocate(t *testing.T, dir string) {
 	o := withDisk(ignoringDiskUsage(Options{CommitLogFileBytes: 32 << 20, IndexItems: 1000}), plainDisk{})
 	for round := range 3 {
 		s := openUnaudited(t, dir, o, largeFiles)
