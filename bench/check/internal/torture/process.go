@@ -51,7 +51,7 @@ func runChild(
 		v.failf("%s", text)
 		cancel() // stop the child at its first violation
 	})
-	timedOut := childCtx.Err() != nil
+	stopped := childCtx.Err() != nil // at a violation, or by the timeout
 	if pipeErr != nil {
 		cancel() // the error is returned below, once the child's stderr is complete
 	}
@@ -63,10 +63,10 @@ func runChild(
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
-	case pipeErr != nil:
+	case pipeErr != nil && !stopped: // stopping a child that is slow to exit closes the pipe
 		return fmt.Errorf("torture: communicate with the child process: %w: %s", pipeErr, stderrTail)
 	case v.failed(): // the child was stopped at its first violation
-	case timedOut:
+	case stopped:
 		v.failf("the child process did not end within %v: %s", sessionTimeout, stderrTail)
 	case !h.endedAsPlanned(cmd.ProcessState.Sys().(syscall.WaitStatus)):
 		v.failf("child process %d of the round ended unexpectedly (%v); stderr: %s",
