@@ -78,6 +78,28 @@ func TestRun_MeasuresReadingAtFullSpeed(t *testing.T) {
 	}
 }
 
+func TestStep_CountsTheAnsweredReads(t *testing.T) {
+	t.Parallel()
+	plan := tinyPlan(t, targettest.Store{}, nil, 100)
+	s, err := Start(t.Context(), plan)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close(t.Context(), nil)
+	before := s.readTotals()
+	step, err := s.Step(t.Context(), plan.Steps[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	// A busy machine may answer every read after the end of the step, so measure up to the last answer.
+	var drained result.Step
+	s.measure(&drained, before, s.readTotals(), step.Duration)
+	if drained.Gets == 0 || drained.Gets < step.Gets || drained.FailedGets != 0 {
+		t.Errorf("got %d reads, %d of them during the step and %d failed; want some, and no failure",
+			drained.Gets, step.Gets, drained.FailedGets)
+	}
+}
+
 // Other tools add the times in a latency log to its start time, to match them with other logs.
 func TestRun_StartsItsClockAfterTheWarmUp(t *testing.T) {
 	t.Parallel()

@@ -44,7 +44,8 @@ func TestStudy_ProfilesBuildsApartFromTheTimedRuns(t *testing.T) {
 	for _, config := range []string{"old", "new"} {
 		run, err := result.ReadProfiled(result.ProfiledDir(r.Dirs[0], config, 1))
 		must(t, err)
-		if run.Steps[0].Gets == 0 {
+		// Unlike Gets, this includes the reads that a busy machine completes only after the step.
+		if run.Steps[0].Latency[result.EndToEnd].Count == 0 {
 			t.Errorf("%s: no reads were counted", config)
 		}
 		loads = append(loads, run.Steps[0].Load)
